@@ -7,12 +7,12 @@ use axum::response::{IntoResponse, Response};
 
 use crate::caller::Caller;
 pub use crate::event_list::Told;
-use crate::event_list::listed;
+use crate::event_list::list_events;
 use crate::live;
-use crate::looks::Subject;
+use crate::looks::WatchSubject;
 use crate::problem::Result;
 use crate::releases::Which;
-use crate::request::At;
+use crate::request::PathParameters;
 use crate::state::Shared;
 
 /// Lists the Events of a release's objects, newest first.
@@ -24,11 +24,11 @@ use crate::state::Shared;
 pub async fn events(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
     headers: HeaderMap,
 ) -> Result<Response> {
     if live::is_wanted(&headers) {
-        return live::watched(shared, caller, which, Subject::Events, &headers).await;
+        return live::stream_changes(shared, caller, which, WatchSubject::Events, &headers).await;
     }
-    Ok(Json(listed(&shared, &caller, &which).await?).into_response())
+    Ok(Json(list_events(&shared, &caller, &which).await?).into_response())
 }

@@ -10,11 +10,11 @@ use midships_questions_releases::details::desired;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::backups::{Run, named, reading_job, replace, templates_and_jobs};
+use crate::backups::{Run, find_by_name, reading_job, replace, templates_and_jobs};
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Count, Given};
+use crate::request::{Count, JsonBody, PathParameters};
 use crate::state::Shared;
 
 /// The last key report.
@@ -42,23 +42,24 @@ fn job_name(place: &Place) -> String {
 pub(crate) async fn status(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<KeyReport>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
-    let run = match named(&jobs, &job_name(&place)) {
+    let run = match find_by_name(&jobs, &job_name(&place)) {
         Some(job) => Some(Run::read(cluster, &caller, &place.namespace, job).await),
         None => None,
     };
-    let has_backups = named(&templates, &BackupAction::Verify.template(&place.full_name)).is_some();
+    let has_backups =
+        find_by_name(&templates, &BackupAction::Verify.template(&place.full_name)).is_some();
     Ok(Json(KeyReport { has_backups, run }))
 }
 
 pub(crate) async fn start(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(request): Given<KeyReportRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(request): JsonBody<KeyReportRequest>,
 ) -> Result<Json<Run>> {
     let (cluster, place) = (shared.cluster(), which.place());
     if !desired(&cluster.asked_by(&caller), &place)

@@ -12,12 +12,12 @@ use tokio::net::TcpListener;
 use crate::catalogue::Catalogue;
 use crate::charts::File;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Given};
+use crate::request::{JsonBody, PathParameters};
 use crate::{listener, page, review, server};
 
 const MAX_CONNECTIONS: usize = 64;
 
-type Charts = State<Arc<Catalogue>>;
+type CatalogueState = State<Arc<Catalogue>>;
 
 /// Serves the forms until the process ends. Calls `ready` with the URL of the form of `chart`, or of the chart list. Port 0 selects
 /// a free port.
@@ -65,9 +65,12 @@ pub async fn serve(
 }
 
 fn application(catalogue: Catalogue) -> Router {
-    let list = async |State(charts): Charts| charts.list().await.map(Json);
-    let file = async |State(charts): Charts, At(File { file }): At<File>| charts.file(&file).await;
-    let check = async |State(charts): Charts, At(which), Given(request)| {
+    let list = async |State(charts): CatalogueState| charts.list().await.map(Json);
+    let file = async |State(charts): CatalogueState,
+                      PathParameters(File { file }): PathParameters<File>| {
+        charts.file(&file).await
+    };
+    let check = async |State(charts): CatalogueState, PathParameters(which), JsonBody(request)| {
         review::run(&charts, which, request).await
     };
     let router = Router::new()

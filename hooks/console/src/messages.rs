@@ -13,9 +13,9 @@ use serde_json::{Value, json};
 
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
-use crate::products::{Group, brokers, on_own_thread};
+use crate::products::{ConsumerGroupName, brokers, on_own_thread};
 use crate::releases::Which;
-use crate::request::{Asked, At, Count, Given};
+use crate::request::{Count, JsonBody, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 fn limit(asked: Option<Count<1, 200>>) -> u64 {
@@ -77,8 +77,8 @@ impl MessageSearch {
 pub(crate) async fn find(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<MessageSearch>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<MessageSearch>,
 ) -> Result<Json<Value>> {
     let (pods, mut scope) = brokers(&shared, &caller, &which).await?;
     let search = asked.search()?;
@@ -92,7 +92,7 @@ pub(crate) async fn find(
 #[serde(deny_unknown_fields)]
 pub(crate) struct DeadLetterList {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
     /// Maximum number of messages to return. Defaults to 50.
     limit: Option<Count<1, 200>>,
     /// Whether to return bodies and properties.
@@ -103,8 +103,8 @@ pub(crate) struct DeadLetterList {
 pub(crate) async fn dead_letters(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<DeadLetterList>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<DeadLetterList>,
 ) -> Result<Json<Value>> {
     let (pods, scope) = brokers(&shared, &caller, &which).await?;
     let found = on_own_thread(move || async move {
@@ -125,7 +125,7 @@ pub(crate) async fn dead_letters(
 #[serde(deny_unknown_fields)]
 pub(crate) struct OfGroup {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
 }
 
 /// Confirms a resend. This is the `details` of its preview.
@@ -133,7 +133,7 @@ pub(crate) struct OfGroup {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ResendRequest {
     /// Consumer group name.
-    group: Group,
+    group: ConsumerGroupName,
     /// The queues in the preview. Dead letters that have arrived since are not resent.
     queues: Vec<PreviewedQueue>,
 }
@@ -160,7 +160,12 @@ pub(crate) struct StartedResend {
     warning: Option<String>,
 }
 
-async fn plan(shared: &Shared, caller: &Caller, which: &Which, group: Group) -> Result<Resend> {
+async fn plan(
+    shared: &Shared,
+    caller: &Caller,
+    which: &Which,
+    group: ConsumerGroupName,
+) -> Result<Resend> {
     let (pods, scope) = brokers(shared, caller, which).await?;
     Ok(
         on_own_thread(move || async move { Resend::plan(&pods, &scope, &group.0, false).await })
@@ -171,8 +176,8 @@ async fn plan(shared: &Shared, caller: &Caller, which: &Which, group: Group) -> 
 pub(crate) async fn preview(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Asked(asked): Asked<OfGroup>,
+    PathParameters(which): PathParameters<Which>,
+    QueryParameters(asked): QueryParameters<OfGroup>,
 ) -> Result<Json<Value>> {
     Ok(Json(json!(
         plan(&shared, &caller, &which, asked.group).await?.preview()
@@ -183,8 +188,8 @@ pub(crate) async fn preview(
 pub(crate) async fn resend(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
-    Given(ResendRequest { group, queues }): Given<ResendRequest>,
+    PathParameters(which): PathParameters<Which>,
+    JsonBody(ResendRequest { group, queues }): JsonBody<ResendRequest>,
 ) -> Result<Json<StartedResend>> {
     let plan = plan(&shared, &caller, &which, group)
         .await?
@@ -205,7 +210,8 @@ pub(crate) async fn resend(
             "queues: none of these dead letters is waiting; get a new preview",
         ));
     }
-    // An incident must not wait for the permission to create Events.
+    // A failure to create the Event is only a warning, so that a missing permission does not block
+    // a resend during an incident.
     let warning = preview
         .record(&api, &place)
         .await

@@ -9,9 +9,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::caller::Caller;
-use crate::cluster::Asking;
+use crate::cluster::CallerApi;
 use crate::problem::Result;
-use crate::request::{Asked, At, Label};
+use crate::request::{Label, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// Filters releases.
@@ -49,13 +49,15 @@ impl Which {
 pub async fn releases(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(asked): Asked<Where>,
+    QueryParameters(asked): QueryParameters<Where>,
 ) -> Result<Json<Releases>> {
     let api = shared.cluster().asked_by(&caller);
     if let Some(namespace) = &asked.namespace {
-        return found(&api, Some(namespace.as_str())).await.map(sorted);
+        return find_releases(&api, Some(namespace.as_str()))
+            .await
+            .map(sorted);
     }
-    match found(&api, None).await {
+    match find_releases(&api, None).await {
         Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
         everything => return everything.map(sorted),
     }
@@ -68,7 +70,7 @@ pub async fn releases(
     namespaces.dedup();
     let looks = namespaces
         .iter()
-        .map(|namespace| found(&api, Some(namespace)));
+        .map(|namespace| find_releases(&api, Some(namespace)));
     let answers = futures::future::join_all(looks).await;
     let mut all = Releases {
         releases: Vec::new(),
@@ -107,7 +109,7 @@ fn sorted(mut found: Releases) -> Json<Releases> {
     Json(found)
 }
 
-async fn found(api: &Asking<'_>, namespace: Option<&str>) -> Result<Releases> {
+async fn find_releases(api: &CallerApi<'_>, namespace: Option<&str>) -> Result<Releases> {
     let found = midships_questions_releases::releases(api, namespace).await;
     Ok(found?)
 }
@@ -119,7 +121,7 @@ async fn found(api: &Asking<'_>, namespace: Option<&str>) -> Result<Releases> {
 pub async fn release(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<Json<Details>> {
     let api = shared.cluster().asked_by(&caller);
     let details = midships_questions_releases::details(&api, &which.place()).await?;

@@ -16,7 +16,7 @@ use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Label};
+use crate::request::{Label, PathParameters};
 use crate::state::Shared;
 
 /// The suffix of the files that the kubelet has compressed.
@@ -39,6 +39,11 @@ impl Rotated {
     /// Whether the node has compressed it.
     fn is_compressed(&self) -> bool {
         self.0.strip_suffix(COMPRESSED).is_some()
+    }
+
+    /// The container's restart count, which starts the name.
+    fn restart_count(&self) -> Option<u32> {
+        self.0.split_once('.')?.0.parse().ok()
     }
 
     fn is_good(text: &str) -> bool {
@@ -84,7 +89,7 @@ impl JsonSchema for Rotated {
 
 /// Identifies the directory of a container's log files on its node.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Source {
+pub struct LogDirectory {
     /// The name of the node that runs the pod.
     pub node: String,
     /// The pod's namespace.
@@ -97,7 +102,10 @@ pub struct Source {
     pub container: String,
 }
 
-impl Source {
+// Keeps the released name available.
+pub use self::LogDirectory as Source;
+
+impl LogDirectory {
     /// Requests a file in the container's log directory through the node proxy. An empty `file` lists the directory.
     async fn ask(&self, cluster: &Cluster, caller: &Caller, file: &str) -> Result<Response<Body>> {
         let Self {
@@ -127,11 +135,7 @@ impl Source {
             Err(problem) if problem.status == 404 => return Ok(Vec::new()),
             Err(problem) => return Err(problem),
         };
-        // The kubelet returns an HTML list of links, with the file names in quotes.
-        let names = listed.split('"').map(str::to_owned);
-        let mut files: Vec<_> = names.filter_map(|name| name.try_into().ok()).collect();
-        files.sort_unstable();
-        Ok(files)
+        Ok(parse_listing(&listed))
     }
 
     /// Streams a rotated log file as it is stored on the node.
@@ -148,6 +152,16 @@ impl Source {
     }
 }
 
+/// Extracts the rotated files from the kubelet's listing of a log directory, oldest first.
+fn parse_listing(listing: &str) -> Vec<Rotated> {
+    // The kubelet returns an HTML list of links, with the file names in quotes.
+    let names = listing.split('"').map(str::to_owned);
+    let mut files: Vec<Rotated> = names.filter_map(|name| name.try_into().ok()).collect();
+    // Compare restart counts as numbers: as text, 10 would precede 9. Timestamps have a fixed width.
+    files.sort_by_cached_key(|file| (file.restart_count(), file.clone()));
+    files
+}
+
 /// Selects a container.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Of {
@@ -158,7 +172,7 @@ pub struct Of {
 }
 
 impl Of {
-    async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<Source> {
+    async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<LogDirectory> {
         let found = self.whose.find(cluster, caller).await?;
         let Whose { namespace, pod } = self.whose;
         let node = found.spec.and_then(|spec| spec.node_name);
@@ -167,7 +181,7 @@ impl Of {
                 "pod {pod} is not scheduled to a node yet"
             )));
         };
-        Ok(Source {
+        Ok(LogDirectory {
             node,
             namespace: namespace.to_string(),
             pod: pod.to_string(),
@@ -191,7 +205,7 @@ pub struct RotatedLogs {
 pub async fn list(
     State(shared): State<Shared>,
     caller: Caller,
-    At(of): At<Of>,
+    PathParameters(of): PathParameters<Of>,
 ) -> Result<Json<RotatedLogs>> {
     let source = of.source(shared.cluster(), &caller).await?;
     let files = source.files(shared.cluster(), &caller).await?;
@@ -214,7 +228,7 @@ pub struct Which {
 pub async fn log(
     State(shared): State<Shared>,
     caller: Caller,
-    At(which): At<Which>,
+    PathParameters(which): PathParameters<Which>,
 ) -> Result<axum::response::Response> {
     let source = which.of.source(shared.cluster(), &caller).await?;
     let answer = source.read(shared.cluster(), &caller, &which.log).await?;
@@ -230,6 +244,26 @@ pub async fn log(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn files_are_sorted_by_restart_count_and_then_by_time() {
+        let listing = r#"<pre>
+<a href="10.log">10.log</a>
+<a href="10.log.20261223-150000">10.log.20261223-150000</a>
+<a href="10.log.20261223-140000.gz">10.log.20261223-140000.gz</a>
+<a href="9.log.20261223-130000.gz">9.log.20261223-130000.gz</a>
+</pre>"#;
+        let files = parse_listing(listing);
+        let names: Vec<&str> = files.iter().map(Rotated::as_str).collect();
+        assert_eq!(
+            names,
+            [
+                "9.log.20261223-130000.gz",
+                "10.log.20261223-140000.gz",
+                "10.log.20261223-150000",
+            ]
+        );
+    }
 
     #[test]
     fn only_names_that_nodes_give_are_names() {

@@ -22,14 +22,14 @@ use crate::caller::Caller;
 use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
-use crate::floods::{self, Rates};
-use crate::looks::Looks;
-use crate::metrics::Measures;
+use crate::floods::{self, ClientRateLimiter};
+use crate::looks::PollCache;
+use crate::metrics::ServerMetrics;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
-use crate::state::{Common, Parts, Policies};
-pub use crate::state::{Shared, Watcher};
+use crate::state::{ClusterState, GlobalState, Policies};
+pub use crate::state::{Shared, StreamPermit, StreamPermit as Watcher};
 use crate::{listener, measures, page};
 
 /// The default security headers: browsers must not load resources for a response, frame it, sniff its type or cache it.
@@ -44,7 +44,8 @@ const SECURITY: [(HeaderName, &str); 5] = [
     (header::CACHE_CONTROL, "no-store"),
 ];
 
-// Here rather than in `state`, because it describes the endpoints, whose handlers use the state.
+// This constructor is not in `state.rs`, to avoid an import cycle: it builds the API description
+// from the endpoints, whose handlers use the state.
 impl Shared {
     /// Builds the shared state for the console's own cluster.
     ///
@@ -64,17 +65,17 @@ impl Shared {
             .map_err(|error| format!("invalid tokenHeader `{header}`: {error}"))?;
         let description = description().map_err(|error| error.to_string())?;
         let watchers = Arc::new(Semaphore::new(configuration.limits.watchers));
-        Ok(Self(Arc::new(Parts {
+        Ok(Self(Arc::new(ClusterState {
             prometheus: Prometheus::new(&configuration.prometheus)?,
             cluster,
-            looks: Looks::default(),
+            looks: PollCache::default(),
             sign_in: None,
             fleet: Vec::new(),
-            common: Arc::new(Common {
+            common: Arc::new(GlobalState {
                 configuration,
                 catalogue,
                 policies,
-                measures: Measures::default(),
+                measures: ServerMetrics::default(),
                 watchers,
                 forwarded_token,
                 description: Bytes::from(description),
@@ -173,7 +174,7 @@ pub fn application(shared: Shared) -> Router {
         let nested = Router::new().nest(&prefix, router);
         nested.route(&format!("{prefix}/"), get(page::index))
     };
-    let rates = Arc::new(Rates::new(limits.requests_per_second));
+    let rates = Arc::new(ClientRateLimiter::new(limits.requests_per_second));
     let router = router
         // The routes below are exempt from rate limiting, because probes may share their address with a client that is being
         // limited.
@@ -185,7 +186,7 @@ pub fn application(shared: Shared) -> Router {
         .layer(time)
         .layer(axum::middleware::map_response_with_state(
             shared.clone(),
-            limit_told,
+            explain_limit,
         ))
         .layer(axum::middleware::from_fn_with_state(
             shared.clone(),
@@ -207,10 +208,10 @@ pub(crate) fn with_security_headers(mut router: Router) -> Router {
 }
 
 /// Replaces the plain responses of the timeout and body limit layers with a problem document that names the limit.
-async fn limit_told(State(shared): State<Shared>, response: Response) -> Response {
+async fn explain_limit(State(shared): State<Shared>, response: Response) -> Response {
     let limits = &shared.configuration().limits;
     let detail = match response.status() {
-        _ if Problem::is_told_by(&response) => return response,
+        _ if Problem::is_problem_response(&response) => return response,
         StatusCode::GATEWAY_TIMEOUT => format!(
             "the request timed out after {} s (`console.limits.requestSeconds`); the action may have started, so check the \
              release before retrying",

@@ -23,7 +23,7 @@ use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::live::ADMISSION;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Label, Name};
+use crate::request::{Label, Name, PathParameters, QueryParameters};
 use crate::state::Shared;
 
 /// The WebSocket subprotocol.
@@ -34,7 +34,7 @@ const SHELL: [&str; 3] = [
     "-c",
     "export TERM=xterm; command -v bash >/dev/null && exec bash; exec sh",
 ];
-/// The page splits longer input.
+/// The size limit of a WebSocket message from the browser. The page splits longer input.
 const MAX_MESSAGE_BYTES: usize = 64 << 10;
 
 /// Selects a pod of a release.
@@ -70,8 +70,8 @@ pub(crate) struct TerminalAccess {
 pub(crate) async fn open(
     State(shared): State<Shared>,
     caller: Caller,
-    At(target): At<Target>,
-    Asked(options): Asked<Options>,
+    PathParameters(target): PathParameters<Target>,
+    QueryParameters(options): QueryParameters<Options>,
     request: Request,
 ) -> Result<Response> {
     let (mut parts, _) = request.into_parts();

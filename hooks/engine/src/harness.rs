@@ -20,8 +20,8 @@ use crate::lease;
 use crate::report::{Outcome, Report};
 use crate::runner;
 use crate::simulation::{
-    BEGINNING, Fault, Ground, Interaction, Obstacle, Shared, SimulatedWorld, Simulation, Spot,
-    Touch, Turnstile, locked,
+    BEGINNING, DirectedStep, Fault, Interaction, InteractionKind, PermanentFault, SharedState,
+    SharedStateHandle, SimulatedWorld, Simulation, ThreadScheduler, locked,
 };
 use crate::step::{Direction, Operation, Step};
 use crate::world::Interrupted;
@@ -114,7 +114,7 @@ const KINDS: [(Kind, &str); 13] = [
 
 /// The number of cases that ran, by step, direction and kind.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Counts {
+pub struct CaseCounts {
     /// The scenario's name.
     pub name: String,
     /// The steps of the plan, in order.
@@ -127,7 +127,10 @@ pub struct Counts {
     pub runs: usize,
 }
 
-impl Counts {
+/// The former name of [`CaseCounts`].
+pub use self::CaseCounts as Counts;
+
+impl CaseCounts {
     /// The total number of cases, including interleaved schedules.
     #[must_use]
     pub fn total(&self) -> usize {
@@ -141,7 +144,7 @@ impl Counts {
         self.cases.get(&key).copied().unwrap_or(0)
     }
 
-    fn count(&mut self, spot: Option<Spot>, kind: Kind) {
+    fn count(&mut self, spot: Option<DirectedStep>, kind: Kind) {
         let (step, undoing) = match spot {
             Some((direction, step)) => (Some(step), direction == Direction::Undoing),
             None => (None, false),
@@ -150,7 +153,7 @@ impl Counts {
     }
 }
 
-impl fmt::Display for Counts {
+impl fmt::Display for CaseCounts {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (total, runs) = (self.total(), self.runs);
         writeln!(
@@ -235,7 +238,7 @@ impl std::error::Error for Failure {}
 ///
 /// # Errors
 /// Returns the first failed case, or the steps that had no case of some kind.
-pub fn exercise<S, O>(scenario: Scenario<'_, S, O>) -> Result<Counts, Failure>
+pub fn exercise<S, O>(scenario: Scenario<'_, S, O>) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -248,7 +251,7 @@ where
 
 /// How a case must end.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Expected {
+enum ExpectedOutcome {
     Done,
     Unwound,
     /// Either `Done` or `Unwound`, with the matching fingerprint.
@@ -259,7 +262,7 @@ enum Expected {
 #[derive(Clone, Debug)]
 struct Case {
     name: String,
-    obstacles: Vec<(Spot, Obstacle)>,
+    obstacles: Vec<(DirectedStep, PermanentFault)>,
     fault: Option<(usize, Fault)>,
     /// If set, only this many requests of the faulted command take effect.
     cut: Option<usize>,
@@ -267,19 +270,19 @@ struct Case {
     unaided: bool,
     /// Whether the faulted runner must stop.
     stops: bool,
-    expected: Expected,
+    expected: ExpectedOutcome,
 }
 
 /// The result and the trace of a case's first runner.
-struct Played {
+struct CaseResult {
     first: Result<Outcome, Interrupted>,
     trace: Vec<Interaction>,
 }
 
 /// One way to make a plan fail and roll back, with the interactions of that run.
-struct Family {
+struct RollbackRun {
     name: String,
-    obstacles: Vec<(Spot, Obstacle)>,
+    obstacles: Vec<(DirectedStep, PermanentFault)>,
     /// The step that fails.
     step: usize,
     /// Whether this is the step's first failure mode that ended in a rollback.
@@ -290,12 +293,12 @@ struct Family {
     trace: Vec<Interaction>,
 }
 
-impl Family {
+impl RollbackRun {
     /// Whether undoing the failed step runs any command.
     fn acts(&self) -> bool {
         let undoing = Some((Direction::Undoing, self.step));
         self.trace.iter().any(|interaction| {
-            interaction.spot == undoing && matches!(interaction.touch, Touch::Perform)
+            interaction.spot == undoing && matches!(interaction.touch, InteractionKind::Perform)
         })
     }
 }
@@ -309,9 +312,9 @@ struct Harness<'a, S, O> {
     single_fault: Option<usize>,
     /// The number of requests of each command in the last run without a fault.
     requests: BTreeMap<usize, usize>,
-    counts: Counts,
+    counts: CaseCounts,
     /// The number of cases encountered so far, including those that sampling skipped.
-    met: BTreeMap<(Option<Spot>, Kind), u64>,
+    met: BTreeMap<(Option<DirectedStep>, Kind), u64>,
     /// How many simulated milliseconds a run may take.
     budget: u64,
     /// The steps that performed a command, by direction.
@@ -330,9 +333,9 @@ where
 {
     fn new(scenario: Scenario<'a, S, O>) -> Self {
         let only = scenario.only.clone().or_else(|| std::env::var(ONLY).ok());
-        let counts = Counts {
+        let counts = CaseCounts {
             name: scenario.name.to_owned(),
-            ..Counts::default()
+            ..CaseCounts::default()
         };
         Self {
             single_fault: None,
@@ -351,21 +354,27 @@ where
     }
 
     fn exercise(&mut self) -> Result<(), Failure> {
-        let trace = self.undisturbed()?;
+        let trace = self.run_without_faults()?;
         self.note_acting(&trace);
         for (at, interaction) in trace.iter().enumerate() {
-            if !is_amid_a_wait(&trace, at) {
-                self.disturb("", &[], at, interaction, Expected::Done)?;
+            if !is_within_wait(&trace, at) {
+                self.inject_faults("", &[], at, interaction, ExpectedOutcome::Done)?;
             }
         }
         let families = self.families(&trace)?;
         for family in &families {
             self.note_acting(&family.trace);
             for (at, interaction) in family.trace.iter().enumerate() {
-                if self.is_worth(family, interaction) && !is_amid_a_wait(&family.trace, at) {
+                if self.adds_coverage(family, interaction) && !is_within_wait(&family.trace, at) {
                     let prefix = format!("{}:", family.name);
                     let obstacles = &family.obstacles;
-                    self.disturb(&prefix, obstacles, at, interaction, Expected::Unwound)?;
+                    self.inject_faults(
+                        &prefix,
+                        obstacles,
+                        at,
+                        interaction,
+                        ExpectedOutcome::Unwound,
+                    )?;
                 }
             }
         }
@@ -387,13 +396,13 @@ where
         Ok(())
     }
 
-    fn fresh(&self) -> Shared<S> {
-        Arc::new(Mutex::new(Ground::new(self.scenario.start.clone())))
+    fn fresh(&self) -> SharedStateHandle<S> {
+        Arc::new(Mutex::new(SharedState::new(self.scenario.start.clone())))
     }
 
     /// Runs without faults to record the plan and the final state, and checks that a second run
     /// changes nothing.
-    fn undisturbed(&mut self) -> Result<Vec<Interaction>, Failure> {
+    fn run_without_faults(&mut self) -> Result<Vec<Interaction>, Failure> {
         const CASE: &str = "undisturbed";
         let ground = self.fresh();
         self.start = locked(&ground).simulation.fingerprint();
@@ -422,7 +431,7 @@ where
         }
         self.learn_plan(&ground);
         self.end = locked(&ground).simulation.fingerprint();
-        self.verify(CASE, &ground, Expected::Done, &outcome, &reports)?;
+        self.verify(CASE, &ground, ExpectedOutcome::Done, &outcome, &reports)?;
         if self.end == self.start {
             let why = "the fingerprint is the same at the start and at the end";
             return Err(self.failure(CASE, why, &ground, &reports));
@@ -446,7 +455,7 @@ where
         Ok(trace)
     }
 
-    fn learn_plan(&mut self, ground: &Shared<S>) {
+    fn learn_plan(&mut self, ground: &SharedStateHandle<S>) {
         self.counts.steps.clone_from(&locked(ground).plan);
         // The journal keeps only a summary of a closed plan, so plan again to get the steps.
         let fresh = self.fresh();
@@ -455,7 +464,7 @@ where
         let survey = self.scenario.operation.limits();
         let mut seconds = survey.seconds;
         if let Ok(runner::Preview {
-            planning: crate::step::Planning::Steps(steps),
+            planning: crate::step::PlanningOutcome::Steps(steps),
             ..
         }) = planned
         {
@@ -473,7 +482,7 @@ where
 
     fn note_acting(&mut self, trace: &[Interaction]) {
         for interaction in trace {
-            if let (Touch::Perform, Some((direction, step))) =
+            if let (InteractionKind::Perform, Some((direction, step))) =
                 (&interaction.touch, interaction.spot)
             {
                 self.acting.insert((direction == Direction::Undoing, step));
@@ -482,22 +491,25 @@ where
     }
 
     /// Makes each step fail in every possible way, and collects the runs that rolled back.
-    fn families(&mut self, undisturbed: &[Interaction]) -> Result<Vec<Family>, Failure> {
+    fn families(&mut self, undisturbed: &[Interaction]) -> Result<Vec<RollbackRun>, Failure> {
         let mut families = Vec::new();
         for step in 0..self.counts.steps.len() {
             let performed = undisturbed
                 .iter()
                 .filter(|interaction| {
-                    interaction.touch == Touch::Perform
+                    interaction.touch == InteractionKind::Perform
                         && interaction.spot == Some((Direction::Doing, step))
                 })
                 .count();
             let last = performed.saturating_sub(1);
             let mut after = 0;
-            let mut ways = vec![("blind".to_owned(), Obstacle::Blind)];
+            let mut ways = vec![("blind".to_owned(), PermanentFault::Blind)];
             if self.acting.contains(&(false, step)) {
-                ways.push(("blind-after-act".to_owned(), Obstacle::BlindAfterAct));
-                ways.push(("declined-after-0".to_owned(), Obstacle::Declined { after }));
+                ways.push(("blind-after-act".to_owned(), PermanentFault::BlindAfterAct));
+                ways.push((
+                    "declined-after-0".to_owned(),
+                    PermanentFault::Declined { after },
+                ));
             }
             let mut next = 0;
             while let Some((way, obstacle)) = ways.get(next).cloned() {
@@ -506,7 +518,7 @@ where
                 let obstacles = vec![((Direction::Doing, step), obstacle)];
                 let reached = self.obstruct(step, name, obstacles, &mut families)?;
                 // Let more commands through each time, until the step no longer fails.
-                if let (Obstacle::Declined { .. }, true) = (obstacle, reached) {
+                if let (PermanentFault::Declined { .. }, true) = (obstacle, reached) {
                     after = if self.every {
                         after + 1
                     } else {
@@ -514,12 +526,12 @@ where
                     };
                     ways.push((
                         format!("declined-after-{after}"),
-                        Obstacle::Declined { after },
+                        PermanentFault::Declined { after },
                     ));
                 }
             }
             let own = families.iter_mut().filter(|family| family.step == step);
-            let mut own: Vec<&mut Family> = own.collect();
+            let mut own: Vec<&mut RollbackRun> = own.collect();
             if let Some(last) = own.last_mut() {
                 last.telling = true;
             }
@@ -536,8 +548,8 @@ where
         &mut self,
         step: usize,
         name: String,
-        obstacles: Vec<(Spot, Obstacle)>,
-        families: &mut Vec<Family>,
+        obstacles: Vec<(DirectedStep, PermanentFault)>,
+        families: &mut Vec<RollbackRun>,
     ) -> Result<bool, Failure> {
         let case = Case {
             name: name.clone(),
@@ -546,7 +558,7 @@ where
             cut: None,
             unaided: true,
             stops: false,
-            expected: Expected::Settled,
+            expected: ExpectedOutcome::Settled,
         };
         // Run this even if another case is selected, because that case may need the trace.
         let played = self.play(&case)?;
@@ -556,7 +568,7 @@ where
                 .count(Some((Direction::Doing, step)), Kind::Failure);
         }
         if matches!(played.first, Ok(Outcome::Unwound(_))) {
-            families.push(Family {
+            families.push(RollbackRun {
                 name,
                 obstacles,
                 step,
@@ -574,7 +586,7 @@ where
     /// its own first and last failure modes and the first whose undo runs commands. It is also
     /// tested under the first failure mode of the next step and of the last undoable step. The
     /// other failure modes run only without a fault.
-    fn is_worth(&self, family: &Family, interaction: &Interaction) -> bool {
+    fn adds_coverage(&self, family: &RollbackRun, interaction: &Interaction) -> bool {
         match interaction.spot {
             Some((Direction::Undoing, step)) => {
                 let is_own = family.step <= step && (family.first || family.telling);
@@ -582,40 +594,42 @@ where
                 is_own || family.first && is_other
             }
             Some((Direction::Doing, _)) => match &interaction.touch {
-                Touch::WriteEvents(events) => events
+                InteractionKind::WriteEvents(events) => events
                     .iter()
                     .any(|event| matches!(event, Event::Failed { .. })),
                 _ => false,
             },
-            None => interaction.touch == Touch::WriteClosed,
+            None => interaction.touch == InteractionKind::WriteClosed,
         }
     }
 
     /// Injects each applicable fault at one interaction.
-    fn disturb(
+    fn inject_faults(
         &mut self,
         prefix: &str,
-        obstacles: &[(Spot, Obstacle)],
+        obstacles: &[(DirectedStep, PermanentFault)],
         at: usize,
         interaction: &Interaction,
-        expected: Expected,
+        expected: ExpectedOutcome,
     ) -> Result<(), Failure> {
         let touch = &interaction.touch;
         let mut faults: Vec<(Kind, Fault)> = Vec::new();
         match touch {
             // A stale response is a fault only if it differs from the current one.
-            Touch::Ask(differing) => {
+            InteractionKind::Ask(differing) => {
                 faults.extend(
                     differing
                         .iter()
                         .map(|query| (Kind::Stale, Fault::Stale(*query))),
                 );
             }
-            Touch::ReadJournal | Touch::ReadLease => faults.push((Kind::Stale, Fault::Stale(0))),
+            InteractionKind::ReadJournal | InteractionKind::ReadLease => {
+                faults.push((Kind::Stale, Fault::Stale(0)))
+            }
             write => {
                 let (before, after) = crash_kinds(write);
                 faults.extend([(before, Fault::CrashBefore), (after, Fault::CrashAfter)]);
-                if *write == Touch::Perform {
+                if *write == InteractionKind::Perform {
                     faults.push((Kind::Repeated, Fault::Repeated));
                 }
                 faults.extend([
@@ -642,9 +656,9 @@ where
             let name = format!("{prefix}{at}:{fault:?}{suffix}");
             // If another runner rolled the plan back, or the crash came just after the rollback, a
             // new plan follows. The changes kept from the first plan may get it past the obstacle.
-            let begins_anew = kind == Kind::Overtaken || *touch == Touch::WriteClosed;
+            let begins_anew = kind == Kind::Overtaken || *touch == InteractionKind::WriteClosed;
             let expected = if kind == Kind::Stale || begins_anew {
-                Expected::Settled
+                ExpectedOutcome::Settled
             } else {
                 expected
             };
@@ -657,13 +671,13 @@ where
                 unaided: matches!(
                     fault,
                     Fault::Repeated | Fault::AnswerLost | Fault::RequestLost
-                ) || (refused && *touch == Touch::Perform),
+                ) || (refused && *touch == InteractionKind::Perform),
                 stops: match touch {
                     _ if matches!(fault, Fault::CrashBefore | Fault::CrashAfter) => {
-                        *touch != Touch::ReleaseLease
+                        *touch != InteractionKind::ReleaseLease
                     }
-                    Touch::Perform | Touch::ReleaseLease => false,
-                    Touch::TakeLease => fault == Fault::Forbidden,
+                    InteractionKind::Perform | InteractionKind::ReleaseLease => false,
+                    InteractionKind::TakeLease => fault == Fault::Forbidden,
                     _ => refused,
                 },
                 expected,
@@ -681,7 +695,7 @@ where
     }
 
     /// Counts a case, and returns whether sampling and the name filter select it.
-    fn is_wanted(&mut self, spot: Option<Spot>, kind: Kind, name: &str) -> bool {
+    fn is_wanted(&mut self, spot: Option<DirectedStep>, kind: Kind, name: &str) -> bool {
         let met = self.met.entry((spot, kind)).or_default();
         *met += 1;
         let is_next = self.every || *met % SHARE == 1;
@@ -693,7 +707,7 @@ where
     }
 
     /// Runs a case to its outcome and verifies the result.
-    fn play(&mut self, case: &Case) -> Result<Played, Failure> {
+    fn play(&mut self, case: &Case) -> Result<CaseResult, Failure> {
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
         let operation = self.scenario.operation;
@@ -736,7 +750,7 @@ where
         }
         let outcome = self.finish(case, &ground, first.clone(), &mut reports);
         self.verify(&case.name, &ground, case.expected, &outcome, &reports)?;
-        Ok(Played { first, trace })
+        Ok(CaseResult { first, trace })
     }
 
     /// Starts fresh runners until one reaches an outcome. A stuck plan is retried with the
@@ -744,7 +758,7 @@ where
     fn finish(
         &mut self,
         case: &Case,
-        ground: &Shared<S>,
+        ground: &SharedStateHandle<S>,
         first: Result<Outcome, Interrupted>,
         reports: &mut Vec<Report>,
     ) -> Result<Outcome, Interrupted> {
@@ -762,7 +776,8 @@ where
             outcome = runner::run(&mut world, self.scenario.operation, &name);
             self.counts.runs += 1;
             reports.extend(world.reports);
-            if matches!(case.expected, Expected::Done) && locked(ground).violation.is_some() {
+            if matches!(case.expected, ExpectedOutcome::Done) && locked(ground).violation.is_some()
+            {
                 break;
             }
         }
@@ -770,7 +785,7 @@ where
     }
 
     /// Makes each undo fail. The plan must get stuck, and the next run must roll it back.
-    fn undo_failures(&mut self, families: &[Family]) -> Result<(), Failure> {
+    fn undo_failures(&mut self, families: &[RollbackRun]) -> Result<(), Failure> {
         for family in families {
             let undone: BTreeSet<usize> = family
                 .trace
@@ -783,9 +798,9 @@ where
             for step in undone {
                 let spot = (Direction::Undoing, step);
                 for (way, obstacle) in [
-                    ("blind", Obstacle::Blind),
-                    ("blind-after-act", Obstacle::BlindAfterAct),
-                    ("declined", Obstacle::Declined { after: 0 }),
+                    ("blind", PermanentFault::Blind),
+                    ("blind-after-act", PermanentFault::BlindAfterAct),
+                    ("declined", PermanentFault::Declined { after: 0 }),
                 ] {
                     let mut obstacles = family.obstacles.clone();
                     obstacles.push((spot, obstacle));
@@ -796,7 +811,7 @@ where
                         cut: None,
                         unaided: true,
                         stops: false,
-                        expected: Expected::Unwound,
+                        expected: ExpectedOutcome::Unwound,
                     };
                     if self.is_wanted(Some(spot), Kind::Failure, &case.name) {
                         let played = self.play(&case)?;
@@ -811,7 +826,7 @@ where
     }
 
     /// Runs two runners concurrently, in an order determined by `seed`.
-    fn interleave(&mut self, seed: u64, family: Option<&Family>) -> Result<(), Failure> {
+    fn interleave(&mut self, seed: u64, family: Option<&RollbackRun>) -> Result<(), Failure> {
         let name = format!("interleaved:{seed}");
         if !self.is_named(&name) {
             return Ok(());
@@ -826,14 +841,14 @@ where
             unaided: false,
             stops: false,
             expected: if family.is_some() {
-                Expected::Settled
+                ExpectedOutcome::Settled
             } else {
-                Expected::Done
+                ExpectedOutcome::Done
             },
         };
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
-        let turnstile = Arc::new(Turnstile::new(seed, 2));
+        let turnstile = Arc::new(ThreadScheduler::new(seed, 2));
         let operation = self.scenario.operation;
         let runs: Vec<(Result<Outcome, Interrupted>, Vec<Report>)> = std::thread::scope(|scope| {
             let threads: Vec<_> = ["one", "two"]
@@ -842,7 +857,7 @@ where
                 .map(|(place, name)| {
                     let (ground, turnstile) = (&ground, &turnstile);
                     scope.spawn(move || {
-                        let leaving = Leaving {
+                        let leaving = TurnstileGuard {
                             turnstile,
                             place,
                             ground,
@@ -882,8 +897,8 @@ where
     fn verify(
         &self,
         case: &str,
-        ground: &Shared<S>,
-        expected: Expected,
+        ground: &SharedStateHandle<S>,
+        expected: ExpectedOutcome,
         outcome: &Result<Outcome, Interrupted>,
         reports: &[Report],
     ) -> Result<(), Failure> {
@@ -902,8 +917,8 @@ where
             return failed(&violation);
         }
         let (ends, is_expected) = match outcome {
-            Ok(Outcome::Done { .. }) => (&self.end, expected != Expected::Unwound),
-            Ok(Outcome::Unwound(_)) => (&self.start, expected != Expected::Done),
+            Ok(Outcome::Done { .. }) => (&self.end, expected != ExpectedOutcome::Unwound),
+            Ok(Outcome::Unwound(_)) => (&self.start, expected != ExpectedOutcome::Done),
             _ => (&self.end, false),
         };
         if !is_expected {
@@ -926,7 +941,13 @@ where
         Ok(())
     }
 
-    fn failure(&self, case: &str, why: &str, ground: &Shared<S>, reports: &[Report]) -> Failure {
+    fn failure(
+        &self,
+        case: &str,
+        why: &str,
+        ground: &SharedStateHandle<S>,
+        reports: &[Report],
+    ) -> Failure {
         Failure {
             scenario: self.scenario.name.to_owned(),
             case: case.to_owned(),
@@ -1013,23 +1034,25 @@ where
 
 /// Whether an interaction is a lease renewal or progress note between two identical ones of the
 /// same step. A fault there tests nothing that the first and the last do not.
-fn is_amid_a_wait(trace: &[Interaction], at: usize) -> bool {
+fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
     let Some((before, rest)) = trace.split_at_checked(at) else {
         return false;
     };
     let Some((this, after)) = rest.split_first() else {
         return false;
     };
-    matches!(this.touch, Touch::RenewLease | Touch::WriteNote)
-        && before.contains(this)
+    matches!(
+        this.touch,
+        InteractionKind::RenewLease | InteractionKind::WriteNote
+    ) && before.contains(this)
         && after.contains(this)
 }
 
 /// The kinds under which a crash before and a crash after this write are counted.
-fn crash_kinds(write: &Touch) -> (Kind, Kind) {
+fn crash_kinds(write: &InteractionKind) -> (Kind, Kind) {
     match write {
-        Touch::Perform => (Kind::CrashAfterIntent, Kind::CrashAfterAct),
-        Touch::WriteEvents(events) => {
+        InteractionKind::Perform => (Kind::CrashAfterIntent, Kind::CrashAfterAct),
+        InteractionKind::WriteEvents(events) => {
             let begins = matches!(
                 events.first(),
                 Some(Event::Started { .. } | Event::UndoStarted { .. })
@@ -1053,13 +1076,13 @@ fn crash_kinds(write: &Touch) -> (Kind, Kind) {
 
 /// Removes a runner from the turnstile when its thread ends or panics, so that the other runner
 /// does not wait forever.
-struct Leaving<'a, S: Simulation> {
-    turnstile: &'a Turnstile,
+struct TurnstileGuard<'a, S: Simulation> {
+    turnstile: &'a ThreadScheduler,
     place: usize,
-    ground: &'a Shared<S>,
+    ground: &'a SharedStateHandle<S>,
 }
 
-impl<S: Simulation> Drop for Leaving<'_, S> {
+impl<S: Simulation> Drop for TurnstileGuard<'_, S> {
     fn drop(&mut self) {
         self.turnstile.leave(self.place, self.ground);
     }

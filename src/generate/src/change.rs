@@ -1,4 +1,4 @@
-//! What a change of values takes, for the command and for those who show a form for an upgrade.
+//! Previews the effects of a values change, for `midships change` and for upgrade forms.
 
 use midships_model::change::{Change, Effect};
 use midships_model::risk::{Assessment, Risk};
@@ -8,26 +8,26 @@ use serde::Serialize;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu};
 
-use crate::validate::{self, Target, ValidateError};
+use crate::validate::{self, ValidateError, ValidationTarget};
 
-/// Why a change could not be told at all.
+/// An error that prevented a change from being previewed.
 #[derive(Debug, Snafu)]
 pub enum ChangeError {
-    /// Values cannot be checked.
+    /// The values could not be validated.
     #[snafu(display("{source}"))]
     Validate {
-        /// Why.
+        /// The underlying error.
         source: ValidateError,
     },
 }
 
-/// Which of the two sets of values.
+/// Identifies the old or the new values of an upgrade.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Side {
-    /// The values of the release as it stands.
+    /// The release's current values.
     Old,
-    /// The values that it shall have.
+    /// The values to upgrade to.
     New,
 }
 
@@ -56,40 +56,45 @@ impl Changes {
     }
 }
 
-/// What became of the question.
+/// The result of previewing a change of values.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Answer {
-    /// The values make sense.
+pub enum ChangePreview {
+    /// Both sets of values are valid, and these are the effects of the upgrade.
     Changes(Changes),
-    /// Values of one side are refused, whatever changes.
+    /// The old or the new values are invalid, so the change was not assessed.
     Refused(Side, Vec<Finding>),
 }
 
-/// Tells what it takes to go from old values of a chart to new ones, both as in a values file.
+/// Previews the upgrade of a chart from `old` to `new`. Both are the text of a values file.
 ///
 /// # Errors
 /// When no chart has that name.
-pub fn change(chart: &str, old: &str, new: &str) -> Result<Answer, ChangeError> {
-    let target = Target::named(chart).context(ValidateSnafu)?;
+pub fn change(chart: &str, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
+    let target = ValidationTarget::named(chart).context(ValidateSnafu)?;
     between(&target, old, new)
 }
 
-/// Tells what it takes to go from old values to new ones. Fields that an offering sets are told of as those of its base chart.
+/// Previews the upgrade from `old` to `new` values. Fields that an offering sets are reported under
+/// their paths in the base chart.
 ///
 /// # Errors
-/// When the model is at fault.
-pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answer, ChangeError> {
+/// If the model has a bug.
+pub(crate) fn between(
+    target: &ValidationTarget<'_>,
+    old: &str,
+    new: &str,
+) -> Result<ChangePreview, ChangeError> {
     let mut sides = Vec::new();
     for (side, text) in [(Side::Old, old), (Side::New, new)] {
         let findings = validate::check(target, text, None).context(ValidateSnafu)?;
         if !findings.is_empty() {
-            return Ok(Answer::Refused(side, findings));
+            return Ok(ChangePreview::Refused(side, findings));
         }
-        sides.push(validate::laid_over(target.described(), text));
+        sides.push(validate::merged_with_defaults(target.described(), text));
     }
     let findings = validate::advisories::introduced(target, &target.complete(&sides[0]), new);
     if !findings.is_empty() {
-        return Ok(Answer::Refused(Side::New, findings));
+        return Ok(ChangePreview::Refused(Side::New, findings));
     }
     let (old, new) = (&sides[0], &sides[1]);
     let Assessment { changes, risks } = target.assess(target, old, new);
@@ -109,7 +114,7 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
             .model
             .estimate(&target.complete(new), &operations)
     };
-    Ok(Answer::Changes(Changes {
+    Ok(ChangePreview::Changes(Changes {
         changes,
         operations,
         timeout_seconds,
@@ -117,7 +122,7 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
     }))
 }
 
-/// A value on one line for people.
+/// Formats a value as one line of YAML, for display.
 #[must_use]
 pub fn shown(value: &Value) -> String {
     crate::yaml::scalar(value)
@@ -137,8 +142,8 @@ mod tests {
 
     fn told_of(chart: &str, old: &str, new: &str) -> String {
         match change(chart, old, new).unwrap() {
-            Answer::Refused(side, findings) => format!("{side:?}: {}", findings[0]),
-            Answer::Changes(changes) => {
+            ChangePreview::Refused(side, findings) => format!("{side:?}: {}", findings[0]),
+            ChangePreview::Changes(changes) => {
                 let mut told = String::new();
                 for change in &changes.changes {
                     let (old, new) = (shown(&change.old), shown(&change.new));

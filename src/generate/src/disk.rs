@@ -1,4 +1,4 @@
-//! The generated files of a checkout: compared with the model, or written.
+//! Compares the generated files with an output directory, or writes them there.
 
 mod inventory;
 mod tree;
@@ -14,7 +14,7 @@ use crate::chart::{self, outputs_for, outputs_of};
 use crate::portal::PortalForm;
 use crate::registry;
 use inventory::{Inventory, SHARED, digest, is_offering_template, owner_of};
-use tree::Tree;
+use tree::OutputDirectory;
 
 /// Why the files of a checkout could not be compared or written.
 #[derive(Debug, Snafu)]
@@ -22,48 +22,48 @@ pub enum DiskError {
     /// The files could not be generated.
     #[snafu(display("failed to generate: {source}"))]
     Generate {
-        /// Why.
+        /// The underlying error.
         source: chart::Error,
     },
-    /// There is no chart of that name.
+    /// No built-in chart has the requested name.
     #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     UnknownChart {
-        /// The name that was asked for.
+        /// The requested chart name.
         name: String,
     },
     /// A file could not be read, written or removed.
     #[snafu(display("failed to access `{}`: {source}", path.display()))]
     Access {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Files that midships did not write are in the way.
+    /// The output would overwrite files that midships did not write.
     #[snafu(display(
         "refusing to overwrite files that this command did not generate:\n  {}\nNothing was changed. Move them, choose another directory with --out, or pass --force to overwrite them.",
         paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join("\n  ")
     ))]
     Foreign {
-        /// The files.
+        /// The paths of the files that would be overwritten.
         paths: Vec<PathBuf>,
     },
 }
 
-impl From<tree::Failure> for DiskError {
-    fn from((path, source): tree::Failure) -> Self {
+impl From<tree::FileError> for DiskError {
+    fn from((path, source): tree::FileError) -> Self {
         Self::Access { path, source }
     }
 }
 
-/// A file of a checkout that is not as the model makes it.
+/// A file on disk that differs from the generated output.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Difference {
-    /// It does not exist.
+    /// The generated file does not exist on disk.
     Missing(String),
-    /// Its content differs.
+    /// The file on disk has different content.
     Changed(String),
-    /// Nothing makes it.
+    /// The file exists on disk but is not generated.
     Stray(String),
 }
 
@@ -85,7 +85,7 @@ pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskEr
     Ok(OutputPlan::for_charts(root, chart)?.differences())
 }
 
-/// Compares `charts/NAME` and `schemas/NAME.*` below a root with what they shall be.
+/// Compares `charts/NAME` and `schemas/NAME.*` below `root` with the `wanted` files.
 ///
 /// # Errors
 /// When the files cannot be read.
@@ -133,11 +133,12 @@ pub struct OutputPlan {
     pub edited: Vec<String>,
     /// Unedited generated files that are no longer generated.
     pub removed: Vec<String>,
-    /// Other people's files that Helm renders as part of a generated chart. They count as drift but are never removed.
+    /// Files that midships did not generate, but that Helm renders as part of a generated chart.
+    /// They count as drift but are never removed.
     pub kept: Vec<String>,
     /// The updated files that midships did not write.
     conflicts: Vec<String>,
-    tree: Tree,
+    tree: OutputDirectory,
     wanted: BTreeMap<String, Vec<u8>>,
     owners: BTreeSet<String>,
 }
@@ -168,7 +169,7 @@ impl OutputPlan {
                 outputs_of(entry, portal).context(GenerateSnafu)?,
             );
         }
-        let tree = Tree(root.to_owned());
+        let tree = OutputDirectory(root.to_owned());
         // Includes built-in charts that an earlier version generated and this one does not.
         let schemas = tree.entries("schemas")?;
         let owners = schemas.iter().filter_map(|path| Inventory::owner(path));
@@ -192,11 +193,15 @@ impl OutputPlan {
         chart: &str,
         wanted: BTreeMap<String, Vec<u8>>,
     ) -> Result<Self, DiskError> {
-        Self::new(Tree(root.to_owned()), [chart.to_owned()].into(), wanted)
+        Self::new(
+            OutputDirectory(root.to_owned()),
+            [chart.to_owned()].into(),
+            wanted,
+        )
     }
 
     fn new(
-        tree: Tree,
+        tree: OutputDirectory,
         mut owners: BTreeSet<String>,
         wanted: BTreeMap<String, Vec<u8>>,
     ) -> Result<Self, DiskError> {
@@ -248,7 +253,7 @@ impl OutputPlan {
         self.conflicts.clear();
     }
 
-    /// Makes the changes.
+    /// Writes and removes files as planned, and updates the inventories.
     ///
     /// # Errors
     /// Before any change, when a file that midships did not write is in the way; or when a file cannot be written.
@@ -347,7 +352,8 @@ impl OutputPlan {
                 intact.insert(path.clone());
             }
         }
-        // With no generated template left, this is somebody else's chart rather than an edited copy of ours.
+        // If no generated template is intact, this is an unrelated chart rather than an edited copy
+        // of the generated one.
         if !intact.iter().any(|path| path.contains("/templates/")) {
             inventory.files.retain(|path, _| intact.contains(path));
         }
@@ -378,7 +384,7 @@ impl OutputPlan {
     }
 }
 
-fn recorded(tree: &Tree, owner: &str) -> Result<Option<Inventory>, DiskError> {
+fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<Inventory>, DiskError> {
     Ok(tree
         .read(&Inventory::path(owner))?
         .and_then(|bytes| Inventory::parse(owner, &bytes)))

@@ -1,9 +1,38 @@
-//! Turns the model into charts and schemas: the same input gives the same bytes.
+//! Generates Helm charts, JSON Schemas and forms from the model, and validates users' values. The
+//! output is deterministic: the same input gives the same bytes.
 //!
-//! [`charts`] and [`outputs`] are pure; [`check`] and [`write`](write()) compare with and write to a checkout; [`validate`]
-//! checks a user's values with the same schema and the same rules that a chart carries. It hands out findings as data;
-//! [`render`] shows them to people and [`Report`] to programs. [`change`](change()) tells what it takes to go from some values
-//! to others.
+//! [`charts`] and [`outputs`] render in memory, and [`check`] and [`write`](write()) compare the
+//! result with a directory or write it there. [`validate`] checks values with the same schema and
+//! rules that a [`Chart`] contains, and returns a list of [`Finding`]s, which [`render`] formats
+//! for a terminal and [`Report`] as JSON. [`change`](change()) previews the effects of an upgrade.
+//! An [`Offering`] is a chart that exposes a subset of a built-in chart's fields.
+//!
+//! Start reading at `chart.rs`, which assembles a chart from its entry in `registry` and the
+//! sources in `templates`. For validation, start at `validate/mod.rs`.
+//!
+//! # Example
+//!
+//! Validate values for the `rabbitmq` chart, then preview a scale-out from three to five nodes:
+//!
+//! ```
+//! use midships_generate::{ChangePreview, change, validate};
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! // Invalid values are findings. An `Err` means an unknown chart or a bug.
+//! let findings = validate("rabbitmq", "replicas: 100", None)?;
+//! assert!(findings.iter().any(|finding| finding.path == "replicas"));
+//! assert!(validate("rabbitmq", "replicas: 5", None)?.is_empty());
+//!
+//! let ChangePreview::Changes(upgrade) = change("rabbitmq", "replicas: 3", "replicas: 5")? else {
+//!     return Err("the values are invalid".into());
+//! };
+//! assert!(upgrade.changes.iter().any(|field| field.path == "replicas"));
+//! assert_eq!(upgrade.refused(), 0);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # Where to make a change
 //!
 //! | To change | Edit |
 //! | --- | --- |
@@ -46,7 +75,9 @@ mod values_file;
 mod versions;
 mod yaml;
 
-pub use change::{Answer, ChangeError, Changes, Side, change, shown};
+/// The former name of [`ChangePreview`].
+pub use change::ChangePreview as Answer;
+pub use change::{ChangeError, ChangePreview, Changes, Side, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
 pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
@@ -55,8 +86,10 @@ pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
 pub use midships_model::risk::{Risk, RiskKind};
 pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
+/// The former name of [`OfferingReadResult`].
+pub use offering::OfferingReadResult as Reading;
 pub use offering::{
-    Comparison, Icon, NarrowedField, Offering, OfferingError, Reading, ReleaseUpgrade,
+    Comparison, Icon, NarrowedField, Offering, OfferingError, OfferingReadResult, ReleaseUpgrade,
     UpgradeOutcome, icon_of, offering_schema,
 };
 pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};

@@ -25,7 +25,7 @@ pub enum Portal {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct PortalForm {
-    /// The portal.
+    /// The portal that renders the form.
     pub portal: Portal,
     /// Whether the texts are in Chinese instead of English.
     pub is_chinese: bool,
@@ -33,8 +33,8 @@ pub struct PortalForm {
     pub is_full: bool,
 }
 
-/// What a portal's files are made from.
-pub(crate) struct Source<'a> {
+/// The inputs for generating a portal's form files.
+pub(crate) struct PortalFormInputs<'a> {
     /// The fields of the full form.
     pub full: &'a Description,
     /// The fields of the short form, if the chart has one.
@@ -93,7 +93,7 @@ impl PortalForm {
     /// Puts the form into the chart's `values.schema.json` or `questions.yaml`.
     pub(crate) fn apply(
         self,
-        source: &Source<'_>,
+        source: &PortalFormInputs<'_>,
         schema: &mut Value,
         texts: &mut BTreeMap<&str, String>,
     ) {
@@ -121,7 +121,7 @@ impl PortalForm {
             defaults: source.defaults,
             omitted: source.published,
         };
-        *schema = beside(schema.take(), form.schema());
+        *schema = combine_schemas(schema.take(), form.schema());
     }
 }
 
@@ -129,7 +129,7 @@ impl PortalForm {
 ///
 /// Draft-07 validators ignore the keys beside `$ref`, and renderers read them. A renderer that resolves the reference finds only
 /// an empty `if`, whose `then` the root overrides.
-fn beside(mut values: Value, mut form: Value) -> Value {
+fn combine_schemas(mut values: Value, mut form: Value) -> Value {
     let dialect = values
         .as_object_mut()
         .and_then(|root| root.shift_remove("$schema"));

@@ -1,4 +1,5 @@
-//! Renders template sources: minijinja with the delimiters `<% %>`, `<< >>` and `<# #>`, so that Helm's pass through.
+//! Renders template sources with minijinja. The delimiters are `<% %>`, `<< >>` and `<# #>`, so
+//! that Helm's `{{ }}` passes through.
 
 pub(crate) mod actions;
 mod fold;
@@ -13,13 +14,13 @@ use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
 
 pub(crate) use fold::tidy;
-use helpers::{Helpers, Use};
+use helpers::{HelperCall, Helpers};
 
-/// What named sources read: made once, and shared by all of them.
-pub(crate) struct Context(minijinja::Value);
+/// The variables of a chart's template sources, converted once and shared by all sources.
+pub(crate) struct RenderContext(minijinja::Value);
 
-impl Context {
-    /// Makes it of anything with members.
+impl RenderContext {
+    /// Converts a struct or map, whose members become the variables.
     pub(crate) fn of(members: impl Serialize) -> Self {
         Self(minijinja::Value::from(Serde(members)))
     }
@@ -72,7 +73,7 @@ impl Renderer {
             let (name, indent) = (format!("{chart}.{name}"), given.get("at")?);
             shared.include(
                 block,
-                Use {
+                HelperCall {
                     name,
                     topic,
                     comment,
@@ -106,13 +107,17 @@ impl Renderer {
     }
 
     /// Renders a named source.
-    pub(crate) fn named(&self, name: &str, context: &Context) -> Result<String, minijinja::Error> {
+    pub(crate) fn named(
+        &self,
+        name: &str,
+        context: &RenderContext,
+    ) -> Result<String, minijinja::Error> {
         self.environment
             .get_template(name)?
             .render(context.0.clone())
     }
 
-    /// Renders a source that has no name.
+    /// Renders template text that is not registered as a named source.
     pub(crate) fn text(
         &self,
         source: &str,

@@ -16,8 +16,8 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use url::Url;
 
-use crate::connection::{Connection, NoAnswer, Protocol};
-use crate::credentials::{self, Credentials, Login};
+use crate::connection::{Connection, NoResponseError, Protocol};
+use crate::credentials::{self, Credentials, CredentialsSource};
 
 /// An error while authenticating to a registry.
 #[derive(Debug, Snafu)]
@@ -26,7 +26,7 @@ pub enum Error {
     #[snafu(transparent)]
     NoAnswer {
         /// The connection error.
-        source: NoAnswer,
+        source: NoResponseError,
     },
     /// The stored login is not usable.
     #[snafu(display("registry {registry} requires authentication: {source}"))]
@@ -102,7 +102,7 @@ pub enum Error {
 }
 
 /// The authentication to send with registry requests.
-pub(crate) enum Proof {
+pub(crate) enum RequestAuth {
     /// Requests are sent anonymously.
     None,
     /// HTTP Basic authentication.
@@ -126,7 +126,7 @@ pub(crate) struct Authorizer {
     client: reqwest::Client,
     connection: Connection,
     registry: String,
-    login: Login,
+    login: CredentialsSource,
     credentials: OnceCell<Credentials>,
 }
 
@@ -142,16 +142,16 @@ enum Challenge {
 
 /// A token server's response body.
 #[derive(Deserialize)]
-struct Answer {
+struct TokenResponse {
     #[serde(default)]
     token: String,
     #[serde(default)]
     access_token: String,
-    #[serde(default = "Answer::default_seconds")]
+    #[serde(default = "TokenResponse::default_seconds")]
     expires_in: u64,
 }
 
-impl Answer {
+impl TokenResponse {
     /// The token lifetime if `expires_in` is absent ("Token Authentication Specification").
     fn default_seconds() -> u64 {
         60
@@ -169,7 +169,7 @@ impl Authorizer {
     pub(crate) fn new(
         connection: &Connection,
         registry: &str,
-        login: Login,
+        login: CredentialsSource,
     ) -> Result<Self, reqwest::Error> {
         // A redirect could send the password to a URL that has not been validated.
         let client = connection.client()?.redirect(Policy::none()).build()?;
@@ -203,7 +203,7 @@ impl Authorizer {
     }
 
     /// Obtains the authentication for pulling from and pushing to a repository.
-    pub(crate) async fn prove(&self, repository: &str) -> Result<Proof, Error> {
+    pub(crate) async fn authenticate(&self, repository: &str) -> Result<RequestAuth, Error> {
         let registry = &self.registry;
         let scheme = self.connection.protocol().scheme();
         let answer = self
@@ -214,7 +214,7 @@ impl Authorizer {
             .map_err(|source| self.no_answer("registry", registry, source))?;
         match answer.status() {
             StatusCode::UNAUTHORIZED => {}
-            status if status.is_success() => return Ok(Proof::None),
+            status if status.is_success() => return Ok(RequestAuth::None),
             status => return NoRegistrySnafu { registry, status }.fail(),
         }
         let credentials = self
@@ -225,14 +225,16 @@ impl Authorizer {
         match (challenge(answer.headers()), credentials) {
             (None, _) => ChallengeSnafu { registry }.fail(),
             (Some(Challenge::Bearer { realm, service }), credentials) => {
-                let realm = self.judge(&realm)?;
+                let realm = self.validate_realm(&realm)?;
                 self.token(realm, service, repository, credentials).await
             }
-            (Some(Challenge::Basic), Credentials::Basic { user, password }) => Ok(Proof::Basic {
-                user: user.clone(),
-                password: password.clone(),
-            }),
-            (Some(Challenge::Basic), Credentials::Anonymous) => Ok(Proof::None),
+            (Some(Challenge::Basic), Credentials::Basic { user, password }) => {
+                Ok(RequestAuth::Basic {
+                    user: user.clone(),
+                    password: password.clone(),
+                })
+            }
+            (Some(Challenge::Basic), Credentials::Anonymous) => Ok(RequestAuth::None),
             (Some(Challenge::Basic), Credentials::Identity { .. }) => {
                 IdentityOnlySnafu { registry }.fail()
             }
@@ -242,7 +244,7 @@ impl Authorizer {
     fn no_answer(&self, what: &str, server: &str, source: reqwest::Error) -> Error {
         // The message already names the server, and a token URL has a long query string.
         let source = source.without_url();
-        NoAnswer::new(
+        NoResponseError::new(
             format!("{what} {server}"),
             self.connection.protocol(),
             source,
@@ -251,7 +253,7 @@ impl Authorizer {
     }
 
     /// Parses the token server's URL, and checks that it is safe to send credentials to it.
-    fn judge(&self, realm: &str) -> Result<Url, Error> {
+    fn validate_realm(&self, realm: &str) -> Result<Url, Error> {
         let registry = &self.registry;
         let refusal = |shown: String, problem| RealmSnafu {
             registry,
@@ -290,7 +292,7 @@ impl Authorizer {
         service: Option<String>,
         repository: &str,
         credentials: &Credentials,
-    ) -> Result<Proof, Error> {
+    ) -> Result<RequestAuth, Error> {
         let server = match realm.port() {
             Some(port) => format!("{}:{port}", realm.host_str().unwrap_or_default()),
             None => realm.host_str().unwrap_or_default().to_owned(),
@@ -358,7 +360,7 @@ impl Authorizer {
             problem,
         };
         // Drop the parser's error, because it could quote the token.
-        let answer: Answer = serde_json::from_slice(&bytes)
+        let answer: TokenResponse = serde_json::from_slice(&bytes)
             .ok()
             .context(problem("it is not JSON with a `token`"))?;
         let token = if answer.token.is_empty() {
@@ -373,7 +375,7 @@ impl Authorizer {
         );
         // Renew at half the lifetime, which leaves the other half for a request in flight.
         let good_for = answer.expires_in.min(MAXIMUM_TOKEN_SECONDS);
-        Ok(Proof::Bearer {
+        Ok(RequestAuth::Bearer {
             token,
             renew: asked + Duration::from_secs(good_for) / 2,
         })

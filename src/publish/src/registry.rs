@@ -1,6 +1,9 @@
 //! The OCI registry client: destinations, pushing and signing (OCI distribution specification 1.1).
 
-use std::fmt;
+mod destination;
+mod error;
+mod tag;
+
 use std::sync::Arc;
 
 use futures_util::stream;
@@ -10,349 +13,19 @@ use oci_client::manifest::OCI_IMAGE_MEDIA_TYPE;
 use oci_client::secrets::RegistryAuth;
 use oci_client::token_cache::RegistryTokenType;
 use oci_client::{Client, Reference, RegistryOperation};
-use snafu::{OptionExt, ResultExt, Snafu, ensure};
+use snafu::ResultExt;
 use tokio::time::Instant;
 
+pub use self::destination::{Destination, ImageName};
+pub use self::error::Error;
+use self::error::{ClientSnafu, LostSnafu, SignaturesSnafu};
+pub use self::tag::{Outcome, OverwritePolicy, PushResult, TagState};
 use crate::artifact::digest;
-use crate::authorization::{self, Authorizer, Proof};
-use crate::connection::{NoAnswer, causes};
-use crate::credentials::Login;
-use crate::signature::{PresentError, SigningKey, signatures_tag};
-use crate::{Artifact, Blob, Connection, Image, Progress};
-
-/// An error while parsing a destination, or while pushing to it.
-#[derive(Debug, Snafu)]
-pub enum Error {
-    /// The destination is not a valid `oci://HOST[:PORT][/PATH]`.
-    #[snafu(display(
-        "invalid destination `{text}`: {problem}; expected oci://HOST[:PORT][/PATH], such as \
-         `oci://registry.example.org/midships`"
-    ))]
-    Destination {
-        /// The rejected destination.
-        text: String,
-        /// The reason why it was rejected.
-        problem: &'static str,
-    },
-    /// The registry is not a valid `HOST[:PORT]`.
-    #[snafu(display(
-        "invalid registry `{text}`; expected HOST[:PORT], such as `registry.example.org:5000`"
-    ))]
-    RegistryName {
-        /// The rejected text.
-        text: String,
-    },
-    /// Container runtimes would parse the registry's host as the first segment of a repository.
-    #[snafu(display(
-        "nodes would resolve `{registry}` as a path on their default registry; use `localhost` or a lowercase hostname with a dot or port in the destination or --pull-registry"
-    ))]
-    NotForNodes {
-        /// Host and port of the registry.
-        registry: String,
-    },
-    /// The HTTP client cannot be created.
-    #[snafu(display(
-        "registry {registry}: unable to create the HTTP client: {}",
-        causes(source)
-    ))]
-    Client {
-        /// Host and port of the registry.
-        registry: String,
-        /// The client library's error.
-        #[snafu(source(from(OciDistributionError, Box::new)))]
-        source: Box<OciDistributionError>,
-    },
-    /// The registry did not respond.
-    #[snafu(transparent)]
-    NoAnswer {
-        /// The connection error.
-        source: NoAnswer,
-    },
-    /// Authentication to the registry failed.
-    #[snafu(transparent)]
-    Authorization {
-        /// The error from the challenge or the token request.
-        source: authorization::Error,
-    },
-    /// The registry denied a request with status 401 or 403.
-    #[snafu(display(
-        "{reference}: push access denied for {who}: {}; {advice}",
-        causes(source)
-    ))]
-    Unauthorized {
-        /// `HOST/PATH/NAME:TAG` of the artifact.
-        reference: String,
-        /// Description of the client, such as its username.
-        who: String,
-        /// A hint on how to get access.
-        advice: &'static str,
-        /// The registry's error response.
-        #[snafu(source(from(OciDistributionError, Box::new)))]
-        source: Box<OciDistributionError>,
-    },
-    /// A request failed for a reason other than authorization.
-    #[snafu(display("{reference}: unable to {action}: {}", causes(source)))]
-    Refused {
-        /// `HOST/PATH/NAME:TAG` of the artifact.
-        reference: String,
-        /// The action that failed, such as `push a blob`.
-        action: &'static str,
-        /// The registry's error response.
-        #[snafu(source(from(OciDistributionError, Box::new)))]
-        source: Box<OciDistributionError>,
-    },
-    /// The signature tag exists, but does not point to a signature manifest.
-    #[snafu(display("{reference}: {source}"))]
-    Signatures {
-        /// `HOST/PATH/NAME:TAG` of the signatures.
-        reference: String,
-        /// The error from parsing the existing manifest.
-        source: PresentError,
-    },
-    /// The tag already exists with different content.
-    #[snafu(display(
-        "{reference}: the tag already exists with digest {present}, but the new digest is {wanted}; published versions are immutable: bump the version, or pass --force to replace it"
-    ))]
-    Taken {
-        /// `HOST/PATH/NAME:TAG` of the artifact.
-        reference: String,
-        /// Digest of the manifest in the registry.
-        present: String,
-        /// Digest of the manifest to push.
-        wanted: String,
-    },
-    /// After the push, the tag does not point to the pushed manifest.
-    #[snafu(display(
-        "{reference}: pushed {wanted}, but the registry now reports {present}; check for a concurrent push to the same tag"
-    ))]
-    Lost {
-        /// `HOST/PATH/NAME:TAG` of the artifact.
-        reference: String,
-        /// Digest of the manifest in the registry, or `nothing` if the tag is missing.
-        present: String,
-        /// Digest of the pushed manifest.
-        wanted: String,
-    },
-}
-
-impl Error {
-    /// Creates the error for a tag that already points to another manifest, with digest `present`.
-    #[must_use]
-    pub fn taken(destination: &Destination, artifact: &Artifact, present: String) -> Self {
-        Self::Taken {
-            reference: destination.reference(artifact),
-            present,
-            wanted: artifact.manifest().digest().to_owned(),
-        }
-    }
-}
-
-/// A registry and a path prefix. Each artifact is pushed to the repository `PATH/NAME`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Destination {
-    registry: String,
-    path: String,
-}
-
-impl Destination {
-    /// Parses `oci://HOST[:PORT][/PATH]`.
-    ///
-    /// # Errors
-    /// When the scheme is missing, the host is not a DNS name or IP address, or a path segment is
-    /// not valid in a repository name.
-    pub fn parse(text: &str) -> Result<Self, Error> {
-        let rest = text.strip_prefix("oci://").context(DestinationSnafu {
-            text,
-            problem: "it does not begin with oci://",
-        })?;
-        let (registry, path) = rest.split_once('/').unwrap_or((rest, ""));
-        ensure!(
-            is_registry(registry),
-            DestinationSnafu {
-                text,
-                problem: "its host is not a DNS name or IP address"
-            }
-        );
-        let path = path.trim_end_matches('/');
-        ensure!(
-            path.is_empty() || path.split('/').all(is_path_part),
-            DestinationSnafu {
-                text,
-                problem: "path segments must be lowercase letters and digits separated by `-`, `_` or `.`, without a tag or digest"
-            }
-        );
-        Ok(Self {
-            registry: registry.to_owned(),
-            path: path.to_owned(),
-        })
-    }
-
-    /// Replaces the registry's address with the one that nodes pull from, and keeps the path.
-    ///
-    /// # Errors
-    /// When `registry` is not `HOST[:PORT]`.
-    pub fn seen_as(&self, registry: &str) -> Result<Self, Error> {
-        ensure!(is_registry(registry), RegistryNameSnafu { text: registry });
-        Ok(Self {
-            registry: registry.to_owned(),
-            path: self.path.clone(),
-        })
-    }
-
-    /// The name under which nodes pull the image from this destination.
-    ///
-    /// # Errors
-    /// When container runtimes would not recognize the host as a registry. It must be lowercase,
-    /// and have a dot or a port, or be `localhost` (`distribution/reference`, "familiar names").
-    pub fn image_name(&self, image: &Image) -> Result<ImageName, Error> {
-        self.pull_name(image.artifact())
-    }
-
-    /// Like [`Self::image_name`], for an image or an image index.
-    ///
-    /// # Errors
-    /// As [`Self::image_name`].
-    pub fn pull_name(&self, artifact: &Artifact) -> Result<ImageName, Error> {
-        let registry = &self.registry;
-        ensure!(
-            (registry.contains(['.', ':']) || registry == "localhost")
-                && !registry.bytes().any(|byte| byte.is_ascii_uppercase()),
-            NotForNodesSnafu { registry }
-        );
-        Ok(ImageName {
-            repository: format!("{registry}/{}", self.repository(artifact)),
-            tag: format!("{}@{}", artifact.tag(), artifact.manifest().digest()),
-        })
-    }
-
-    /// The registry's `HOST[:PORT]`.
-    #[must_use]
-    pub fn registry(&self) -> &str {
-        &self.registry
-    }
-
-    /// The repository of an artifact, without the registry.
-    #[must_use]
-    pub fn repository(&self, artifact: &Artifact) -> String {
-        match self.path.as_str() {
-            "" => artifact.name().to_owned(),
-            path => format!("{path}/{}", artifact.name()),
-        }
-    }
-
-    /// `HOST/PATH/NAME:TAG` of an artifact.
-    #[must_use]
-    pub fn reference(&self, artifact: &Artifact) -> String {
-        self.tagged(artifact, artifact.tag())
-    }
-
-    /// `HOST/PATH/NAME:TAG` for another tag in the artifact's repository.
-    fn tagged(&self, artifact: &Artifact, tag: &str) -> String {
-        format!("{}/{}:{tag}", self.registry, self.repository(artifact))
-    }
-}
-
-/// An image reference, split into `repository` and `tag` as in chart values.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ImageName {
-    /// Registry and repository.
-    pub repository: String,
-    /// `TAG@sha256:…`. Runtimes pull by the digest; the tag is only for readability.
-    pub tag: String,
-}
-
-/// Whether `text` is a valid `HOST[:PORT]`.
-fn is_registry(text: &str) -> bool {
-    let (host, port) = match text.rsplit_once(':') {
-        Some((host, port)) => (host, Some(port)),
-        None => (text, None),
-    };
-    let labels = host.split('.').all(|label| {
-        !label.is_empty()
-            && !label.starts_with('-')
-            && !label.ends_with('-')
-            && label
-                .bytes()
-                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
-    });
-    labels && port.is_none_or(|port| port.parse::<u16>().is_ok_and(|number| number > 0))
-}
-
-/// Whether `text` is a valid segment of a repository name.
-fn is_path_part(text: &str) -> bool {
-    let is_word = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
-    text.bytes()
-        .all(|byte| is_word(byte) || b"-_.".contains(&byte))
-        && text.bytes().next().is_some_and(is_word)
-        && text.bytes().next_back().is_some_and(is_word)
-        && !text.contains("..")
-        && !text.contains("___")
-        && !text.contains("._")
-        && !text.contains("_.")
-}
-
-/// The policy for a version that is already published with different content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Existing {
-    /// Fail, because published versions are immutable.
-    Keep,
-    /// Overwrite the published version.
-    Replace,
-}
-
-impl Existing {
-    /// Returns `Replace` if `force` is set, and `Keep` otherwise.
-    #[must_use]
-    pub fn replaced_if(force: bool) -> Self {
-        if force { Self::Replace } else { Self::Keep }
-    }
-}
-
-/// The state of an artifact's tag in the registry, compared with the local artifact.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
-    /// The tag does not exist.
-    Absent,
-    /// The tag points to the same manifest.
-    Same,
-    /// The tag points to a different manifest.
-    Different {
-        /// Digest of that manifest, or a placeholder if a registry policy hides it.
-        digest: String,
-    },
-}
-
-/// The effect of a push on its tag.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// The tag is new.
-    Created,
-    /// The tag already pointed to the same manifest, so nothing was uploaded.
-    Unchanged,
-    /// An existing tag was overwritten.
-    Replaced,
-}
-
-impl fmt::Display for Outcome {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(match self {
-            Self::Created => "created",
-            Self::Unchanged => "unchanged",
-            Self::Replaced => "replaced",
-        })
-    }
-}
-
-/// The result of a successful push.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pushed {
-    /// `HOST/PATH/NAME:TAG`.
-    pub reference: String,
-    /// Digest of the manifest.
-    pub digest: String,
-    /// Whether the tag was created, unchanged or replaced.
-    pub outcome: Outcome,
-}
+use crate::authorization::{Authorizer, RequestAuth};
+use crate::connection::NoResponseError;
+use crate::credentials::CredentialsSource;
+use crate::signature::{SigningKey, signatures_tag};
+use crate::{Artifact, Blob, Connection, Progress};
 
 /// The chunk size of an upload stream. Progress is reported once per chunk.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -372,7 +45,7 @@ impl Registry {
     pub fn new(
         destination: Destination,
         connection: Connection,
-        login: Login,
+        login: CredentialsSource,
     ) -> Result<Self, Error> {
         let registry = destination.registry();
         // Docker Hub's API has a different hostname than its image references.
@@ -397,7 +70,7 @@ impl Registry {
     ///
     /// # Errors
     /// When the registry does not respond, or denies read access.
-    pub async fn standing(&self, artifact: &Artifact) -> Result<Standing, Error> {
+    pub async fn standing(&self, artifact: &Artifact) -> Result<TagState, Error> {
         self.session(artifact).await?.standing().await
     }
 
@@ -415,28 +88,28 @@ impl Registry {
     pub async fn push(
         &self,
         artifact: &Artifact,
-        existing: Existing,
+        existing: OverwritePolicy,
         progress: &Arc<dyn Progress>,
-    ) -> Result<Pushed, Error> {
+    ) -> Result<PushResult, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
             // A blocked tag may have been overwritten since this manifest was pushed.
-            (Standing::Same, Existing::Replace)
+            (TagState::Same, OverwritePolicy::Replace)
                 if session.look_up(&session.reference).await?.is_none() =>
             {
                 Outcome::Replaced
             }
-            (Standing::Same, _) => Outcome::Unchanged,
-            (Standing::Absent, _) => Outcome::Created,
-            (Standing::Different { .. }, Existing::Replace) => Outcome::Replaced,
-            (Standing::Different { digest }, Existing::Keep) => {
+            (TagState::Same, _) => Outcome::Unchanged,
+            (TagState::Absent, _) => Outcome::Created,
+            (TagState::Different { .. }, OverwritePolicy::Replace) => Outcome::Replaced,
+            (TagState::Different { digest }, OverwritePolicy::Keep) => {
                 return Err(Error::taken(&self.destination, artifact, digest));
             }
         };
         if outcome != Outcome::Unchanged {
             session.push(progress).await?;
         }
-        Ok(Pushed {
+        Ok(PushResult {
             reference: self.destination.reference(artifact),
             digest: artifact.manifest().digest().to_owned(),
             outcome,
@@ -462,7 +135,7 @@ impl Registry {
         artifact: &Artifact,
         key: &SigningKey,
         progress: &Arc<dyn Progress>,
-    ) -> Result<Pushed, Error> {
+    ) -> Result<PushResult, Error> {
         let tag = signatures_tag(artifact);
         let reference = self.destination.tagged(artifact, &tag);
         let present = self.session(artifact).await?.manifest(&tag).await?;
@@ -478,8 +151,11 @@ impl Registry {
             })?;
         match (signatures, present) {
             // Replacing the signature tag is safe: the new manifest keeps the existing signatures.
-            (Some(signatures), _) => self.push(&signatures, Existing::Replace, progress).await,
-            (None, present) => Ok(Pushed {
+            (Some(signatures), _) => {
+                self.push(&signatures, OverwritePolicy::Replace, progress)
+                    .await
+            }
+            (None, present) => Ok(PushResult {
                 reference,
                 digest: digest(&present.unwrap_or_default()),
                 outcome: Outcome::Unchanged,
@@ -499,12 +175,12 @@ impl Registry {
             artifact.tag().to_owned(),
         );
         let mut renew = None;
-        let authentication = match self.authorizer.prove(&repository).await? {
-            Proof::Bearer { token, renew: when } => {
+        let authentication = match self.authorizer.authenticate(&repository).await? {
+            RequestAuth::Bearer { token, renew: when } => {
                 renew = Some(when);
                 RegistryAuth::Bearer(token)
             }
-            Proof::Basic { user, password } => {
+            RequestAuth::Basic { user, password } => {
                 // Put the password in the token cache. Given it as `RegistryAuth::Basic`, the
                 // client would request the challenge again, and send the password to an unvalidated
                 // URL.
@@ -514,7 +190,7 @@ impl Registry {
                 }
                 RegistryAuth::Anonymous
             }
-            Proof::None => RegistryAuth::Anonymous,
+            RequestAuth::None => RegistryAuth::Anonymous,
         };
         client
             .store_auth_if_needed(reference.resolve_registry(), &authentication)
@@ -550,7 +226,7 @@ impl Session<'_> {
     }
 
     /// Compares the tag with the artifact, even if a registry policy blocks reading the tag.
-    async fn standing(&self) -> Result<Standing, Error> {
+    async fn standing(&self) -> Result<TagState, Error> {
         if let Some(standing) = self.look_up(&self.reference).await? {
             return Ok(standing);
         }
@@ -559,23 +235,23 @@ impl Session<'_> {
         let digest = self.artifact.manifest().digest().to_owned();
         let ours = self.reference.clone_with_digest(digest);
         Ok(match self.look_up(&ours).await? {
-            None => Standing::Same,
-            Some(_) => Standing::Different {
+            None => TagState::Same,
+            Some(_) => TagState::Different {
                 digest: "(hidden by the registry's policy)".to_owned(),
             },
         })
     }
 
     /// Returns `None` if the manifest exists but a policy blocks it, as Harbor does for unsigned or unscanned artifacts.
-    async fn look_up(&self, reference: &Reference) -> Result<Option<Standing>, Error> {
+    async fn look_up(&self, reference: &Reference) -> Result<Option<TagState>, Error> {
         let asked = self
             .client
             .fetch_manifest_digest(reference, &self.authentication);
         match asked.await {
-            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Some(Standing::Same)),
-            Ok(digest) => Ok(Some(Standing::Different { digest })),
+            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Some(TagState::Same)),
+            Ok(digest) => Ok(Some(TagState::Different { digest })),
             Err(error) if is_blocked(&error) => Ok(None),
-            Err(error) if is_absent(&error) => Ok(Some(Standing::Absent)),
+            Err(error) if is_absent(&error) => Ok(Some(TagState::Absent)),
             Err(error) => Err(self.failure("look up the tag", error)),
         }
     }
@@ -618,9 +294,9 @@ impl Session<'_> {
         let reference = self.registry.destination.reference(artifact);
         self.refresh().await?;
         let present = match self.standing().await? {
-            Standing::Same => return Ok(()),
-            Standing::Absent => "nothing".to_owned(),
-            Standing::Different { digest } => digest,
+            TagState::Same => return Ok(()),
+            TagState::Absent => "nothing".to_owned(),
+            TagState::Different { digest } => digest,
         };
         let wanted = artifact.manifest().digest();
         LostSnafu {
@@ -681,12 +357,14 @@ impl Session<'_> {
                 .is_some_and(|status| matches!(status.as_u16(), 401 | 403))
         };
         match source {
-            OciDistributionError::RequestError(error) if error.status().is_none() => NoAnswer::new(
-                format!("registry {}", destination.registry()),
-                self.registry.connection.protocol(),
-                error.without_url(),
-            )
-            .into(),
+            OciDistributionError::RequestError(error) if error.status().is_none() => {
+                NoResponseError::new(
+                    format!("registry {}", destination.registry()),
+                    self.registry.connection.protocol(),
+                    error.without_url(),
+                )
+                .into()
+            }
             OciDistributionError::UnauthorizedError { .. }
             | OciDistributionError::AuthenticationFailure(_)
             | OciDistributionError::ServerError {

@@ -14,9 +14,9 @@ use serde::Serialize;
 
 use crate::PRODUCTS;
 use crate::backup::{check_count, unreadable};
-use crate::prefixes::Prefixes;
-pub use crate::prefixes::Sum;
-use crate::restore::Overhead;
+use crate::prefixes::PrefixTotals;
+pub use crate::prefixes::{KeyTotals, KeyTotals as Sum};
+use crate::restore::MemoryOverhead;
 
 /// A key name can be megabytes long, so it is truncated to this many bytes.
 const LONGEST_NAME: usize = 512;
@@ -34,13 +34,13 @@ pub struct Report {
     pub id: String,
     /// The totals of all keys.
     #[serde(flatten)]
-    pub total: Sum,
+    pub total: KeyTotals,
     /// The totals per type.
     pub types: Vec<Group>,
     /// The totals per prefix and type.
     pub prefixes: Vec<Group>,
     /// The keys with the most memory.
-    pub largest: Vec<Large>,
+    pub largest: Vec<LargeKey>,
 }
 
 /// The totals of all keys of one type, or of one type and prefix.
@@ -56,7 +56,7 @@ pub struct Group {
     pub kind: &'static str,
     /// The number of keys and their memory.
     #[serde(flatten)]
-    pub sum: Sum,
+    pub sum: KeyTotals,
     /// An upper bound for the memory that `sum` omits because there were too many prefixes to track. 0 means that `sum` is exact.
     pub uncounted_bytes: u64,
 }
@@ -65,7 +65,7 @@ pub struct Group {
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Large {
+pub struct LargeKey {
     /// Its estimated memory in a server. Keys are ordered by this first field.
     pub memory_bytes: u64,
     /// The key's name, escaped for printing.
@@ -87,6 +87,9 @@ pub struct Large {
     pub file: String,
 }
 
+// Keeps the released name available.
+pub use self::LargeKey as Large;
+
 impl Report {
     /// Reads every key, and lists at most `limit` keys and prefixes. A prefix ends at the `depth`th of any of the `separators` in a
     /// name, or at the last one if there are fewer.
@@ -102,14 +105,14 @@ impl Report {
     ) -> Result<Self> {
         source.require_product(&PRODUCTS)?;
         control.begin(&format!("reading {}", source.name()), source.size_bytes());
-        let mut tally = Tally {
+        let mut tally = KeyStatistics {
             limit,
             separators,
             depth,
-            ..Tally::default()
+            ..KeyStatistics::default()
         };
         let contents = source.manifest.as_ref().map(|it| &it.contents);
-        let writer = contents.map(|it| Overhead::of((&it.product, &it.version)));
+        let writer = contents.map(|it| MemoryOverhead::of((&it.product, &it.version)));
         for object in &source.objects {
             let before = tally.total.keys;
             let has_more = source.read(control, object, |content| {
@@ -160,24 +163,24 @@ impl Report {
 }
 
 #[derive(Default)]
-struct Tally<'a> {
+struct KeyStatistics<'a> {
     limit: usize,
     separators: &'a [u8],
     depth: usize,
-    total: Sum,
-    types: BTreeMap<&'static str, Sum>,
+    total: KeyTotals,
+    types: BTreeMap<&'static str, KeyTotals>,
     /// Each name is an index into [`TYPES`], followed by the prefix.
-    prefixes: Prefixes,
-    largest: BinaryHeap<Reverse<Large>>,
+    prefixes: PrefixTotals,
+    largest: BinaryHeap<Reverse<LargeKey>>,
 }
 
-impl Tally<'_> {
+impl KeyStatistics<'_> {
     /// Adds the keys of a file, and returns whether other data follows them.
     fn read(
         &mut self,
         content: &mut dyn Read,
         file: &str,
-        writer: Option<Overhead>,
+        writer: Option<MemoryOverhead>,
     ) -> std::result::Result<bool, midships_rdb::Error> {
         let (mut reader, mut group) = (Reader::new(content)?, Vec::new());
         // A plain file has no manifest. Formats from 13 on are written only by versions with the newer memory layout.
@@ -186,7 +189,7 @@ impl Tally<'_> {
         } else {
             "7.0"
         };
-        let overhead = writer.unwrap_or_else(|| Overhead::of(("redis", version)));
+        let overhead = writer.unwrap_or_else(|| MemoryOverhead::of(("redis", version)));
         while let Some(item) = reader.next_item()? {
             let Item::Key(key) = item else { continue };
             let (value, length) = reader.counted_value()?;
@@ -212,7 +215,7 @@ impl Tally<'_> {
                     .peek()
                     .is_some_and(|least| least.0.memory_bytes < memory_bytes)
             {
-                self.largest.push(Reverse(Large {
+                self.largest.push(Reverse(LargeKey {
                     memory_bytes,
                     key: escaped(&name[..name.len().min(LONGEST_NAME)]),
                     is_key_cut: name.len() > LONGEST_NAME,

@@ -14,13 +14,16 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use crate::backup;
-use crate::snapshot::Request;
+use crate::snapshot::SnapshotRequest;
 use crate::threads::STREAMS;
 use crate::topology::{Server, Servers, Shard};
 
 /// Running servers to copy.
 #[derive(Debug)]
-pub struct Live(Servers);
+pub struct LiveSource(Servers);
+
+// Keeps the released name available.
+pub use self::LiveSource as Live;
 
 /// The number of write commands that each master has executed, by run ID.
 ///
@@ -41,7 +44,7 @@ impl Activity {
     }
 }
 
-impl Live {
+impl LiveSource {
     /// Finds the source's masters from the address of any of its servers.
     ///
     /// # Errors
@@ -124,7 +127,7 @@ impl Live {
                 &shards,
                 draft,
                 (Duration::ZERO, STREAMS),
-                &|shard| Request::read_only(&self.0, &shard.head),
+                &|shard| SnapshotRequest::read_only(&self.0, &shard.head),
             )
         })?;
         Source::backup(scratch, &manifest.id, Identities::default())

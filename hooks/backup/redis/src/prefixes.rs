@@ -11,14 +11,14 @@ const CAPACITY: usize = 32_768;
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Sum {
+pub struct KeyTotals {
     /// The number of keys.
     pub keys: u64,
     /// Their estimated memory in a server.
     pub memory_bytes: u64,
 }
 
-impl Sum {
+impl KeyTotals {
     pub(crate) fn add(&mut self, memory: u64) {
         self.keys += 1;
         self.memory_bytes = self.memory_bytes.saturating_add(memory);
@@ -26,25 +26,25 @@ impl Sum {
 }
 
 #[derive(Default)]
-pub(crate) struct Prefixes {
+pub(crate) struct PrefixTotals {
     /// Each name's sum, and an upper bound for the bytes that it had before it entered the table.
-    sums: HashMap<Box<[u8]>, (Sum, u64)>,
+    sums: HashMap<Box<[u8]>, (KeyTotals, u64)>,
     /// An upper bound for the bytes of any name that is not in the table.
     floor: u64,
 }
 
-impl Prefixes {
+impl PrefixTotals {
     pub fn add(&mut self, name: &[u8], memory: u64) {
         if let Some((sum, _)) = self.sums.get_mut(name) {
             return sum.add(memory);
         }
         if self.sums.len() == CAPACITY {
-            let most = |(sum, missed): &(Sum, u64)| sum.memory_bytes.saturating_add(*missed);
+            let most = |(sum, missed): &(KeyTotals, u64)| sum.memory_bytes.saturating_add(*missed);
             let mut weights: Vec<_> = self.sums.values().map(most).collect();
             self.floor = *weights.select_nth_unstable(CAPACITY / 2).1;
             self.sums.retain(|_, entry| most(entry) > self.floor);
         }
-        let sum = Sum {
+        let sum = KeyTotals {
             keys: 1,
             memory_bytes: memory,
         };
@@ -52,7 +52,7 @@ impl Prefixes {
     }
 
     /// The names with the most memory, each with its sum and an upper bound for the bytes that the sum omits.
-    pub fn heaviest(self, limit: usize) -> impl Iterator<Item = (Box<[u8]>, (Sum, u64))> {
+    pub fn heaviest(self, limit: usize) -> impl Iterator<Item = (Box<[u8]>, (KeyTotals, u64))> {
         let mut all: Vec<_> = self.sums.into_iter().collect();
         all.sort_unstable_by(|(one, (first, _)), (other, (second, _))| {
             (second.memory_bytes, one).cmp(&(first.memory_bytes, other))
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn heavy_names_survive_a_flood_of_unique_ones_within_the_stated_error() {
-        let (mut table, mut random) = (Prefixes::default(), fastrand::Rng::with_seed(1));
+        let (mut table, mut random) = (PrefixTotals::default(), fastrand::Rng::with_seed(1));
         let (mut total, mut exact) = (0, HashMap::<_, u64>::new());
         for number in 0..8 * CAPACITY {
             let name = match number % 100 {

@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::Result;
-use crate::codec::{Encoding, Stage, damaged};
+use crate::codec::{EncoderStage, Encoding, damaged};
 use crate::manifest::{self, Contents, Manifest, Object};
 use crate::store::Store;
 use crate::upload::Upload;
@@ -17,7 +17,7 @@ use crate::upload::Upload;
 pub struct Destination {
     /// The release's directory.
     pub store: Store,
-    /// Compression and encryption.
+    /// How the backup's objects are compressed and encrypted.
     pub encoding: Encoding,
     /// See [`Manifest::installation`].
     pub installation: String,
@@ -101,7 +101,7 @@ pub struct ObjectWriter<'a> {
     directory: &'a Store,
     name: String,
     file: String,
-    stage: Box<dyn Stage>,
+    stage: Box<dyn EncoderStage>,
 }
 
 impl ObjectWriter<'_> {

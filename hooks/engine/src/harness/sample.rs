@@ -1,9 +1,9 @@
 //! Runs a few cases of each scenario, for builds that are too slow to run them all.
 
 use super::seed::{VARIABLE, seed};
-use super::{Counts, Expected, Failure, Harness, Scenario, is_amid_a_wait};
+use super::{CaseCounts, ExpectedOutcome, Failure, Harness, Scenario, is_within_wait};
 use crate::journal::hash;
-use crate::simulation::{Obstacle, Simulation, Touch};
+use crate::simulation::{InteractionKind, PermanentFault, Simulation};
 use crate::step::{Operation, Step};
 
 /// The number of writes of the fault-free run at which a fault is injected.
@@ -17,7 +17,7 @@ const WRITES: usize = 4;
 ///
 /// # Errors
 /// The first case that ended incorrectly.
-pub fn exercise_sampled<S, O>(scenario: Scenario<'_, S, O>) -> Result<Counts, Failure>
+pub fn exercise_sampled<S, O>(scenario: Scenario<'_, S, O>) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -41,7 +41,7 @@ where
     })
 }
 
-fn play<S, O>(mut harness: Harness<'_, S, O>, seed: u16) -> Result<Counts, Failure>
+fn play<S, O>(mut harness: Harness<'_, S, O>, seed: u16) -> Result<CaseCounts, Failure>
 where
     S: Simulation + Send,
     O: Operation + Sync,
@@ -52,23 +52,23 @@ where
         .checked_rem(harness.scenario.schedules)
         .map(|number| number & !1);
     let seed = usize::from(seed);
-    let trace = harness.undisturbed()?;
+    let trace = harness.run_without_faults()?;
     let writes: Vec<usize> = (0..trace.len())
-        .filter(|at| trace[*at].touch.is_write() && !is_amid_a_wait(&trace, *at))
+        .filter(|at| trace[*at].touch.is_write() && !is_within_wait(&trace, *at))
         .collect();
     let stride = writes.len().div_ceil(WRITES).max(1);
     for at in writes.into_iter().skip(seed % stride).step_by(stride) {
         harness.single_fault = Some(seed / stride + at);
-        harness.disturb("", &[], at, &trace[at], Expected::Done)?;
+        harness.inject_faults("", &[], at, &trace[at], ExpectedOutcome::Done)?;
     }
     let commands: Vec<_> = trace
         .iter()
-        .filter(|interaction| interaction.touch == Touch::Perform)
+        .filter(|interaction| interaction.touch == InteractionKind::Perform)
         .filter_map(|interaction| interaction.spot)
         .collect();
     if let Some(&spot @ (_, step)) = commands.iter().cycle().nth(seed) {
         let name = format!("declined-after-0@{}", step + 1);
-        let obstacles = vec![(spot, Obstacle::Declined { after: 0 })];
+        let obstacles = vec![(spot, PermanentFault::Declined { after: 0 })];
         harness.obstruct(step, name, obstacles, &mut Vec::new())?;
     }
     if let Some(schedule) = schedule {

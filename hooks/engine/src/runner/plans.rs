@@ -1,13 +1,13 @@
 //! The plan lifecycle: resolves an open plan, starts new plans, and runs or rolls them back.
 
 use super::context::{Runner, broken, defect, tell_end};
-use super::steps::{Established, place_of};
+use super::steps::{StepResult, place_of};
 use super::survey::survey;
-use crate::journal::{self, Ending, Event, Open, Plan, State};
-use crate::lease::{self, Stop};
+use crate::journal::{self, Event, OpenPlan, Plan, PlanOutcome, State};
+use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::Upgrade;
-use crate::report::{Outcome, Place, Report};
-use crate::step::{Direction, Moment, Operation, Planning, Problem, Step};
+use crate::report::{Outcome, Report, StepPosition};
+use crate::step::{Direction, Moment, Operation, PlanningOutcome, Problem, Step};
 use crate::world::World;
 
 /// The phase under which self-healing records its plans.
@@ -15,7 +15,7 @@ pub(crate) const REPAIR_PHASE: &str = "repair";
 
 /// When the operations of a run are planned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Surveys {
+pub enum PlanningTime {
     /// Plan all operations before the first acts, so that any refusal comes before any change.
     First,
     /// Plan each operation after the earlier ones are done, because its plan depends on them.
@@ -23,7 +23,7 @@ pub enum Surveys {
 }
 
 /// The result of resolving the plan that an earlier run left open.
-enum Settled {
+enum OpenPlanResolution {
     /// The run ends with this outcome.
     Ended(Outcome),
     /// The plan is closed, and planning may start.
@@ -34,14 +34,14 @@ enum Settled {
 }
 
 /// The result of running a plan's steps.
-enum Carried {
+enum PlanResult {
     Done,
     TakenBack,
     Stuck(Problem),
 }
 
 /// Whether a plan is past its point of no return and may be closed unfinished.
-pub(crate) fn is_abandonable<S: Step>(open: &Open) -> bool {
+pub(crate) fn is_abandonable<S: Step>(open: &OpenPlan) -> bool {
     let steps = open.plan.decode::<S>();
     !open.reversible() && steps.is_ok_and(|steps| steps.iter().all(Step::severable))
 }
@@ -55,9 +55,9 @@ where
     pub(super) fn reconcile(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         began: Moment,
-    ) -> Result<Outcome, Stop> {
+    ) -> Result<Outcome, StopReason> {
         let mut changed = false;
         if let Some(open) = self.journal.open().cloned() {
             // Several operations can have one name, such as the transfers of a list of topics.
@@ -68,22 +68,24 @@ where
             self.operation = maker.copied().unwrap_or(self.operation);
             match self.settle(&open)? {
                 // This operation has reached its desired state, but the others may not have.
-                Settled::Ended(Outcome::Done { changed: settled }) if operations.len() > 1 => {
+                OpenPlanResolution::Ended(Outcome::Done { changed: settled })
+                    if operations.len() > 1 =>
+                {
                     changed = settled;
                 }
-                Settled::Ended(outcome) => {
+                OpenPlanResolution::Ended(outcome) => {
                     tell_end(self.world, self.operation.name(), &outcome, began);
                     return Ok(outcome);
                 }
-                Settled::Clear { changed: settled } => changed = settled,
+                OpenPlanResolution::Clear { changed: settled } => changed = settled,
             }
         }
-        self.in_turn(operations, surveys, changed)
+        self.run_in_order(operations, surveys, changed)
     }
 
     /// Closes the open plan before yielding, if it is safe to abandon. After a rollback the
     /// successor may be an older program that does not know the plan's steps.
-    pub(super) fn abandon_for_successor(&mut self) -> Result<(), Stop> {
+    pub(super) fn abandon_for_successor(&mut self) -> Result<(), StopReason> {
         let open = self.journal.open().filter(|open| is_abandonable::<S>(open));
         if let Some(Ok(steps)) = open.map(|open| open.plan.decode::<S>()) {
             self.abandon(&steps)?;
@@ -92,7 +94,7 @@ where
     }
 
     /// Resolves the plan that an earlier run left open.
-    fn settle(&mut self, open: &Open) -> Result<Settled, Stop> {
+    fn settle(&mut self, open: &OpenPlan) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let same_operation = plan.operation == self.operation.name();
         // The phase is ignored: a plan for the same desired state is continued, and this phase is
@@ -100,14 +102,14 @@ where
         let same = same_operation && plan.fingerprint == self.operation.fingerprint();
         if open.effective() == 0 && open.state != State::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
-            self.close(Ending::Superseded)?;
-            return Ok(Settled::Clear { changed: false });
+            self.close(PlanOutcome::Superseded)?;
+            return Ok(OpenPlanResolution::Clear { changed: false });
         }
         // Self-healing neither finishes nor undoes Helm's plans, and its own never block Helm.
         let is_responsible = plan.phase == REPAIR_PHASE
             || (same_operation && self.operation.phase() != REPAIR_PHASE);
         if !is_responsible && !is_abandonable::<S>(open) {
-            return Ok(Settled::Ended(Outcome::Refused(Problem {
+            return Ok(OpenPlanResolution::Ended(Outcome::Refused(Problem {
                 object: "journal".to_owned(),
                 why: format!(
                     "operation {} is unfinished, and only one operation can run at a time",
@@ -122,7 +124,7 @@ where
         let steps: Vec<S> = match plan.decode() {
             Ok(steps) => steps,
             Err(error) => {
-                return Ok(Settled::Ended(Outcome::Refused(Problem {
+                return Ok(OpenPlanResolution::Ended(Outcome::Refused(Problem {
                     object: "journal".to_owned(),
                     why: error.to_string(),
                     remedy: format!("upgrade to midships {} to finish the plan", plan.version),
@@ -136,10 +138,10 @@ where
     /// run's desired state.
     fn continue_or_abandon(
         &mut self,
-        open: &Open,
+        open: &OpenPlan,
         steps: &[S],
         same: bool,
-    ) -> Result<Settled, Stop> {
+    ) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let own = same && plan.phase == self.operation.phase();
         // Such a plan must not block new values, which may be the only way to repair the cluster.
@@ -183,46 +185,54 @@ where
             return self.abandon(steps);
         }
         let carried = match direction {
-            Direction::Doing => self.forward(steps)?,
-            Direction::Undoing => self.back(steps)?,
+            Direction::Doing => self.run_forward(steps)?,
+            Direction::Undoing => self.roll_back(steps)?,
         };
         let failure = open.failure().cloned().or_else(|| self.failure());
-        Ok(match self.closing(carried, failure)? {
-            Outcome::Unwound(problem) if own => Settled::Ended(Outcome::Unwound(problem)),
-            Outcome::Done { changed } if own => Settled::Ended(Outcome::Done { changed }),
+        Ok(match self.close_with_outcome(carried, failure)? {
+            Outcome::Unwound(problem) if own => {
+                OpenPlanResolution::Ended(Outcome::Unwound(problem))
+            }
+            Outcome::Done { changed } if own => {
+                OpenPlanResolution::Ended(Outcome::Done { changed })
+            }
             Outcome::Stuck(_) if may_abandon && direction == Direction::Undoing => {
                 self.abandon(steps)?
             }
-            Outcome::Stuck(problem) => Settled::Ended(Outcome::Stuck(problem)),
-            _ => Settled::Clear { changed: true },
+            Outcome::Stuck(problem) => OpenPlanResolution::Ended(Outcome::Stuck(problem)),
+            _ => OpenPlanResolution::Clear { changed: true },
         })
     }
 
     /// Cleans up after the current step and closes the plan unfinished.
-    fn abandon(&mut self, steps: &[S]) -> Result<Settled, Stop> {
-        self.leave(steps)?;
-        self.close(Ending::Superseded)?;
-        Ok(Settled::Clear { changed: true })
+    fn abandon(&mut self, steps: &[S]) -> Result<OpenPlanResolution, StopReason> {
+        self.clean_up_abandoned(steps)?;
+        self.close(PlanOutcome::Superseded)?;
+        Ok(OpenPlanResolution::Clear { changed: true })
     }
 
     fn failure(&self) -> Option<Problem> {
-        self.journal.open().and_then(Open::failure).cloned()
+        self.journal.open().and_then(OpenPlan::failure).cloned()
     }
 
     /// Closes the plan in the journal, unless it is stuck, and returns the outcome.
-    fn closing(&mut self, carried: Carried, failure: Option<Problem>) -> Result<Outcome, Stop> {
+    fn close_with_outcome(
+        &mut self,
+        carried: PlanResult,
+        failure: Option<Problem>,
+    ) -> Result<Outcome, StopReason> {
         match (carried, failure) {
-            (Carried::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
-            (Carried::Done, _) => {
-                self.close(Ending::Done)?;
+            (PlanResult::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
+            (PlanResult::Done, _) => {
+                self.close(PlanOutcome::Done)?;
                 Ok(Outcome::Done { changed: true })
             }
-            (Carried::TakenBack, Some(problem)) => {
-                self.close(Ending::Unwound)?;
+            (PlanResult::TakenBack, Some(problem)) => {
+                self.close(PlanOutcome::Unwound)?;
                 Ok(Outcome::Unwound(problem))
             }
-            (Carried::TakenBack, None) => {
-                self.close(Ending::Superseded)?;
+            (PlanResult::TakenBack, None) => {
+                self.close(PlanOutcome::Superseded)?;
                 Ok(Outcome::Superseded)
             }
         }
@@ -230,35 +240,36 @@ where
 
     /// Observes several operations once, so that they share the pause before the confirming observation. Returns since when each has had
     /// nothing to do.
-    fn glance_at(
+    fn observe_all_once(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-    ) -> Result<Vec<Option<Moment>>, Stop> {
+    ) -> Result<Vec<Option<Moment>>, StopReason> {
         if operations.len() < 2 {
             return Ok(vec![None; operations.len()]);
         }
         let each = operations.iter().map(|&operation| {
             let mut survey = survey(operation, Some(self.lease), None);
-            survey.glance(self.world)?;
+            survey.observe_once(self.world)?;
             Ok(survey.nothing_since)
         });
         each.collect()
     }
 
     /// Runs the operations in order, each after the previous one is done.
-    fn in_turn(
+    fn run_in_order(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
-        surveys: Surveys,
+        surveys: PlanningTime,
         mut changed: bool,
-    ) -> Result<Outcome, Stop> {
-        let mut nothing_since = self.glance_at(operations)?;
-        let mut found: Vec<Option<Planning<S>>> = Vec::new();
-        if surveys == Surveys::First {
+    ) -> Result<Outcome, StopReason> {
+        let mut nothing_since = self.observe_all_once(operations)?;
+        let mut found: Vec<Option<PlanningOutcome<S>>> = Vec::new();
+        if surveys == PlanningTime::First {
             for (&operation, since) in operations.iter().zip(&nothing_since) {
                 let began = self.world.now();
-                let planning = survey(operation, Some(self.lease), *since).carry(self.world)?;
-                if let Planning::Refused(problem) = planning {
+                let planning =
+                    survey(operation, Some(self.lease), *since).poll_until_decided(self.world)?;
+                if let PlanningOutcome::Refused(problem) = planning {
                     let outcome = Outcome::Refused(problem);
                     tell_end(self.world, operation.name(), &outcome, began);
                     return Ok(outcome);
@@ -272,9 +283,8 @@ where
             let began = self.world.now();
             let planning = match found[index].take() {
                 Some(planning) => planning,
-                None => {
-                    survey(operation, Some(self.lease), nothing_since[index]).carry(self.world)?
-                }
+                None => survey(operation, Some(self.lease), nothing_since[index])
+                    .poll_until_decided(self.world)?,
             };
             let outcome = self.begin(planning)?;
             tell_end(self.world, operation.name(), &outcome, began);
@@ -285,7 +295,7 @@ where
                 // Earlier observations are outdated by the change.
                 found.fill_with(|| None);
                 nothing_since.truncate(index + 1);
-                nothing_since.extend(self.glance_at(&operations[index + 1..])?);
+                nothing_since.extend(self.observe_all_once(&operations[index + 1..])?);
             }
             changed |= now;
         }
@@ -293,21 +303,21 @@ where
     }
 
     /// Acts on the result of planning.
-    fn begin(&mut self, planning: Planning<S>) -> Result<Outcome, Stop> {
+    fn begin(&mut self, planning: PlanningOutcome<S>) -> Result<Outcome, StopReason> {
         let steps = match planning {
-            Planning::Steps(steps) if !steps.is_empty() => steps,
-            Planning::Steps(_) => {
+            PlanningOutcome::Steps(steps) if !steps.is_empty() => steps,
+            PlanningOutcome::Steps(_) => {
                 self.world.report(&Report::NothingToDo {
                     why: "the plan is empty".to_owned(),
                 });
                 return Ok(Outcome::Done { changed: false });
             }
-            Planning::Nothing { why } | Planning::Absent { why } => {
+            PlanningOutcome::Nothing { why } | PlanningOutcome::Absent { why } => {
                 self.world.report(&Report::NothingToDo { why });
                 return Ok(Outcome::Done { changed: false });
             }
-            Planning::Refused(problem)
-            | Planning::Wait {
+            PlanningOutcome::Refused(problem)
+            | PlanningOutcome::Wait {
                 otherwise: problem, ..
             } => {
                 return Ok(Outcome::Refused(problem));
@@ -317,7 +327,7 @@ where
     }
 
     /// Records and runs a plan. One that is too large for the journal is split, provided that it may end after any step.
-    fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, Stop> {
+    fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, StopReason> {
         let now = self.world.now();
         let plan = match Plan::freeze(self.operation, steps, self.lease.epoch(), now) {
             Ok(plan) => plan,
@@ -353,33 +363,33 @@ where
             operation: self.operation.name().to_owned(),
             steps: steps.iter().map(Step::name).collect(),
         });
-        let carried = self.forward(steps)?;
+        let carried = self.run_forward(steps)?;
         let failure = self.failure();
-        self.closing(carried, failure)
+        self.close_with_outcome(carried, failure)
     }
 
     /// Runs the remaining steps. A failure before the point of no return starts a rollback.
-    fn forward(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+    fn run_forward(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
         loop {
             match self.state() {
                 State::Doing { step, started } => {
-                    if let Established::No(problem) =
+                    if let StepResult::No(problem) =
                         self.establish(steps, Direction::Doing, step, started)?
                     {
-                        if self.journal.open().is_some_and(Open::reversible) {
-                            return self.back(steps);
+                        if self.journal.open().is_some_and(OpenPlan::reversible) {
+                            return self.roll_back(steps);
                         }
-                        return Ok(Carried::Stuck(problem));
+                        return Ok(PlanResult::Stuck(problem));
                     }
                 }
-                State::Done => return Ok(Carried::Done),
+                State::Done => return Ok(PlanResult::Done),
                 state => return Err(lease::stopped(&format!("cannot go forward from {state}"))),
             }
         }
     }
 
     /// Undoes the started steps in reverse order.
-    fn back(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+    fn roll_back(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
         if !matches!(self.state(), State::Undoing { .. } | State::Unwound) {
             self.world.report(&Report::UndoStarted {
                 steps: self.state().effective(steps.len()),
@@ -387,25 +397,25 @@ where
         }
         loop {
             let (step, started) = match self.state() {
-                State::Unwound => return Ok(Carried::TakenBack),
+                State::Unwound => return Ok(PlanResult::TakenBack),
                 State::Undoing { step, started } => (step, started),
                 state @ (State::Doing { .. } | State::Failed { .. }) => {
                     match state.effective(steps.len()).checked_sub(1) {
                         Some(last) => (last, false),
-                        None => return Ok(Carried::TakenBack),
+                        None => return Ok(PlanResult::TakenBack),
                     }
                 }
                 state => return Err(lease::stopped(&format!("cannot go back from {state}"))),
             };
-            if let Established::No(problem) =
+            if let StepResult::No(problem) =
                 self.establish(steps, Direction::Undoing, step, started)?
             {
-                return Ok(Carried::Stuck(problem));
+                return Ok(PlanResult::Stuck(problem));
             }
         }
     }
 
-    fn place(&self, steps: &[S], direction: Direction) -> Place {
+    fn place(&self, steps: &[S], direction: Direction) -> StepPosition {
         let index = match self.state() {
             State::Doing { step, started } | State::Failed { step, started }
                 if direction == Direction::Undoing =>

@@ -1,14 +1,14 @@
 //! Planning: observes the cluster until an operation can decide what to do.
 
 use super::context::{ask, defect, pause};
-use crate::lease::{Lease, Stop};
+use crate::lease::{Lease, StopReason};
 use crate::report::Report;
-use crate::step::{Limits, Memory, Moment, Operation, Planning, Seen, Step};
+use crate::step::{Limits, Memory, Moment, Operation, PlanningOutcome, Responses, Step};
 use crate::takeover;
 use crate::world::World;
 
 /// The planning state of one operation. It keeps the lease renewed, if there is one.
-pub(super) struct Survey<'a, S> {
+pub(super) struct PlanningState<'a, S> {
     lease: Option<&'a mut Lease>,
     operation: &'a dyn Operation<Step = S>,
     /// Since when every observation has found nothing to do.
@@ -20,28 +20,31 @@ pub(super) fn survey<'a, S>(
     operation: &'a dyn Operation<Step = S>,
     lease: Option<&'a mut Lease>,
     nothing_since: Option<Moment>,
-) -> Survey<'a, S> {
-    Survey {
+) -> PlanningState<'a, S> {
+    PlanningState {
         lease,
         operation,
         nothing_since,
     }
 }
 
-impl<S: Step> Survey<'_, S> {
-    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), Stop> {
+impl<S: Step> PlanningState<'_, S> {
+    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
         match &mut self.lease {
             Some(lease) => lease.keep(world),
             None => Ok(()),
         }
     }
 
-    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), Stop> {
+    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), StopReason> {
         pause(world, milliseconds, |world| self.keep(world))
     }
 
-    /// Polls until the operation reaches a decision. Never returns `Planning::Wait`.
-    pub(super) fn carry<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    /// Polls until the operation reaches a decision. Never returns `PlanningOutcome::Wait`.
+    pub(super) fn poll_until_decided<W>(
+        &mut self,
+        world: &mut W,
+    ) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
@@ -56,16 +59,16 @@ impl<S: Step> Survey<'_, S> {
             phase: self.operation.phase().to_owned(),
         });
         loop {
-            let planning = self.glance(world)?;
+            let planning = self.observe_once(world)?;
             let mut pause = poll_milliseconds;
             match planning {
-                Planning::Wait { why, otherwise } => {
+                PlanningOutcome::Wait { why, otherwise } => {
                     let waited = world.now().saturating_sub(began) / 1_000;
                     if waited >= seconds {
-                        return Ok(Planning::Refused(otherwise));
+                        return Ok(PlanningOutcome::Refused(otherwise));
                     }
                     if self.lease.is_some() && takeover::should_yield(world, began) {
-                        return Err(Stop::Yielded);
+                        return Err(StopReason::Yielded);
                     }
                     world.report(&Report::SurveyWaiting {
                         why,
@@ -90,13 +93,16 @@ impl<S: Step> Survey<'_, S> {
     }
 
     /// Observes once, and updates `nothing_since`.
-    pub(super) fn glance<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    pub(super) fn observe_once<W>(
+        &mut self,
+        world: &mut W,
+    ) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let planning = self.look(world)?;
         self.nothing_since = match planning {
-            Planning::Nothing { .. } | Planning::Absent { .. } => {
+            PlanningOutcome::Nothing { .. } | PlanningOutcome::Absent { .. } => {
                 self.nothing_since.or(Some(world.now()))
             }
             _ => None,
@@ -104,12 +110,12 @@ impl<S: Step> Survey<'_, S> {
         Ok(planning)
     }
 
-    fn look<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    fn look<W>(&mut self, world: &mut W) -> Result<PlanningOutcome<S>, StopReason>
     where
         W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let rounds = self.operation.limits().rounds;
-        let mut seen = Seen::new(world.now(), Memory::new());
+        let mut seen = Responses::new(world.now(), Memory::new());
         for _ in 0..rounds {
             let queries = seen.unasked(self.operation.observe(&seen));
             if queries.is_empty() {
@@ -121,7 +127,7 @@ impl<S: Step> Survey<'_, S> {
         if seen.unasked(self.operation.observe(&seen)).is_empty() {
             return Ok(self.operation.plan(&seen));
         }
-        Ok(Planning::Refused(defect(
+        Ok(PlanningOutcome::Refused(defect(
             self.operation.name(),
             format!(
                 "the state of the servers was still incomplete after reading it {rounds} times, so no plan was made"

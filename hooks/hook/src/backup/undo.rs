@@ -10,16 +10,17 @@ use midships_engine::task::Control;
 use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
 
-use super::job::Release;
+use super::job::ReleaseHandle;
 use crate::input::arguments::job_name;
 
 const START_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Returns how to get the data back, or `None` if the target has no backup destination. `keys` are the patterns of a
-/// `backup restore` command, and `None` for the chart.
+/// Backs up the target, and returns instructions for undoing the restore. Returns `None` if the
+/// target has no backup destination. `keys` are the patterns of a `backup restore` command, and
+/// `None` for the chart.
 pub fn back_up(
     control: &Control,
-    target: &Release,
+    target: &ReleaseHandle,
     keys: Option<&[String]>,
 ) -> Result<Option<String>, Problem> {
     let backup = target
@@ -53,7 +54,7 @@ pub fn back_up(
     Ok(Some(advice))
 }
 
-fn advice(target: &Release, backup: &Backup, id: &str) -> String {
+fn advice(target: &ReleaseHandle, backup: &Backup, id: &str) -> String {
     let location = &backup.destination;
     let source = match location.kind {
         StoreType::Pvc => format!("PVC {}", location.claim_name),
@@ -65,8 +66,8 @@ fn advice(target: &Release, backup: &Backup, id: &str) -> String {
     )
 }
 
-/// Returns the ID of the new backup.
-fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
+/// Runs the target's backup Job, and returns the ID of the new backup.
+fn run_job(control: &Control, target: &ReleaseHandle) -> Result<String, Problem> {
     let (cron_job, own) = (
         format!("{}-backup", target.full_name),
         job_name().unwrap_or_default(),

@@ -9,10 +9,10 @@ use midships_engine::step::Problem;
 use serde_json::Value;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::arguments::Place;
-use super::job::{Settings, mismatch};
+use super::arguments::StoreArguments;
+use super::job::{ReleaseSettings, mismatch};
 use super::storage;
-use crate::input::desired::File;
+use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
 use crate::output::failure::Failure;
 
@@ -48,16 +48,16 @@ pub fn serve_sandbox() -> Result<(), Failure> {
     served?.map_err(|error| Failure::Crash(format!("{SOCKET}: {error}")))
 }
 
-/// The owner of a [`Workshop`]'s parts.
-pub struct Tools {
+/// Owns the paths and the configuration that a [`Workshop`] borrows to start temporary servers.
+pub struct TemporaryServerSetup {
     program: PathBuf,
     scratch: PathBuf,
     /// The servers' configuration and the number of shards. Older charts do not mount the configuration.
     release: Option<(String, u64)>,
 }
 
-impl Tools {
-    pub fn of(place: &Place, program: Option<&Path>) -> Result<Self, Problem> {
+impl TemporaryServerSetup {
+    pub fn of(place: &StoreArguments, program: Option<&Path>) -> Result<Self, Problem> {
         let program = program.unwrap_or_else(|| installed_program()).to_owned();
         let Some(desired) = &place.desired else {
             return Ok(Self {
@@ -66,7 +66,7 @@ impl Tools {
                 release: None,
             });
         };
-        let shards = Settings::of(File::read(desired).map_err(mismatch)?)
+        let shards = ReleaseSettings::of(DesiredFile::read(desired).map_err(mismatch)?)
             .section::<Value>("shards")?["count"]
             .as_u64();
         let configuration = std::fs::read_to_string(SERVER_CONFIGURATION).ok();
@@ -77,7 +77,7 @@ impl Tools {
         })
     }
 
-    /// A Job uses the sandbox if its chart provides one.
+    /// Returns the replay options. A Job uses the sandbox container if its chart provides one.
     pub fn choices(&self) -> Choices<'static> {
         let mut choices = Choices::default();
         choices.sandbox =

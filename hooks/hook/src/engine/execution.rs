@@ -7,10 +7,10 @@ use midships_engine::runner;
 use midships_engine::step::{Planning, Step};
 use midships_engine::world::{Interrupted, Priority, World};
 
-use super::adapter::{Adapter, Operations, Work};
+use super::adapter::{Adapter, Operations, PhaseOperations};
 use super::log_filter;
-use super::succession::Succession;
-use super::tenure::Tenure;
+use super::succession::JobRank;
+use super::tenure::LeaseKeeper;
 use super::world::RealWorld;
 use crate::input::arguments::Phase;
 use crate::output::clock::Clock;
@@ -19,17 +19,17 @@ use crate::output::log;
 
 /// One run of a hook Job.
 #[allow(clippy::struct_excessive_bools, reason = "they are independent")]
-pub struct Execution<'a> {
+pub struct PhaseExecution<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The phase to run.
     pub phase: Phase,
     /// The full name of the release, unless it is an operation chart.
     pub cluster: Option<&'a str>,
-    /// This Job's place among the release's Jobs.
-    pub succession: Option<&'a Succession>,
+    /// This Job's rank among the Jobs that compete for the lease.
+    pub succession: Option<&'a JobRank>,
     /// The run's hold on the lease. Without one, each operation takes and releases the lease.
-    pub tenure: Option<&'a Tenure>,
+    pub tenure: Option<&'a LeaseKeeper>,
     /// Whether only the repairs run, as on the self-healing schedule.
     pub is_scheduled: bool,
     /// Whether the journal or the lease is missing before an upgrade.
@@ -42,9 +42,9 @@ pub struct Execution<'a> {
     pub checks_admission: bool,
 }
 
-impl<'a> Execution<'a> {
-    /// A run about whose release nothing is known yet.
-    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a Tenure>) -> Self {
+impl<'a> PhaseExecution<'a> {
+    /// Creates an execution with all release-specific settings off.
+    pub fn new(clock: Clock, phase: Phase, tenure: Option<&'a LeaseKeeper>) -> Self {
         Self {
             clock,
             phase,
@@ -60,7 +60,11 @@ impl<'a> Execution<'a> {
     }
 
     /// Reconciles the release, or only repairs it in a scheduled run.
-    pub fn carry_out<F, S>(&self, world: RealWorld<F>, work: &Work<S>) -> Result<(), Failure>
+    pub fn carry_out<F, S>(
+        &self,
+        world: RealWorld<F>,
+        work: &PhaseOperations<S>,
+    ) -> Result<(), Failure>
     where
         S: Step,
         F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
@@ -74,7 +78,8 @@ impl<'a> Execution<'a> {
         })
     }
 
-    /// Runs `operations` as this Job, and turns their outcome into its result.
+    /// Runs `operations` under this Job's identity and lease, and converts their outcome to the
+    /// Job's result.
     pub fn supervise<F: Adapter>(
         &self,
         mut world: RealWorld<F>,
@@ -121,7 +126,7 @@ impl<'a> Execution<'a> {
     fn reconcile<F, S>(
         &self,
         world: &mut RealWorld<F>,
-        work: &Work<S>,
+        work: &PhaseOperations<S>,
         identity: &str,
     ) -> Result<Outcome, Interrupted>
     where
@@ -195,7 +200,7 @@ where
     Ok(Some(Outcome::Done { changed: false }))
 }
 
-/// Whether a plan is open that can only go forward. Nobody is kept from deleting a release for it.
+/// Whether an open plan can no longer be rolled back. Such a plan does not block an uninstall.
 fn is_past_return<F: Adapter>(world: &mut RealWorld<F>) -> bool {
     let Ok(stored) = world.read_journal() else {
         return false;

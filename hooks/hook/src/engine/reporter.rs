@@ -8,11 +8,11 @@ use midships_engine::report::{Outcome, Report};
 use midships_engine::step::{Moment, Problem};
 
 use super::log_filter::{self, LogFilter};
-use super::stall::Stall;
+use super::stall::StallDetector;
 use crate::input::desired::is_offline;
 use crate::output::log;
 
-/// What to say when only Argo CD can end the sync.
+/// The advice to print when a sync is blocked and has to be terminated in Argo CD.
 pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
                                `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
 
@@ -32,7 +32,7 @@ pub struct Reporter {
     findings: Vec<Finding>,
     /// The objects and reasons that already have an Event.
     published: BTreeSet<(String, String)>,
-    stall: Option<Stall>,
+    stall: Option<StallDetector>,
     stalled: Option<Problem>,
 }
 
@@ -54,7 +54,7 @@ impl Reporter {
 
     /// Starts to track servers that cannot start.
     pub fn watch_stalls(&mut self) {
-        self.stall = Some(Stall::default());
+        self.stall = Some(StallDetector::default());
     }
 
     /// The server that has been unable to start for too long.
@@ -150,8 +150,8 @@ impl Reporter {
     }
 }
 
-/// The Event that a report is worth, if any: starts, outcomes and refusals. A run that found
-/// nothing to do is worth none.
+/// The reason of the Event for a report. Only starts, outcomes and refusals get an Event, and a run
+/// with nothing to do gets none.
 fn reason(report: &Report, announced: bool) -> Option<Reason> {
     match report {
         Report::PlanMade { .. } | Report::Resumed { .. } => Some(Reason::OperationStarted),

@@ -3,8 +3,8 @@
 use midships_engine::runner;
 use midships_engine::step::{Planning, Problem, Step};
 
-use super::adapter::{Adapter, Work};
-use super::execution::Execution;
+use super::adapter::{Adapter, PhaseOperations};
+use super::execution::PhaseExecution;
 use super::preview;
 use super::world::RealWorld;
 use crate::input::arguments::Phase;
@@ -14,7 +14,7 @@ use crate::output::failure::Failure;
 /// A release whose operations are ready to run.
 pub trait Session {
     /// Runs one phase.
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure>;
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure>;
 
     /// Prints the plans of these phases without changing anything.
     fn plan(self: Box<Self>, phases: &[Phase]) -> Exit;
@@ -23,14 +23,14 @@ pub trait Session {
     fn refusal(self: Box<Self>, phase: Phase) -> Option<Problem>;
 }
 
-/// A family's world, with the work that it does in each phase.
+/// A session is a family's world, paired with a function that returns the work of each phase.
 impl<A, S, W> Session for (RealWorld<A>, W)
 where
     S: Step,
     A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
-    W: Fn(Phase) -> Work<S>,
+    W: Fn(Phase) -> PhaseOperations<S>,
 {
-    fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
+    fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let (world, work) = *self;
         execution.carry_out(world, &work(execution.phase))
     }

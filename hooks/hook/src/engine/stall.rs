@@ -9,14 +9,15 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{Moment, Problem};
 use midships_operations_guards::objects::{Object, REVISION, is_scaling_up};
 
-/// Allows for several container restarts or image pulls.
+/// How long a server may be unable to start. It allows for several container restarts or image
+/// pulls.
 const LIMIT_SECONDS: u64 = 60;
 
 /// Tracks how long one server has been unable to start.
 #[derive(Debug, Default)]
-pub struct Stall(Option<(String, Moment)>);
+pub struct StallDetector(Option<(String, Moment)>);
 
-impl Stall {
+impl StallDetector {
     /// Takes the latest diagnosis, and returns the problem once it has lasted too long.
     pub async fn observe(
         &mut self,
@@ -47,8 +48,9 @@ impl Stall {
     }
 }
 
-/// Volumes that are being provisioned or attached, and nodes that are down, can recover on their own. So can a container that has exited
-/// once, whose reason is `Error` for as long as its second start takes.
+/// Whether a finding needs a change by the user. Volumes that are being provisioned or attached,
+/// and nodes that are down, can recover on their own. So can a container that has exited once,
+/// whose reason stays `Error` during its second start.
 pub fn needs_a_fix(
     Finding {
         reason, message, ..
@@ -110,7 +112,7 @@ mod tests {
 
     #[test]
     fn each_pod_gets_the_whole_time() {
-        let mut stall = Stall::default();
+        let mut stall = StallDetector::default();
         assert_eq!(stall.record(&finding("Pod a", "Error"), 0), None);
         assert_eq!(stall.record(&finding("Pod b", "Error"), 90_000), None);
         assert_eq!(

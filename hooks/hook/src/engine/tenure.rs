@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
 
-use super::succession::{Marks, Succession};
+use super::succession::{JobRank, LeaseMarks};
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
@@ -17,26 +17,27 @@ use crate::output::failure::Failure;
 use crate::output::log;
 
 const TICK: Duration = Duration::from_millis(500);
-/// A fifth of the lease's duration.
+/// The interval between two renewals: a fifth of the lease's duration.
 const RENEWAL: Duration = Duration::from_secs(3);
 /// How long a run may only check or wait before it yields to a newer Job.
 const IDLE: Duration = Duration::from_secs(6);
 const WRITE_ATTEMPTS: usize = 3;
 
-/// What a run has of the lease.
+/// The state of the lease from the view of one run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Hold {
-    /// It waits for its turn, and reads the release afterwards.
+pub enum LeaseHold {
+    /// The run waits for the lease, and reads the release afterwards.
     Queued,
-    /// It has read the release under this epoch, and takes the lease only if it has work and no other run has had the lease since.
+    /// The run has read the release under this epoch. It takes the lease only if it has work and no
+    /// other run has held the lease since.
     Optional(u64),
-    /// It has taken the lease.
+    /// The run holds the lease.
     Held,
-    /// It has lost or released the lease, and never takes it again.
+    /// The run has lost or released the lease, and never takes it again.
     Ended,
 }
 
-impl Hold {
+impl LeaseHold {
     /// Whether another run may have changed the release since this one read it.
     pub fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
         match self {
@@ -49,14 +50,14 @@ impl Hold {
 }
 
 #[derive(Debug)]
-struct State {
+struct KeeperState {
     runtime: Runtime,
     store: Store,
     signals: Signals,
     clock: Clock,
     identity: String,
-    succession: Option<Succession>,
-    hold: Hold,
+    succession: Option<JobRank>,
+    hold: LeaseHold,
     /// Whether an operation holds the lease, so that no other write may change its version.
     is_lent: bool,
     /// Whether an operation has received a signal, after which the run cleans up and ends by itself.
@@ -65,21 +66,21 @@ struct State {
     renewed: Instant,
 }
 
-/// One run's hold on the lease.
+/// Holds and renews the release's lease across all stages of one run.
 #[derive(Clone, Debug)]
-pub struct Tenure(Arc<Mutex<State>>);
+pub struct LeaseKeeper(Arc<Mutex<KeeperState>>);
 
-impl State {
+impl KeeperState {
     /// Renews or releases the lease, if this run still has it.
     fn write(&mut self, keeps: bool, announces_apply: bool) {
         for _ in 0..WRITE_ATTEMPTS {
-            if self.hold != Hold::Held {
+            if self.hold != LeaseHold::Held {
                 return;
             }
             let written = self.runtime.block_on(async {
                 let mut lease = self.store.read_lease().await?;
-                if Hold::Held.is_broken(&lease, &self.identity) {
-                    return Ok(Hold::Ended);
+                if LeaseHold::Held.is_broken(&lease, &self.identity) {
+                    return Ok(LeaseHold::Ended);
                 }
                 if let Some(succession) = &self.succession {
                     succession.mark(
@@ -91,7 +92,11 @@ impl State {
                 }
                 lease.holder = lease.holder.filter(|_| keeps);
                 self.store.write_lease(&lease).await?;
-                Ok::<_, StoreFault>(if keeps { Hold::Held } else { Hold::Ended })
+                Ok::<_, StoreFault>(if keeps {
+                    LeaseHold::Held
+                } else {
+                    LeaseHold::Ended
+                })
             });
             if let Ok(hold) = written {
                 (self.hold, self.renewed) = (hold, Instant::now());
@@ -117,7 +122,7 @@ impl State {
             );
             std::process::exit(Exit::Crash.code());
         }
-        if self.hold == Hold::Held && self.renewed.elapsed() >= RENEWAL {
+        if self.hold == LeaseHold::Held && self.renewed.elapsed() >= RENEWAL {
             let successor = self
                 .succession
                 .as_ref()
@@ -131,7 +136,7 @@ impl State {
     }
 }
 
-impl Tenure {
+impl LeaseKeeper {
     /// Reads the lease without taking it. Returns `None` if it does not exist, as before an install.
     pub fn open(clock: Clock, namespace: &str, full_name: &str) -> Result<Option<Self>, Failure> {
         let runtime = runtime().map_err(Failure::Crash)?;
@@ -144,9 +149,9 @@ impl Tenure {
             Err(StoreFault::Missing { .. }) => return Ok(None),
             Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
         };
-        let tenure = Self(Arc::new(Mutex::new(State {
+        let tenure = Self(Arc::new(Mutex::new(KeeperState {
             signals: Signals::listen(runtime.handle())?,
-            succession: runtime.block_on(Succession::discover(
+            succession: runtime.block_on(JobRank::discover(
                 store.client(),
                 full_name,
                 clock.now(),
@@ -155,7 +160,7 @@ impl Tenure {
             store,
             clock,
             identity: identity(clock),
-            hold: Hold::Optional(lease.epoch),
+            hold: LeaseHold::Optional(lease.epoch),
             is_lent: false,
             is_ending: false,
             operated: Instant::now(),
@@ -171,7 +176,7 @@ impl Tenure {
         Ok(Some(tenure))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, KeeperState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -180,23 +185,23 @@ impl Tenure {
         self.state().identity.clone()
     }
 
-    /// What the run has of the lease.
-    pub fn hold(&self) -> Hold {
+    /// Whether the run holds the lease, waits for it, or has ended its hold.
+    pub fn hold(&self) -> LeaseHold {
         self.state().hold
     }
 
-    /// Makes the run wait for the lease, whichever runs have it first.
+    /// Makes the run wait for the lease, even if other runs take it first.
     pub fn queue(&self) {
-        self.state().hold = Hold::Queued;
+        self.state().hold = LeaseHold::Queued;
     }
 
-    /// This Job's place among the release's Jobs.
-    pub fn succession(&self) -> Option<Succession> {
+    /// This Job's rank among the Jobs that compete for the lease.
+    pub fn succession(&self) -> Option<JobRank> {
         self.state().succession.clone()
     }
 
-    /// Replaces that place with one that knows more.
-    pub fn set_succession(&self, succession: Option<Succession>) {
+    /// Updates this Job's rank after more is known about the release.
+    pub fn set_succession(&self, succession: Option<JobRank>) {
         self.state().succession = succession;
     }
 
@@ -208,13 +213,13 @@ impl Tenure {
         let mut state = self.state();
         let written = write();
         let may_hold = match &written {
-            Ok(lease) => !Hold::Held.is_broken(lease, &state.identity),
+            Ok(lease) => !LeaseHold::Held.is_broken(lease, &state.identity),
             Err(fault) => matches!(fault, StoreFault::Unanswered { .. }),
         };
         if may_hold {
             (state.is_lent, state.renewed) = (true, Instant::now());
             if written.is_ok() {
-                state.hold = Hold::Held;
+                state.hold = LeaseHold::Held;
             }
         }
         written
@@ -225,14 +230,14 @@ impl Tenure {
         let mut state = self.state();
         if std::mem::take(&mut state.is_lent) {
             // The engine may have confirmed an unanswered write by reading it back. The next renewal shows whether it was applied.
-            (state.hold, state.operated) = (Hold::Held, Instant::now());
+            (state.hold, state.operated) = (LeaseHold::Held, Instant::now());
         }
         state.is_ending |= is_interrupted;
     }
 
     /// Reads the lease again, and returns the Jobs' marks in it.
-    pub fn marks(&self) -> Marks {
-        self.read(Marks::of)
+    pub fn marks(&self) -> LeaseMarks {
+        self.read(LeaseMarks::of)
     }
 
     /// Reads the lease again, and returns one of its extra keys unless that is empty.
@@ -261,16 +266,17 @@ impl Tenure {
         }
     }
 
-    /// The same, also for a run that has not taken the lease, while no other run has. The write may fail unnoticed.
+    /// Like [`Self::set_mark`], but also writes if this run has not taken the lease and the lease
+    /// is free. A failed write is ignored.
     pub fn leave_mark(&self, key: &str, value: &str) {
         self.set_mark(key, value);
-        let State {
+        let KeeperState {
             runtime,
             store,
             hold,
             ..
         } = &mut *self.state();
-        if matches!(hold, Hold::Optional(_)) {
+        if matches!(hold, LeaseHold::Optional(_)) {
             let _ = runtime.block_on(store.mark_free_lease(key, value));
         }
     }
@@ -279,6 +285,6 @@ impl Tenure {
     pub fn end(&self, has_succeeded: bool) {
         let mut state = self.state();
         state.write(false, has_succeeded);
-        state.hold = Hold::Ended;
+        state.hold = LeaseHold::Ended;
     }
 }

@@ -6,19 +6,20 @@ use serde::Serialize;
 
 use super::exit::Exit;
 use super::log;
-use crate::input::arguments::Output;
+use crate::input::arguments::OutputFormat;
 
-/// An option whose files cannot be used.
+/// Reports a command-line option whose files are invalid, and returns the exit code of a usage
+/// error.
 pub fn unusable(option: &str, problem: &Problem) -> Exit {
     log::complain(&format!("{option}: {}; {}", problem.why, problem.remedy));
     Exit::Usage
 }
 
-/// Prints an answer.
-pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
+/// Prints a response as text or JSON, and returns its exit code.
+pub fn print(told: &(impl Told + Serialize), output: OutputFormat) -> Exit {
     match output {
-        Output::Text => log::say(told.text().trim_end()),
-        Output::Json => match serde_json::to_string_pretty(told) {
+        OutputFormat::Text => log::say(told.text().trim_end()),
+        OutputFormat::Json => match serde_json::to_string_pretty(told) {
             Ok(text) => log::say(&text),
             Err(error) => {
                 log::complain(&format!("cannot serialize the result as JSON: {error}"));
@@ -29,7 +30,7 @@ pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
     end(told)
 }
 
-/// Prints a topology as a graph in the language of Graphviz.
+/// Prints a topology as a Graphviz DOT graph, and its problems to standard error.
 pub fn draw(graph: &str, topology: &impl Told) -> Exit {
     log::say(graph.trim_end());
     for problem in topology.problems() {
@@ -38,7 +39,7 @@ pub fn draw(graph: &str, topology: &impl Told) -> Exit {
     end(topology)
 }
 
-/// How the program ends with an answer.
+/// The exit code for a response: a failure if it reports any problem.
 fn end(told: &impl Told) -> Exit {
     if told.problems().is_empty() {
         Exit::Done
@@ -74,7 +75,7 @@ mod tests {
             object: "a:1".to_owned(),
             why: "did not answer".to_owned(),
         };
-        for output in [Output::Text, Output::Json] {
+        for output in [OutputFormat::Text, OutputFormat::Json] {
             let whole = Answer {
                 problems: Vec::new(),
             };

@@ -1,8 +1,9 @@
-//! Limits the `discard…` fields to what a Helm change asked for.
+//! Limits the `discard…` fields, which allow data loss, to the Helm change that set them.
 //!
-//! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in the change that turns it on, and in
-//! retries of that change within a day. The lease records that change and the pods that were down then, because the post-upgrade Job
-//! cannot see the previous values.
+//! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in
+//! the change that turns it on, and in retries of that change within a day. The lease records that
+//! change and the pods that were down then, because the post-upgrade Job cannot see the previous
+//! values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,9 +16,10 @@ use serde_json::Value;
 use crate::families;
 use crate::families::registration::DiscardField;
 
-/// The lease key with the state of the chart's field for losses: [`OFF`], [`USED`] or the hash of the values that turned it on.
+/// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
+/// the values that turned it on.
 pub const MARK: &str = "consent";
-/// The lease key with the [`Scope`]. It is apart from [`MARK`], which older hooks compare as a whole.
+/// The lease key with the [`ConsentScope`]. It is apart from [`MARK`], which older hooks compare as a whole.
 const SCOPE: &str = "consentScope";
 /// How long a retry counts as the same change.
 const VALIDITY: Moment = 24 * 3_600_000;
@@ -31,21 +33,21 @@ pub fn fields(chart: &str) -> impl Iterator<Item = &'static DiscardField> {
         .flat_map(|chart| chart.discard_fields)
 }
 
-/// What started a run.
+/// The event that started a run, as far as consent to data loss depends on it.
 #[derive(Clone, Copy, Debug)]
-pub enum Origin<'a> {
-    /// Helm, before it replaces these values, if they are known.
+pub enum RunOrigin<'a> {
+    /// The pre-upgrade hook, with the currently applied values if they are known.
     Upgrade(Option<&'a Value>),
-    /// Helm, before it returns to an older revision.
+    /// The pre-rollback hook.
     Rollback,
-    /// Helm, after the apply.
+    /// A hook that runs after the apply.
     Applied,
     /// An action or self-healing.
     Other,
 }
 
-/// What a run finds besides its values.
-pub struct Circumstances<'a> {
+/// The inputs of the consent decision other than the values.
+pub struct ConsentInputs<'a> {
     /// Reads a key of the lease.
     pub mark: &'a dyn Fn(&str) -> Option<String>,
     pub now: Moment,
@@ -53,38 +55,43 @@ pub struct Circumstances<'a> {
     pub down: BTreeSet<String>,
 }
 
-/// What the release looked like at the change in [`MARK`].
+/// The state of the release when the change recorded in [`MARK`] gave its consent.
 #[derive(Debug, Default, Deserialize, Serialize)]
-struct Scope {
+struct ConsentScope {
     given: Moment,
     down: BTreeSet<String>,
     /// The values of [`DiscardField::sizes`] that the servers may still have.
     sizes: [Option<u64>; 2],
 }
 
-/// What the `discard…` fields allow in one run.
+/// The data loss that the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
-pub struct Consent {
+pub struct DataLossConsent {
     /// If the chart's field allows giving up data that no scale-in removes: the pods that were down when it was turned on.
     pub given_up: Option<BTreeSet<String>>,
     /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
     pub withheld: BTreeMap<String, Value>,
-    /// The keys of the lease that this run decides.
+    /// The lease keys that this run must write, with their values.
     pub marks: Vec<(&'static str, String)>,
-    /// The fields that are on and do not allow all that they could.
+    /// The fields that are on, but whose effect is limited in this run.
     limited: Vec<(&'static DiscardField, Value)>,
 }
 
-impl Consent {
+impl DataLossConsent {
     /// Decides from the run's values and the lease.
-    pub fn of(chart: &str, values: &Value, origin: Origin<'_>, found: &Circumstances<'_>) -> Self {
-        let (mut consent, is_helm) = (Self::default(), !matches!(origin, Origin::Other));
+    pub fn of(
+        chart: &str,
+        values: &Value,
+        origin: RunOrigin<'_>,
+        found: &ConsentInputs<'_>,
+    ) -> Self {
+        let (mut consent, is_helm) = (Self::default(), !matches!(origin, RunOrigin::Other));
         for field in fields(chart) {
             if field.covers_loss && is_helm {
                 let (mark, scope) = next_mark(field, values, origin, found);
                 let stored = serde_json::to_string(&scope).unwrap_or_default();
                 consent.given_up = (![OFF, USED].contains(&mark.as_str())).then_some(scope.down);
-                // The scope comes first, so that a new mark never goes with an old one.
+                // Write the scope first, so that a new mark is never paired with an old scope.
                 consent.marks = vec![(SCOPE, stored), (MARK, mark)];
             }
             let Some(setting) = field
@@ -105,7 +112,8 @@ impl Consent {
                 consent.limited.push((field, setting.clone()));
             }
         }
-        // It may cover another group than the one that a refusal is about.
+        // An active field may cover another group than the one in a refusal, so it may need an
+        // explanation too.
         let active = fields(chart).filter(|field| {
             field.covers_loss && field.covers_scale_in && consent.given_up.is_some()
         });
@@ -146,13 +154,13 @@ impl Consent {
 fn next_mark(
     field: &DiscardField,
     values: &Value,
-    origin: Origin<'_>,
-    found: &Circumstances<'_>,
-) -> (String, Scope) {
+    origin: RunOrigin<'_>,
+    found: &ConsentInputs<'_>,
+) -> (String, ConsentScope) {
     let sizes =
         |values: &Value| [0, 1].map(|index| values.pointer(field.sizes.get(index)?)?.as_u64());
     let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
-    let previous: Option<Scope> =
+    let previous: Option<ConsentScope> =
         (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());
     let is_scale_in = |before: [Option<u64>; 2]| {
         sizes(values)
@@ -160,13 +168,14 @@ fn next_mark(
             .zip(before)
             .any(|(now, before)| *now < before)
     };
-    let mut scope = Scope {
+    let mut scope = ConsentScope {
         sizes: sizes(values),
-        ..Scope::default()
+        ..ConsentScope::default()
     };
     let is_asked = match origin {
-        Origin::Upgrade(Some(applied)) => {
-            // This upgrade may never be applied.
+        RunOrigin::Upgrade(Some(applied)) => {
+            // Keep the larger of the old and the new sizes, because this upgrade may never be
+            // applied.
             scope.sizes =
                 std::array::from_fn(|index| scope.sizes[index].max(sizes(applied)[index]));
             if field.setting(applied) == field.setting(values) {
@@ -180,10 +189,11 @@ fn next_mark(
         }
         _ => false,
     };
-    let is_retry = |it: &Scope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
+    let is_retry =
+        |it: &ConsentScope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
     match (origin, previous.filter(is_retry)) {
         _ if field.setting(values).is_none() => (OFF.to_owned(), scope),
-        (Origin::Upgrade(_) | Origin::Applied, Some(earlier)) => (change, earlier),
+        (RunOrigin::Upgrade(_) | RunOrigin::Applied, Some(earlier)) => (change, earlier),
         _ if is_asked => {
             (scope.given, scope.down) = (found.now, found.down.clone());
             (change, scope)
@@ -207,13 +217,13 @@ mod tests {
     }
 
     impl Release {
-        fn run(&mut self, chart: &str, values: &Value, origin: Origin<'_>) -> Consent {
-            let found = Circumstances {
+        fn run(&mut self, chart: &str, values: &Value, origin: RunOrigin<'_>) -> DataLossConsent {
+            let found = ConsentInputs {
                 mark: &|key| self.marks.get(key).cloned(),
                 now: self.now,
                 down: [self.down.to_owned()].into(),
             };
-            let consent = Consent::of(chart, values, origin, &found);
+            let consent = DataLossConsent::of(chart, values, origin, &found);
             self.marks.extend(consent.marks.clone());
             consent
         }
@@ -221,11 +231,11 @@ mod tests {
 
     /// Runs both Jobs of an upgrade, and returns whether each may give up data.
     fn upgrade(release: &mut Release, old: &Value, new: &Value, succeeds: bool) -> [bool; 2] {
-        [Origin::Upgrade(Some(old)), Origin::Applied].map(|origin| {
+        [RunOrigin::Upgrade(Some(old)), RunOrigin::Applied].map(|origin| {
             let consent = release.run("rocketmq", new, origin);
             let used = consent
                 .mark_after_use()
-                .filter(|_| succeeds && matches!(origin, Origin::Applied));
+                .filter(|_| succeeds && matches!(origin, RunOrigin::Applied));
             release
                 .marks
                 .extend(used.map(|mark| (MARK, mark.to_owned())));
@@ -278,7 +288,7 @@ mod tests {
         );
         assert!(
             Release::default()
-                .run("rocketmq", &new, Origin::Upgrade(Some(&old)))
+                .run("rocketmq", &new, RunOrigin::Upgrade(Some(&old)))
                 .withheld
                 .is_empty()
         );
@@ -301,7 +311,7 @@ mod tests {
         };
         upgrade(&mut release, &off, &on, false);
         (release.down, release.now) = ("second", VALIDITY - 1);
-        let retry = release.run("rocketmq", &on, Origin::Upgrade(Some(&on)));
+        let retry = release.run("rocketmq", &on, RunOrigin::Upgrade(Some(&on)));
         assert_eq!(retry.given_up, Some(["first".to_owned()].into()));
         release.now = VALIDITY;
         assert_eq!(upgrade(&mut release, &on, &on, false), [false; 2]);
@@ -311,8 +321,8 @@ mod tests {
     fn a_confirmation_text_applies_when_it_changes_and_never_to_an_action() {
         let [old, new] = ["a-1", "a-2"].map(|text| json!({"recovery": {"confirmation": text}}));
         let withheld = |origin| Release::default().run("rabbitmq", &new, origin).withheld;
-        assert!(withheld(Origin::Upgrade(Some(&old))).is_empty());
-        for origin in [Origin::Upgrade(Some(&new)), Origin::Other] {
+        assert!(withheld(RunOrigin::Upgrade(Some(&old))).is_empty());
+        for origin in [RunOrigin::Upgrade(Some(&new)), RunOrigin::Other] {
             assert_eq!(withheld(origin)["/recovery/confirmation"], "");
         }
     }
@@ -352,8 +362,8 @@ mod tests {
                 *values.pointer_mut(path).unwrap() = json!(true);
             }
             let mut release = Release::default();
-            release.run(chart, &values, Origin::Upgrade(Some(&json!({}))));
-            let withheld = release.run(chart, &values, Origin::Other).withheld;
+            release.run(chart, &values, RunOrigin::Upgrade(Some(&json!({}))));
+            let withheld = release.run(chart, &values, RunOrigin::Other).withheld;
             let withheld: Vec<_> = withheld.into_keys().collect();
             found.sort();
             assert_eq!(withheld, found, "{chart}");

@@ -1,4 +1,4 @@
-//! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
+//! The state of a release when a run starts, and the checks on it that all families share.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -24,20 +24,20 @@ use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled, volumes};
 use serde_json::{Value, json};
 
-use super::consent::Origin;
+use super::consent::RunOrigin;
 use super::environment::Environment;
 use crate::engine::reporter::SYNC_ADVICE;
-use crate::engine::succession::{REPLACED_VALUES, Succession, Trigger};
+use crate::engine::succession::{JobRank, REPLACED_VALUES, Trigger};
 use crate::families;
 use crate::input::arguments::Phase;
-use crate::input::desired::File;
-use crate::input::secrets::Flaw;
+use crate::input::desired::DesiredFile;
+use crate::input::secrets::SecretDefect;
 use crate::output::failure::Failure;
 
 const POLL: Duration = Duration::from_millis(250);
 const POLLS: u32 = 240;
 
-/// A release of a cluster chart.
+/// The live objects and the revisions of a release that has servers, as read when a run starts.
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Installation {
@@ -45,8 +45,8 @@ pub struct Installation {
     pub rollout: Rollout,
     /// The objects when the run started. Pods that need no restart count as up to date.
     pub live: Snapshot,
-    /// This Job's place among the release's Jobs.
-    pub succession: Option<Succession>,
+    /// This Job's rank among the Jobs that compete for the lease.
+    pub succession: Option<JobRank>,
     /// Whether the journal or the lease is missing before the apply.
     pub lacks_store: bool,
     /// Before the apply, the number of the revision whose manifests are in the cluster.
@@ -73,7 +73,8 @@ fn overlay(defaults: &mut Value, values: &Value) {
     }
 }
 
-/// Describing a chart's fields takes far longer than comparing them, so it is done once.
+/// Returns the description of a chart's fields. It is cached, because building it takes far longer
+/// than comparing values.
 fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
     static KNOWN: Mutex<BTreeMap<&str, Option<Arc<Description>>>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
@@ -102,7 +103,7 @@ impl Installation {
         mut rollout: Rollout,
         revision: Option<u64>,
         phase: Phase,
-        mut succession: Option<Succession>,
+        mut succession: Option<JobRank>,
     ) -> Result<Self, Failure> {
         let (mut lacks_store, mut applied_revision, mut was_reconciled) = (false, None, false);
         if phase == Phase::Before {
@@ -117,7 +118,7 @@ impl Installation {
                 .and_then(|map| map.data)
                 .unwrap_or_default();
             let applied = rollout.applied.insert(Applied::default());
-            if let Ok(Some(file)) = File::applied("", &data) {
+            if let Ok(Some(file)) = DesiredFile::applied("", &data) {
                 was_reconciled = env.mark(RECONCILED) == Some(file.digest);
                 (applied.desired, applied.rendering, applied_revision) =
                     (Some(file.desired), file.rendering, file.revision);
@@ -177,7 +178,7 @@ impl Installation {
 
     /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values, and do not see the
     /// claim templates that the guards replace.
-    pub fn hide_chart_update(&self, file: &mut File) {
+    pub fn hide_chart_update(&self, file: &mut DesiredFile) {
         if self.rollout.rendering.has_guards {
             file.desired
                 .templates
@@ -201,21 +202,21 @@ impl Installation {
         }
     }
 
-    /// What started this Job.
+    /// The event that created this Job.
     pub fn trigger(&self) -> Option<Trigger> {
         self.succession.as_ref().map(|job| job.trigger)
     }
 
-    /// What started this run, as far as consent depends on it.
-    pub fn origin(&self) -> Origin<'_> {
+    /// Classifies this run for the decision about consent to data loss.
+    pub fn origin(&self) -> RunOrigin<'_> {
         match &self.rollout.applied {
             _ if matches!(self.trigger(), Some(Trigger::Manual | Trigger::Schedule)) => {
-                Origin::Other
+                RunOrigin::Other
             }
-            None => Origin::Applied,
-            Some(_) if self.is_rollback() => Origin::Rollback,
+            None => RunOrigin::Applied,
+            Some(_) if self.is_rollback() => RunOrigin::Rollback,
             Some(applied) => {
-                Origin::Upgrade(applied.desired.as_ref().map(|desired| &desired.values))
+                RunOrigin::Upgrade(applied.desired.as_ref().map(|desired| &desired.values))
             }
         }
     }
@@ -313,7 +314,8 @@ impl Installation {
     /// Checks the credentials Secret mounted at `directory`, and returns a warning if there is one.
     ///
     /// # Errors
-    /// When the run must be refused.
+    ///
+    /// Fails if the Secret has a defect for which the run must be refused.
     pub fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
         let secret = families::secret(&self.rollout.desired.chart, &self.rollout.desired.values);
         let Some((flaw, problem)) = secret.as_ref().and_then(|secret| secret.check(directory))
@@ -324,8 +326,8 @@ impl Installation {
             self.rollout.applied.is_none() || self.is_rollback() || self.keeps_credentials();
         match flaw {
             // A parent chart may create the Secret in the same install.
-            Flaw::Missing if self.is_new() => Ok(None),
-            Flaw::TrailingNewline if was_in_use => Ok(Some(problem)),
+            SecretDefect::Missing if self.is_new() => Ok(None),
+            SecretDefect::TrailingNewline if was_in_use => Ok(Some(problem)),
             _ => Err(problem),
         }
     }
@@ -341,10 +343,11 @@ impl Installation {
         applied.is_some_and(|old| secret(old) == secret(&self.rollout.desired))
     }
 
-    /// The same, and an upgrade also changes no other field that names a Secret.
+    /// Whether the credentials Secret stays the same and, unless this is a rollback, no other field
+    /// that names a Secret changes.
     pub fn keeps_secrets(&self) -> bool {
-        let names_secret = |it: &Change| {
-            format!("{} {}", it.path, it.new)
+        let names_secret = |change: &Change| {
+            format!("{} {}", change.path, change.new)
                 .to_lowercase()
                 .contains("secret")
         };
@@ -398,7 +401,8 @@ impl Installation {
             .ok_or_else(unknown)
     }
 
-    /// A warning if an upgrade undoes the last change. When Helm has timed out on that change, reusing values does so unasked.
+    /// A warning if an upgrade undoes the last change. If Helm timed out on that change,
+    /// `--reuse-values` does so silently.
     pub fn describe_return(&self) -> Option<String> {
         let applied = self.applied_revision.filter(|_| {
             self.is_return && !self.is_rollback() && Deployer::current() == Deployer::Helm
@@ -421,7 +425,8 @@ impl Installation {
         ))
     }
 
-    /// Refuses new violations of advisory rules, which the templates can tell from existing ones only with `lookup`.
+    /// Refuses new violations of advisory rules. The templates can distinguish them from existing
+    /// violations only with `lookup`.
     pub fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
             .compare(Model::new_violations)

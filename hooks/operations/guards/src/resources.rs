@@ -7,10 +7,11 @@ use midships_model::fields::quantity::thousandths;
 
 use crate::objects::spec;
 
-/// The resources of some containers, by name.
-pub type Resources = BTreeMap<String, ResourceRequirements>;
+/// Resource requirements by container name.
+pub type ResourcesByContainer = BTreeMap<String, ResourceRequirements>;
 
-/// Each amount by side and name. An absent amount is not comparable: for a limit it means unlimited.
+/// Returns each quantity in thousandths, keyed by whether it is a limit and by resource name. Do
+/// not treat a missing entry as zero: a missing limit means unlimited.
 pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Option<u128>> {
     let sides = [(false, &resources.requests), (true, &resources.limits)].into_iter();
     sides
@@ -22,8 +23,12 @@ pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Optio
         .collect()
 }
 
-/// Whether each container has the amounts that it should. A `LimitRange` may have added others.
-fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequirements>) -> bool {
+/// Whether each container has the `wanted` quantities. Additional ones are ignored, because a
+/// `LimitRange` may have added them.
+fn has_amounts<'a>(
+    wanted: &ResourcesByContainer,
+    actual: impl Fn(&str) -> Option<&'a ResourceRequirements>,
+) -> bool {
     wanted.iter().all(|(name, wanted)| {
         actual(name).map(amounts).is_some_and(|own| {
             amounts(wanted)
@@ -33,9 +38,10 @@ fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequi
     })
 }
 
-/// Whether the resize has been requested.
-pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
-    has(wanted, |name| {
+/// Whether the pod's spec has the `wanted` resources, which means that the resize has been
+/// requested.
+pub fn is_requested(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+    has_amounts(wanted, |name| {
         spec(pod)
             .containers
             .iter()
@@ -45,9 +51,10 @@ pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
     })
 }
 
-/// Whether the kubelet has carried it out.
-pub fn is_applied(pod: &Pod, wanted: &Resources) -> bool {
-    has(wanted, |name| {
+/// Whether the pod's status has the `wanted` resources, which means that the kubelet has finished
+/// the resize.
+pub fn is_applied(pod: &Pod, wanted: &ResourcesByContainer) -> bool {
+    has_amounts(wanted, |name| {
         pod.status
             .as_ref()?
             .container_statuses

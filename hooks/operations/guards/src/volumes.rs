@@ -1,7 +1,9 @@
-//! Selects the PVCs that a new StorageClass or a smaller size replaces.
+//! Selects the PVCs to replace because of a new StorageClass or a smaller size.
 //!
-//! Before the apply, the PVCs are marked and the StatefulSets are recreated around their pods. After it, only marked PVCs are replaced.
-//! An apply without hooks therefore changes no volume, and a PVC that a resizer has grown is never taken for one that should shrink.
+//! The pre-upgrade Job marks the PVCs, and deletes the StatefulSets while orphaning their pods. The
+//! post-upgrade Job replaces only marked PVCs. An upgrade that skips the hooks therefore changes no
+//! volume, and a PVC that an external resizer has expanded is never mistaken for one that should
+//! shrink.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
@@ -16,17 +18,19 @@ use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
-/// A StorageClass and a size, as the values spell them.
+/// The StorageClass and size of a volume, in the notation of the Helm values.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Shape {
+pub struct VolumeClassAndSize {
     /// `className`: empty for the cluster's default, and `-` for none.
     pub class: String,
-    /// The requested size.
+    /// The requested size, in MiB.
     pub mebibytes: u64,
 }
 
-impl Shape {
+pub use self::VolumeClassAndSize as Shape;
+
+impl VolumeClassAndSize {
     fn of_spec(spec: &PersistentVolumeClaimSpec) -> Option<Self> {
         let size = spec.resources.as_ref()?.requests.as_ref()?.get("storage")?;
         let class = match spec.storage_class_name.as_deref() {
@@ -40,7 +44,8 @@ impl Shape {
         })
     }
 
-    /// That of a PVC, which has no class if it names none.
+    /// Returns the StorageClass and size of a PVC. A PVC without a class name has no class, not the
+    /// default one.
     #[must_use]
     pub fn of_claim(claim: &PersistentVolumeClaim) -> Option<Self> {
         let mut shape = Self::of_spec(claim.spec.as_ref()?)?;
@@ -50,7 +55,7 @@ impl Shape {
         Some(shape)
     }
 
-    /// That of a StatefulSet's claim template.
+    /// Returns the StorageClass and size of a StatefulSet's volume claim template.
     #[must_use]
     pub fn of_template(set: &StatefulSet) -> Option<Self> {
         let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
@@ -70,25 +75,28 @@ impl Shape {
     }
 }
 
-/// A PVC that is to be replaced.
+/// The planned replacement of a PVC by one with another StorageClass or a smaller size.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Move {
-    /// Its pod.
+pub struct VolumeReplacement {
+    /// The name of the pod that uses the PVC.
     pub pod: String,
-    /// Its UID.
+    /// The UID of the PVC to replace.
     pub uid: String,
-    /// The top-level section of the values that has its `storage`.
+    /// The top-level key of the values that holds the PVC's `storage` settings.
     pub section: String,
-    /// What it is.
-    pub old: Shape,
-    /// What replaces it.
-    pub new: Shape,
-    /// Whether an earlier upgrade has checked and marked it.
+    /// The StorageClass and size of the existing PVC.
+    pub old: VolumeClassAndSize,
+    /// The StorageClass and size of the new PVC.
+    pub new: VolumeClassAndSize,
+    /// Whether an earlier upgrade has already checked the PVC and marked it for replacement.
     pub is_marked: bool,
-    /// Whether it would become smaller although the values have kept their size, because something else has expanded it.
+    /// Whether the PVC would shrink although the size in the values is unchanged, because it was
+    /// expanded outside the chart.
     pub loses_growth: bool,
 }
+
+pub use self::VolumeReplacement as Move;
 
 fn is_bound(claim: &PersistentVolumeClaim) -> bool {
     claim
@@ -97,18 +105,19 @@ fn is_bound(claim: &PersistentVolumeClaim) -> bool {
         .is_some_and(|it| it.volume_name.is_some())
 }
 
-fn template(live: &Snapshot, workload: &Workload) -> Option<Shape> {
+fn template(live: &Snapshot, workload: &Workload) -> Option<VolumeClassAndSize> {
     let set = live.sets.iter().find(|set| set.name() == workload.name)?;
-    Shape::of_template(set)
+    VolumeClassAndSize::of_template(set)
 }
 
-/// The PVCs that the revision replaces. A rollback replaces none, because it must neither be refused nor take hours.
+/// Returns the PVCs that the revision replaces. A rollback replaces none, because it must neither
+/// be refused nor take hours.
 #[must_use]
-pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
+pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<VolumeReplacement> {
     let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
         let (old, new) = (
-            Shape::of_claim(claim)?,
-            Shape::of_values(rollout, workload)?,
+            VolumeClassAndSize::of_claim(claim)?,
+            VolumeClassAndSize::of_values(rollout, workload)?,
         );
         let (template, mark) = (
             template(live, workload),
@@ -116,10 +125,12 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
         );
         let is_resumed = mark == new.mark();
         let is_due = if rollout.applied.is_none() {
-            // The new PVC is created from the template.
+            // The new PVC is created from the volume claim template, so the template must already
+            // match.
             is_resumed && template.as_ref() == Some(&new)
         } else {
-            // The name of the default class is not known here.
+            // The name of the cluster's default StorageClass is unknown here, so compare with the
+            // template instead of the PVC.
             let changes_class = if new.class.is_empty() {
                 template.as_ref().is_some_and(|it| !it.class.is_empty())
             } else {
@@ -133,33 +144,37 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<Move> {
                 || (old.mebibytes > new.mebibytes && (is_lowered || !mark.is_empty()))
         };
         let is_allowed = rollout.claims(workload).replace_volumes && ordinal < workload.replicas;
-        (is_due && is_allowed && !rollout.is_rollback && is_bound(claim)).then(|| Move {
-            pod: format!("{}-{ordinal}", workload.name),
-            uid: claim.uid().to_owned(),
-            section: workload.section(),
-            is_marked: !mark.is_empty(),
-            loses_growth: !is_resumed
-                && old.mebibytes > new.mebibytes
-                && template.is_some_and(|it| it.mebibytes == new.mebibytes),
-            old,
-            new,
+        (is_due && is_allowed && !rollout.is_rollback && is_bound(claim)).then(|| {
+            VolumeReplacement {
+                pod: format!("{}-{ordinal}", workload.name),
+                uid: claim.uid().to_owned(),
+                section: workload.section(),
+                is_marked: !mark.is_empty(),
+                loses_growth: !is_resumed
+                    && old.mebibytes > new.mebibytes
+                    && template.is_some_and(|it| it.mebibytes == new.mebibytes),
+                old,
+                new,
+            }
         })
     });
     moves.collect()
 }
 
-/// A StatefulSet with data whose claim template gets another StorageClass, or a smaller size by replacement.
+/// A StatefulSet with bound PVCs whose volume claim template gets another StorageClass, or a
+/// smaller size through `replaceVolumes`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct NewTemplate<'a> {
-    /// The top-level section of the values that has its `storage`.
+    /// The top-level key of the values that holds the StatefulSet's `storage` settings.
     pub section: String,
-    /// The template that it has.
-    pub old: Shape,
+    /// The StorageClass and size in the live volume claim template.
+    pub old: VolumeClassAndSize,
     set: &'a StatefulSet,
 }
 
-/// A StatefulSet that is recreated for a new size or StorageClass would accept another access mode too, which its volumes may not support.
+/// Refuses a change of the access mode. A StatefulSet that is recreated for a new size or
+/// StorageClass would accept that change too, but its volumes may not support it.
 fn check_access_mode(
     wanted: &Value,
     section: &str,
@@ -172,7 +187,8 @@ fn check_access_mode(
         .chain(claims.iter().copied())
         .filter_map(|claim| claim.spec.as_ref()?.access_modes.as_ref()?.first())
         .collect();
-    // A StatefulSet whose pods have never run is recreated with its PVCs.
+    // Allow the change if no pod is ready: a StatefulSet whose pods have never run is recreated
+    // with its PVCs.
     let is_serving = set.status.as_ref().and_then(|it| it.ready_replicas) > Some(0);
     match (wanted.as_str(), modes.last()) {
         (Some(wanted), Some(old)) if is_serving && modes.iter().all(|mode| *mode != wanted) => {
@@ -189,7 +205,8 @@ fn check_access_mode(
     }
 }
 
-/// Before the apply, the StatefulSets that are recreated for a replacement, or for the return from one.
+/// Returns the StatefulSets that must be recreated in order to replace their PVCs, or to revert
+/// such a replacement. Returns none once the manifests are applied.
 ///
 /// # Errors
 /// When the StorageClass changes without `replaceVolumes`, or the access mode changes with the size or the StorageClass.
@@ -208,8 +225,8 @@ pub fn new_templates<'a>(
         let shapes = rollout.workload(set).and_then(|workload| {
             Some((
                 workload,
-                Shape::of_template(set)?,
-                Shape::of_values(rollout, workload)?,
+                VolumeClassAndSize::of_template(set)?,
+                VolumeClassAndSize::of_values(rollout, workload)?,
             ))
         });
         let Some((workload, old, new)) = shapes else {
@@ -229,7 +246,8 @@ pub fn new_templates<'a>(
         {
             continue;
         }
-        // Neither a Git revert nor an upgrade that reuses the last successful values has a lower revision.
+        // `is_rollback` misses a Git revert and an upgrade that reuses the last successful values,
+        // because neither has a lower revision number.
         let is_unfinished = claims
             .iter()
             .any(|it| !it.annotation(REPLACE_ANNOTATION).is_empty());
@@ -255,7 +273,8 @@ pub fn new_templates<'a>(
     Ok(found)
 }
 
-/// Before the apply, marks the PVCs that the revision replaces, and removes the mark from all others.
+/// Marks the PVCs that the revision replaces, and unmarks all others. Has an effect only before the
+/// manifests are applied.
 pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let moves = moves(rollout, live);
     let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());
@@ -267,7 +286,8 @@ pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     marks.collect()
 }
 
-/// The StatefulSets to delete, without their pods, so that the apply can create them with the new template.
+/// Returns the StatefulSets to delete while orphaning their pods, so that the new manifests can
+/// recreate them with the new volume claim template.
 pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let targets = templates
@@ -276,7 +296,8 @@ pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     targets.collect()
 }
 
-/// The PVCs that an abandoned StorageClass has never provisioned. Their pods would stay Pending.
+/// Returns the PVCs to delete because the previous StorageClass never provisioned them. They hold
+/// no data, and their pods would stay Pending.
 pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let claims = of_members(rollout, live).filter(|(workload, claim, _)| {

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Moment, Operation, Planning, Problem};
+use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem};
 
 use crate::group::{Group, Kind, Member, Role};
 use crate::rebuild;
 use crate::step::{Goal, MemberStep, Observation, observed};
-use crate::switchover::{Next, releases, reopenings, stop_writes};
+use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 
 /// The operation that a user has requested.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Request {
-    /// Makes a pod the master of its group. Without one, every group switches to its best replica.
+    /// Makes a pod the master of its group. Without a pod name, every group switches to its best replica.
     Switchover(Option<String>),
     /// Discards a pod's PVC, which has this UID. A repeated request therefore discards nothing.
     Discard(String, String),
@@ -44,7 +44,7 @@ impl Request {
         }
     }
 
-    /// The pods that it names.
+    /// The pods that the request names.
     fn pods(&self) -> Vec<&String> {
         match self {
             Self::Switchover(pod) => pod.iter().collect(),
@@ -64,7 +64,7 @@ pub struct MemberOperation {
 }
 
 /// The reason why a request cannot be planned.
-enum Hindrance {
+enum PlanningObstacle {
     Lasting(Problem),
     /// A temporary obstacle, which may clear within the operation's time limit.
     Passing(Problem),
@@ -139,7 +139,7 @@ impl MemberOperation {
         member: &Member,
         claim: &str,
         now: Moment,
-    ) -> Result<Vec<Goal>, Hindrance> {
+    ) -> Result<Vec<Goal>, PlanningObstacle> {
         let problem =
             |why: &str, remedy: &str| Problem::new(format!("pod {}", member.pod), why, remedy);
         let accepts_loss = matches!(
@@ -151,10 +151,10 @@ impl MemberOperation {
         );
         if member.is_durable() {
             if let Some(refusal) = &self.open_plan {
-                return Err(Hindrance::Lasting(refusal.clone()));
+                return Err(PlanningObstacle::Lasting(refusal.clone()));
             }
             if self.request.claims().len() > 1 {
-                return Err(Hindrance::Lasting(problem(
+                return Err(PlanningObstacle::Lasting(problem(
                     "it is ready, and only pods that are down can be rebuilt together",
                     "rebuild the pods that are down first, then each ready pod by itself",
                 )));
@@ -165,10 +165,10 @@ impl MemberOperation {
                 objection.remedy +=
                     ". To give up that data, run the rebuild with --accept-data-loss";
             }
-            Hindrance::Lasting(problem(&objection.why, &objection.remedy))
+            PlanningObstacle::Lasting(problem(&objection.why, &objection.remedy))
         })?;
         if let Some(why) = &member.eviction_refusal {
-            return Err(Hindrance::Passing(problem(
+            return Err(PlanningObstacle::Passing(problem(
                 why,
                 "remove that cause; if its PodDisruptionBudget refuses, get the other pods ready first, or rebuild those that are down; `doctor` shows them",
             )));
@@ -192,11 +192,11 @@ impl MemberOperation {
         Ok(goals)
     }
 
-    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, Hindrance> {
+    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, PlanningObstacle> {
         let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
         match &self.request {
             Request::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
-                Hindrance::Lasting(Problem::new(
+                PlanningObstacle::Lasting(Problem::new(
                     "switchover",
                     why,
                     "choose a replica that `topology` shows in sync, or repair one first as `doctor` advises",
@@ -220,9 +220,9 @@ impl MemberOperation {
                     .is_some_and(|member| rebuild::is_refilled(group, member)),
                 Goal::MemberRefilled { pod: pod.clone() },
             ),
-            // A broken release can be stopped too.
+            // An unhealthy group must not keep the release from being stopped.
             Request::Stop => when(
-                !matches!(stop_writes(group, now), Ok(Next::Done) | Err(_)),
+                !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
                 Goal::WritesStopped,
             ),
             Request::Reopen => when(!reopenings(group).is_empty(), Goal::MastersReopened),
@@ -230,7 +230,7 @@ impl MemberOperation {
     }
 
     /// The refusal of a request that names no suitable member.
-    fn misfit(&self) -> Option<Problem> {
+    fn unsuitable_member(&self) -> Option<Problem> {
         let is_member = |pod: &&String| self.groups.iter().any(|group| group.member(pod).is_some());
         match &self.request {
             Request::Switchover(pod) if self.groups.is_empty() => Some(Problem::new(
@@ -287,9 +287,9 @@ impl Operation for MemberOperation {
         seen.unasked(self.groups.iter().map(|group| group.name.clone()))
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<MemberStep> {
-        if let Some(problem) = self.misfit() {
-            return Planning::Refused(problem);
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<MemberStep> {
+        if let Some(problem) = self.unsuitable_member() {
+            return PlanningOutcome::Refused(problem);
         }
         let mut steps = Vec::new();
         for name in self.groups.iter().map(|group| &group.name) {
@@ -297,7 +297,7 @@ impl Operation for MemberOperation {
                 Ok(group) => self.goals(group, seen.now),
                 // The other groups are still made writable.
                 Err(_) if self.request == Request::Reopen => continue,
-                Err(why) => Err(Hindrance::Passing(Problem::new(
+                Err(why) => Err(PlanningObstacle::Passing(Problem::new(
                     name,
                     why,
                     "run `doctor`, and try again when the servers respond",
@@ -308,9 +308,11 @@ impl Operation for MemberOperation {
                     group: name.clone(),
                     goal,
                 })),
-                Err(Hindrance::Lasting(problem)) => return Planning::Refused(problem),
-                Err(Hindrance::Passing(otherwise)) => {
-                    return Planning::Wait {
+                Err(PlanningObstacle::Lasting(problem)) => {
+                    return PlanningOutcome::Refused(problem);
+                }
+                Err(PlanningObstacle::Passing(otherwise)) => {
+                    return PlanningOutcome::Wait {
                         why: format!("{}: {}", otherwise.object, otherwise.why),
                         otherwise,
                     };
@@ -318,14 +320,14 @@ impl Operation for MemberOperation {
             }
         }
         if !steps.is_empty() {
-            return Planning::Steps(steps);
+            return PlanningOutcome::Steps(steps);
         }
         let why = match self.request {
             Request::Stop if self.groups.is_empty() => "the masters keep their roles across a stop",
             Request::Reopen => "no master has its writes blocked",
             _ => "the request has been carried out already",
         };
-        Planning::Nothing {
+        PlanningOutcome::Nothing {
             why: why.to_owned(),
         }
     }

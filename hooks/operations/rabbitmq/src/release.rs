@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::runner::Surveys;
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+use midships_engine::runner::PlanningTime;
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
-use crate::cluster::{Cluster, Observation, Pending};
+use crate::cluster::{Cluster, Observation, PendingReason};
 use crate::plans::{
-    Context, Plan, Run, definitions, membership, recovery, rollout, storage, version,
+    JobKind, Plan, PlanContext, definitions, membership, recovery, rollout, storage, version,
 };
 use crate::steps::{ROUNDS, RabbitmqStep};
 use crate::{Desired, Query};
 
-type Planner = fn(&Context<'_>) -> Plan;
+type Planner = fn(&PlanContext<'_>) -> Plan;
 
 /// Nothing here waits for a pod that the new values may fix. Lost nodes are forgotten now, because with `helm --wait` the
 /// post-upgrade Job starts only when all pods are ready.
@@ -33,7 +33,7 @@ const BEFORE: &[(&str, Planner)] = &[
     ("limit_joins", membership::limit_joins),
     ("remove_nodes", membership::remove_nodes),
     ("enable_feature_flags", version::enable_flags),
-    // These delete the StatefulSet, which the others read.
+    // These operations run last, because they delete the StatefulSet that the earlier ones read.
     ("grow_volumes", storage::grow_volumes),
     ("recreate_stateful_sets", storage::reset_stateful_set),
 ];
@@ -84,34 +84,38 @@ pub struct RabbitmqOperation {
     name: &'static str,
     planner: Planner,
     desired: Arc<Desired>,
-    run: Run,
+    run: JobKind,
 }
 
 /// The operations of a hook phase.
 #[must_use]
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<RabbitmqOperation> {
     match phase {
-        Phase::Before => bind(BEFORE, desired, Run::Before),
-        Phase::After => bind(AFTER, desired, Run::After),
+        Phase::Before => bind(BEFORE, desired, JobKind::Before),
+        Phase::After => bind(AFTER, desired, JobKind::After),
     }
 }
 
 /// The self-healing repairs.
 #[must_use]
 pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
-    bind(SCHEDULED, desired, Run::Scheduled)
+    bind(SCHEDULED, desired, JobKind::Scheduled)
 }
 
 /// Before the apply, all operations are planned first, so that a refusal changes nothing.
 #[must_use]
-pub fn surveys(phase: Phase) -> Surveys {
+pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }
 
-fn bind(table: &[(&'static str, Planner)], desired: &Desired, run: Run) -> Vec<RabbitmqOperation> {
+fn bind(
+    table: &[(&'static str, Planner)],
+    desired: &Desired,
+    run: JobKind,
+) -> Vec<RabbitmqOperation> {
     let desired = Arc::new(desired.clone());
     table
         .iter()
@@ -125,28 +129,28 @@ fn bind(table: &[(&'static str, Planner)], desired: &Desired, run: Run) -> Vec<R
 }
 
 impl RabbitmqOperation {
-    fn evaluate(&self, seen: &Observation) -> Result<Planning<RabbitmqStep>, Pending> {
+    fn evaluate(&self, seen: &Observation) -> Result<PlanningOutcome<RabbitmqStep>, PendingReason> {
         let desired = &*self.desired;
         let cluster = Cluster::observe(seen, &desired.names, desired.values.replicas)?;
         let is_installed = cluster.set().is_some();
-        let goals = (self.planner)(&Context {
+        let goals = (self.planner)(&PlanContext {
             desired,
             cluster,
             run: self.run,
         })?;
         Ok(if !goals.is_empty() {
-            Planning::Steps(
+            PlanningOutcome::Steps(
                 goals
                     .into_iter()
                     .map(|goal| RabbitmqStep::new(desired, goal))
                     .collect(),
             )
         } else if is_installed {
-            Planning::Nothing {
+            PlanningOutcome::Nothing {
                 why: "no change is needed".to_owned(),
             }
         } else {
-            Planning::Absent {
+            PlanningOutcome::Absent {
                 why: "the StatefulSet does not exist".to_owned(),
             }
         })
@@ -162,8 +166,8 @@ impl Operation for RabbitmqOperation {
 
     fn phase(&self) -> &'static str {
         match self.run {
-            Run::Before => Phase::Before.as_str(),
-            Run::After | Run::Scheduled => Phase::After.as_str(),
+            JobKind::Before => Phase::Before.as_str(),
+            JobKind::After | JobKind::Scheduled => Phase::After.as_str(),
         }
     }
 
@@ -181,19 +185,19 @@ impl Operation for RabbitmqOperation {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         match self.evaluate(seen) {
-            Err(Pending::Queries(queries)) => queries,
+            Err(PendingReason::Queries(queries)) => queries,
             _ => Vec::new(),
         }
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RabbitmqStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RabbitmqStep> {
         let why = match self.evaluate(seen) {
             Ok(planning) => return planning,
-            Err(Pending::Refused(problem)) => return Planning::Refused(problem),
-            Err(Pending::Queries(_)) => "the current state has not been read yet".to_owned(),
-            Err(Pending::Wait(why)) => why,
+            Err(PendingReason::Refused(problem)) => return PlanningOutcome::Refused(problem),
+            Err(PendingReason::Queries(_)) => "the current state has not been read yet".to_owned(),
+            Err(PendingReason::Wait(why)) => why,
         };
-        Planning::Wait {
+        PlanningOutcome::Wait {
             otherwise: Problem {
                 object: format!("StatefulSet {}", self.desired.names.stateful_set),
                 why: why.clone(),

@@ -136,7 +136,7 @@ pub fn declared(values: &Values) -> Definitions {
 pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
     wanted.as_object()?.iter().find_map(|(key, wanted)| {
         let mut found = match id {
-            // Its identity covers all its fields.
+            // A binding's ID includes all its fields, so an existing binding cannot differ.
             Id::Binding(_) => return None,
             Id::Vhost(_) => found["metadata"][key].clone(),
             _ => found[key].clone(),
@@ -157,9 +157,9 @@ pub(crate) fn is_pruned(id: &Id) -> bool {
 
 /// A list that the hook keeps in a global runtime parameter, where it outlives plans and releases.
 #[derive(Clone, Copy)]
-pub(crate) struct Ledger(&'static str);
+pub(crate) struct StoredList(&'static str);
 
-impl Ledger {
+impl StoredList {
     /// The definitions that the hook declared and may therefore delete.
     pub(crate) const OWNED: Self = Self("midships-topology");
     /// The queues and bindings to declare again after their node is removed.

@@ -5,20 +5,20 @@
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
-use midships_engine::step::{Limits, Operation, Planning, Unanswered, Verdict};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Unanswered, Verdict};
 use midships_operations_workloads::reset::Reset;
 
 use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::workloads::Adjustment;
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_stateful_sets, told};
+use crate::steps::workloads::StatefulSetChange;
+use crate::survey::{Trigger, absent, nothing};
+use crate::view::{View, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Selects one of the three operations in this module.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Task {
+pub(crate) enum AdjustmentKind {
     Pin,
     Recreate,
     RemoveLeftovers,
@@ -27,28 +27,28 @@ pub(crate) enum Task {
 #[derive(Clone, Debug)]
 pub(crate) struct AdjustWorkloads {
     desired: Desired,
-    task: Task,
-    run: Run,
+    task: AdjustmentKind,
+    run: Trigger,
 }
 
 impl AdjustWorkloads {
-    pub(crate) fn new(desired: Desired, task: Task, run: Run) -> Self {
+    pub(crate) fn new(desired: Desired, task: AdjustmentKind, run: Trigger) -> Self {
         Self { desired, task, run }
     }
 
-    fn adjustment(&self, view: View<'_>) -> Result<Option<Adjustment>, Unanswered> {
+    fn adjustment(&self, view: View<'_>) -> Result<Option<StatefulSetChange>, Unanswered> {
         let desired = &self.desired;
         Ok(match self.task {
-            Task::Pin => self.pin(),
-            Task::Recreate => Some(self.recreate(view.inventory(&desired.full_name)?)),
-            Task::RemoveLeftovers => {
+            AdjustmentKind::Pin => self.pin(),
+            AdjustmentKind::Recreate => Some(self.recreate(view.inventory(&desired.full_name)?)),
+            AdjustmentKind::RemoveLeftovers => {
                 let sets = view.stateful_sets(&desired.full_name)?;
                 let leftovers: Vec<u32> = desired
                     .leaving(sets)
                     .iter()
                     .map(|shard| shard.number)
                     .collect();
-                (!leftovers.is_empty()).then(|| Adjustment::RemoveLeftovers {
+                (!leftovers.is_empty()).then(|| StatefulSetChange::RemoveLeftovers {
                     standing: desired.standing(sets),
                     leftovers,
                 })
@@ -56,7 +56,7 @@ impl AdjustWorkloads {
         })
     }
 
-    fn pin(&self) -> Option<Adjustment> {
+    fn pin(&self) -> Option<StatefulSetChange> {
         let requirements = &self.desired.requirements;
         let storage = requirements.host_path()?;
         let policies = self.desired.shards.iter().map(|shard| Policy {
@@ -64,16 +64,16 @@ impl AdjustWorkloads {
             replicas: i64::try_from(shard.servers.len()).unwrap_or(i64::MAX),
             lost_nodes: storage.lost_nodes.clone(),
             custom_affinity: requirements.has_node_affinity,
-            relocation: if self.run == Run::Before {
+            relocation: if self.run == Trigger::Before {
                 Relocation::Never
             } else {
                 Relocation::Steer
             },
         });
-        Some(Adjustment::Pin(policies.collect()))
+        Some(StatefulSetChange::Pin(policies.collect()))
     }
 
-    fn recreate(&self, inventory: &Inventory) -> Adjustment {
+    fn recreate(&self, inventory: &Inventory) -> StatefulSetChange {
         let (desired, requirements) = (&self.desired, &self.desired.requirements);
         let servers = desired.shards.iter().map(|shard| {
             (
@@ -100,7 +100,7 @@ impl AdjustWorkloads {
                 );
             }
         }
-        Adjustment::Recreate {
+        StatefulSetChange::Recreate {
             orphaned: reset.orphaned,
             unbound: reset.unbound,
         }
@@ -112,9 +112,9 @@ impl Operation for AdjustWorkloads {
 
     fn name(&self) -> &'static str {
         match self.task {
-            Task::Pin => "pin_host_paths",
-            Task::Recreate => "recreate_stateful_sets",
-            Task::RemoveLeftovers => "remove_leftovers",
+            AdjustmentKind::Pin => "pin_host_paths",
+            AdjustmentKind::Recreate => "recreate_stateful_sets",
+            AdjustmentKind::RemoveLeftovers => "remove_leftovers",
         }
     }
 
@@ -136,19 +136,21 @@ impl Operation for AdjustWorkloads {
             Ok(adjustment) => adjustment
                 .map(|one| one.queries(cluster))
                 .unwrap_or_default(),
-            Err(_) if self.task == Task::Recreate => vec![Query::Inventory(cluster.clone())],
+            Err(_) if self.task == AdjustmentKind::Recreate => {
+                vec![Query::Inventory(cluster.clone())]
+            }
             Err(_) => vec![ask_stateful_sets(cluster)],
         })
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let (view, cluster) = (View::new(seen), self.desired.full_name.clone());
         let planned = self.adjustment(view).and_then(|adjustment| {
             Ok(match adjustment {
                 Some(adjustment)
                     if !matches!(adjustment.assess(&cluster, view)?, Verdict::Done) =>
                 {
-                    Planning::Steps(vec![RedisStep::WorkloadsAdjusted {
+                    PlanningOutcome::Steps(vec![RedisStep::WorkloadsAdjusted {
                         cluster,
                         adjustment,
                     }])
@@ -156,6 +158,6 @@ impl Operation for AdjustWorkloads {
                 _ => nothing("no StatefulSet needs this change"),
             })
         });
-        planned.unwrap_or_else(|unanswered| absent(&told(&[unanswered])))
+        planned.unwrap_or_else(|unanswered| absent(&describe_failures(&[unanswered])))
     }
 }

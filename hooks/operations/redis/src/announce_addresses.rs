@@ -9,17 +9,17 @@
 //! address, the change is undone without affecting clients. Before Redis 7.0, servers read these
 //! settings only at startup, so an upgrade that closes an announced port is refused.
 
-use midships_engine::step::{Operation, Phase, Planning, Problem, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::announcement::Announcement;
 use crate::desired::{Desired, Server, Shard};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::addresses::{self, Announced};
+use crate::steps::addresses::{self, AnnounceSettings};
 use crate::steps::restart::is_outdated;
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Changes the announced addresses of a cluster without restarting its servers.
@@ -71,11 +71,11 @@ impl AnnounceAddresses {
     }
 
     /// Plans the pre-upgrade phase: servers whose address will change announce their pod address.
-    fn leaving(&self, shards: &[Shard], view: View<'_>) -> Planning<RedisStep> {
+    fn plan_before(&self, shards: &[Shard], view: View<'_>) -> PlanningOutcome<RedisStep> {
         let mut changes = Vec::new();
         for (server, wanted) in self.wanted(shards) {
             // A server that is down announces nothing.
-            let Ok(announced) = Announced::by(server, view) else {
+            let Ok(announced) = AnnounceSettings::by(server, view) else {
                 continue;
             };
             let now = announced.announcement();
@@ -84,7 +84,7 @@ impl AnnounceAddresses {
                 let mut ports = now.ports.values();
                 let stays = |port: &u32| wanted.ports.values().any(|other| other == port);
                 if let Some(port) = ports.find(|port| !stays(port)) {
-                    return Planning::Refused(closed(server, *port));
+                    return PlanningOutcome::Refused(closed(server, *port));
                 }
             } else if now != wanted && now != at_pod {
                 changes.push((server, now, at_pod));
@@ -100,7 +100,7 @@ impl AnnounceAddresses {
 
     /// Plans the post-upgrade phase: servers announce the configured address. Outdated pods are
     /// skipped, because they read it when they restart.
-    fn applied(&self, view: View<'_>) -> Result<Planning<RedisStep>, Unanswered> {
+    fn plan_after(&self, view: View<'_>) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut changes = Vec::new();
@@ -110,7 +110,7 @@ impl AnnounceAddresses {
                 if is_outdated(server, &name, sets, pods)? {
                     continue;
                 }
-                let now = Announced::by(server, view)?.announcement();
+                let now = AnnounceSettings::by(server, view)?.announcement();
                 if now != wanted {
                     changes.push((server, now, wanted));
                 }
@@ -127,9 +127,9 @@ fn planned(
     mut changes: Vec<(&Server, Announcement, Announcement)>,
     view: View<'_>,
     nothing: &str,
-) -> Planning<RedisStep> {
+) -> PlanningOutcome<RedisStep> {
     if changes.is_empty() {
-        return Planning::Nothing {
+        return PlanningOutcome::Nothing {
             why: nothing.to_owned(),
         };
     }
@@ -146,7 +146,7 @@ fn planned(
             before,
             after,
         });
-    Planning::Steps(steps.collect())
+    PlanningOutcome::Steps(steps.collect())
 }
 
 impl Operation for AnnounceAddresses {
@@ -171,7 +171,7 @@ impl Operation for AnnounceAddresses {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
             // A server that is down or has not joined may need the new values, and reads its address when it starts.
@@ -184,13 +184,13 @@ impl Operation for AnnounceAddresses {
                             .is_ok_and(|nodes| !nodes.others.is_empty())
                 });
             }
-            return self.leaving(&shards, view);
+            return self.plan_before(&shards, view);
         }
         if !self.desired.version.has_hostnames() {
             return nothing("this version reads its announced address only at startup");
         }
-        self.applied(view)
-            .unwrap_or_else(|unanswered| absent(&told(&[unanswered])))
+        self.plan_after(view)
+            .unwrap_or_else(|unanswered| absent(&describe_failures(&[unanswered])))
     }
 }
 

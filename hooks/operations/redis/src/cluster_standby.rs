@@ -14,7 +14,7 @@ mod site;
 mod step;
 
 use midships_client_redis::Information;
-use midships_engine::step::{Limits, Operation, Phase, Planning};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome};
 use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role;
 
@@ -22,9 +22,11 @@ pub use self::command::SiteCommand;
 use self::plans::{Plan, SiteOperation};
 use self::site::Site;
 pub use self::site::configuration;
-pub use self::step::{OwnStep, SiteStep};
+/// The former name of [`RoleChangeStep`].
+pub use self::step::RoleChangeStep as OwnStep;
+pub use self::step::{RoleChangeStep, SiteStep};
 use crate::desired::{Desired, Kind};
-use crate::formats::Line;
+use crate::formats::ReleaseLine;
 use crate::query::{Observation, Query};
 use crate::release;
 use crate::steps::RedisStep;
@@ -84,7 +86,10 @@ pub fn repairs(desired: &Desired) -> Operations {
 /// Why a running server cannot load the files of a product and version, if it cannot.
 #[must_use]
 pub fn incompatibility(server: &Information, product: &str, version: &str) -> Option<String> {
-    let (reader, writer) = (Line::running(server)?, Line::recorded(product, version)?);
+    let (reader, writer) = (
+        ReleaseLine::running(server)?,
+        ReleaseLine::recorded(product, version)?,
+    );
     (!reader.reads(writer))
         .then(|| format!("the primary runs {writer}, whose files {reader} cannot load"))
 }
@@ -95,7 +100,7 @@ fn wrap(
 ) -> Operations {
     let wrap =
         |operation: Box<dyn Operation<Step = RedisStep>>| -> Box<dyn Operation<Step = SiteStep>> {
-            Box::new(Usual {
+            Box::new(GatedOperation {
                 gate: gate(operation.name()),
                 operation,
             })
@@ -104,12 +109,12 @@ fn wrap(
 }
 
 /// Wraps a regular operation. It is skipped while the site in `gate` is being promoted.
-struct Usual {
+struct GatedOperation {
     operation: Box<dyn Operation<Step = RedisStep>>,
     gate: Option<Site>,
 }
 
-impl Usual {
+impl GatedOperation {
     fn is_skipped(&self, seen: &Observation) -> bool {
         self.gate
             .as_ref()
@@ -117,7 +122,7 @@ impl Usual {
     }
 }
 
-impl Operation for Usual {
+impl Operation for GatedOperation {
     type Step = SiteStep;
 
     fn name(&self) -> &'static str {
@@ -144,20 +149,20 @@ impl Operation for Usual {
         queries
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         if self.is_skipped(seen) {
-            return Planning::Nothing {
+            return PlanningOutcome::Nothing {
                 why: "the standby is being promoted".to_owned(),
             };
         }
         match self.operation.plan(seen) {
-            Planning::Steps(steps) => {
-                Planning::Steps(steps.into_iter().map(SiteStep::Usual).collect())
+            PlanningOutcome::Steps(steps) => {
+                PlanningOutcome::Steps(steps.into_iter().map(SiteStep::Usual).collect())
             }
-            Planning::Nothing { why } => Planning::Nothing { why },
-            Planning::Absent { why } => Planning::Absent { why },
-            Planning::Wait { why, otherwise } => Planning::Wait { why, otherwise },
-            Planning::Refused(problem) => Planning::Refused(problem),
+            PlanningOutcome::Nothing { why } => PlanningOutcome::Nothing { why },
+            PlanningOutcome::Absent { why } => PlanningOutcome::Absent { why },
+            PlanningOutcome::Wait { why, otherwise } => PlanningOutcome::Wait { why, otherwise },
+            PlanningOutcome::Refused(problem) => PlanningOutcome::Refused(problem),
         }
     }
 }

@@ -6,7 +6,7 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Unanswered;
 
 use crate::desired::{Server, Shard};
-use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::view::{ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// The remedy for a scale-in that is blocked by a server that is down.
@@ -18,7 +18,7 @@ pub(crate) fn remedy() -> String {
 }
 
 /// The servers that take part in a scale-in. All of them responded.
-pub(crate) struct Departure {
+pub(crate) struct ScaleInServers {
     /// The remaining shards that have a master.
     pub(crate) staying: Vec<Shard>,
     /// The servers to remove that are still members of the cluster.
@@ -27,7 +27,7 @@ pub(crate) struct Departure {
     pub(crate) has_slots: bool,
 }
 
-/// The queries that [`Departure::of`] needs for the existing shards.
+/// The queries that [`ScaleInServers::of`] needs for the existing shards.
 pub(crate) fn queries(cluster: &str, standing: &[Shard]) -> Vec<Query> {
     ask_nodes(standing)
         .chain([
@@ -38,7 +38,7 @@ pub(crate) fn queries(cluster: &str, standing: &[Shard]) -> Vec<Query> {
         .collect()
 }
 
-impl Departure {
+impl ScaleInServers {
     /// Splits the existing shards into the remaining servers and those to remove.
     ///
     /// # Errors
@@ -146,7 +146,7 @@ pub(crate) fn never_served(cluster: &str, server: &Server, view: View<'_>) -> bo
 }
 
 /// Whether the other servers show that those of a shard which are down neither own nor import slots.
-fn owns_nothing<'a>(shard: &'a Shard, landscape: &Landscape<'a>) -> bool {
+fn owns_nothing<'a>(shard: &'a Shard, landscape: &ClusterTopology<'a>) -> bool {
     if landscape.owner(shard).is_some() {
         return true;
     }

@@ -5,13 +5,13 @@ use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Server;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, View, another, ask_memory};
+use crate::view::{ClusterTopology, View, another, ask_memory};
 use crate::vocabulary::Query;
 
 pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
 
 /// A master with the slots that it gives and receives.
-struct Change<'a> {
+struct SlotChange<'a> {
     shard: u32,
     master: &'a Server,
     given: Slots,
@@ -20,10 +20,10 @@ struct Change<'a> {
 }
 
 fn changes<'a>(
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     before: &[ShardSlots],
     after: &[ShardSlots],
-) -> Vec<Change<'a>> {
+) -> Vec<SlotChange<'a>> {
     let changed = before.iter().zip(after).filter(|(had, has)| had != has);
     changed
         .filter_map(|(had, has)| {
@@ -31,7 +31,7 @@ fn changes<'a>(
                 .shards()
                 .iter()
                 .find(|shard| shard.number == has.shard)?;
-            Some(Change {
+            Some(SlotChange {
                 shard: has.shard,
                 master: landscape.master(shard)?.server,
                 given: had.slots.without(&has.slots),
@@ -45,9 +45,9 @@ fn changes<'a>(
 /// The masters that could not hold all the data of their sources. Slot sizes are measured only if
 /// there is such a master.
 fn at_risk<'a>(
-    changes: &'a [Change<'a>],
+    changes: &'a [SlotChange<'a>],
     view: View<'_>,
-) -> Result<Vec<&'a Change<'a>>, Unanswered> {
+) -> Result<Vec<&'a SlotChange<'a>>, Unanswered> {
     let mut at_risk = Vec::new();
     for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
         let memory = view.memory(taker.master)?;
@@ -67,7 +67,7 @@ fn at_risk<'a>(
 
 /// The queries for the memory of the masters and, where it is tight, of each slot that moves.
 pub(crate) fn queries(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
     view: View<'_>,
@@ -90,7 +90,7 @@ pub(crate) fn queries(
 /// # Errors
 /// Fails if a server did not respond.
 pub(crate) fn overfull(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
     view: View<'_>,

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::desired::{Desired, Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_configuration, members, told};
+use crate::view::{View, ask_configuration, describe_failures, members};
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
 
@@ -23,14 +23,17 @@ pub const SETTING: &str = "appendfsync";
 
 /// The `appendfsync` policies of the masters during and after a slot migration.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Flushing {
+pub struct FsyncPolicies {
     /// The policy that replaces `everysec` while slots migrate.
     pub moving: Flush,
     /// The configured policy, which is restored after the migration.
     pub otherwise: Flush,
 }
 
-impl Flushing {
+/// The former name of [`FsyncPolicies`].
+pub use self::FsyncPolicies as Flushing;
+
+impl FsyncPolicies {
     /// Chooses the policies for a migration between `shards`. Returns `None` without an AOF.
     ///
     /// An fsync per batch of keys makes both masters and their clients wait for the disks. `always`
@@ -63,7 +66,7 @@ impl Flushing {
         }
         let silent = members(shards).find_map(|server| view.configuration(server, &names()).err());
         if let Some(unanswered) = silent {
-            return patient(told(&[unanswered]), seen);
+            return patient(describe_failures(&[unanswered]), seen);
         }
         if let Verdict::Act { commands, why } = verdict {
             // Checked for every batch, because a restarted server is back on its configured policy.

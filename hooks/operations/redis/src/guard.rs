@@ -1,5 +1,5 @@
 //! The redundancy checks for restarting a server or a Sentinel. Only this module can create the
-//! `Clearance` that an eviction requires.
+//! `EvictionPermit` that an eviction requires.
 
 #[cfg(test)]
 mod tests;
@@ -8,7 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::Information;
 
 use crate::desired::{Server, Shard, Watch};
-use crate::view::{Landscape, View, told};
+use crate::view::{ClusterTopology, View, describe_failures};
 
 /// The replication lag, in bytes, up to which a replica counts as in sync while clients write.
 const LAG: u64 = 1024 * 1024;
@@ -16,12 +16,15 @@ const LAG: u64 = 1024 * 1024;
 /// Permission to evict one pod, based on the latest observation. The fields are private, so that
 /// only this module can create one.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Clearance {
+pub struct EvictionPermit {
     pod: String,
     uid: String,
 }
 
-impl Clearance {
+/// The former name of [`EvictionPermit`].
+pub use self::EvictionPermit as Clearance;
+
+impl EvictionPermit {
     fn of(pod: &Pod) -> Self {
         Self {
             pod: pod.name.clone(),
@@ -51,13 +54,15 @@ pub fn clear(
     server: &Server,
     pod: &Pod,
     pods: &[Pod],
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     for other in landscape.servers().filter(|one| one.server != server) {
         let name = &other.server.pod;
         allows(name, pod, pods)?;
-        let state = view.cluster(other.server).map_err(|one| told(&[one]))?;
+        let state = view
+            .cluster(other.server)
+            .map_err(|one| describe_failures(&[one]))?;
         if state.text("cluster_state") != Some("ok") {
             return Err(format!("pod {name} reports cluster_state:fail"));
         }
@@ -71,18 +76,18 @@ pub fn clear(
             None => drop(copied(other.server, view)?),
         }
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a pod that is not ready and whose server does not respond.
 #[must_use]
-pub fn clear_silent(pod: &Pod, answers: bool) -> Option<Clearance> {
-    (!pod.ready && !answers).then(|| Clearance::of(pod))
+pub fn clear_silent(pod: &Pod, answers: bool) -> Option<EvictionPermit> {
+    (!pod.ready && !answers).then(|| EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a pod that the caller has just found to serve no clients.
-pub(crate) fn clear_dead(pod: &Pod) -> Clearance {
-    Clearance::of(pod)
+pub(crate) fn clear_dead(pod: &Pod) -> EvictionPermit {
+    EvictionPermit::of(pod)
 }
 
 /// Whether another pod allows the restart of `restarted`. If that is not ready itself, the other need not be: a broken sidecar keeps all
@@ -108,9 +113,9 @@ pub fn clear_of_set(
     servers: &[Server],
     watch: Option<&Watch>,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     if servers.len() == 1 {
-        return Ok(Clearance::of(pod));
+        return Ok(EvictionPermit::of(pod));
     }
     let others = || servers.iter().filter(|other| *other != server);
     for other in others() {
@@ -123,7 +128,7 @@ pub fn clear_of_set(
     if let (Some(watch), true) = (watch, server == master) {
         all_may_replace(watch, pods, servers.len() - 1, view)?;
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the eviction of a master that a scale-in removes. Every remaining server must be ready,
@@ -137,7 +142,7 @@ pub fn clear_leaving(
     staying: &[Server],
     watch: &Watch,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     let pod = pods.iter().find(|pod| pod.name == master.pod);
     let pod = pod.ok_or_else(|| format!("pod {} does not exist", master.pod))?;
     for replica in staying {
@@ -145,7 +150,7 @@ pub fn clear_leaving(
         in_step(replica, master, view)?;
     }
     all_may_replace(watch, pods, staying.len(), view)?;
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Allows the restart of a Sentinel if all the others are ready and report a quorum.
@@ -158,18 +163,18 @@ pub fn clear_sentinel(
     pods: &[Pod],
     watch: &Watch,
     view: View<'_>,
-) -> Result<Clearance, String> {
+) -> Result<EvictionPermit, String> {
     for other in watch.sentinels.iter().filter(|other| *other != sentinel) {
         serving(&other.pod, pods)?;
-        agrees(other, watch, view)?;
+        check_quorum(other, watch, view)?;
     }
-    Ok(Clearance::of(pod))
+    Ok(EvictionPermit::of(pod))
 }
 
 /// Checks that a Sentinel reports the quorum for a failover.
-fn agrees(sentinel: &Server, watch: &Watch, view: View<'_>) -> Result<(), String> {
+fn check_quorum(sentinel: &Server, watch: &Watch, view: View<'_>) -> Result<(), String> {
     let quorum = view.quorum(sentinel, &watch.master_name);
-    quorum.map_err(|one| told(&[one]))
+    quorum.map_err(|one| describe_failures(&[one]))
 }
 
 /// Checks that every Sentinel is ready and can fail over to at least `replicas` replicas.
@@ -196,10 +201,13 @@ pub fn may_replace(
     replicas: usize,
     view: View<'_>,
 ) -> Result<(), String> {
-    agrees(sentinel, watch, view)?;
+    check_quorum(sentinel, watch, view)?;
     let known = view.replicas(sentinel, &watch.master_name);
-    let known = known.map_err(|one| told(&[one]))?;
-    let heirs = known.iter().filter(|one| is_heir(one)).count();
+    let known = known.map_err(|one| describe_failures(&[one]))?;
+    let heirs = known
+        .iter()
+        .filter(|one| is_failover_candidate(one))
+        .count();
     if heirs < replicas {
         return Err(format!(
             "Sentinel {} sees {heirs} of {replicas} replicas as eligible for failover",
@@ -210,7 +218,7 @@ pub fn may_replace(
 }
 
 /// Whether a Sentinel would promote the replica that it describes with these fields.
-fn is_heir(replica: &Information) -> bool {
+fn is_failover_candidate(replica: &Information) -> bool {
     let is_linked = replica.text("master-link-status") == Some("ok");
     let priority = replica.value("slave-priority").unwrap_or(0u32);
     replica.text("flags") == Some("slave") && is_linked && priority > 0
@@ -223,7 +231,9 @@ fn is_heir(replica: &Information) -> bool {
 pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Server, String> {
     let mut masters = Vec::new();
     for server in servers {
-        let replication = view.replication(server).map_err(|one| told(&[one]))?;
+        let replication = view
+            .replication(server)
+            .map_err(|one| describe_failures(&[one]))?;
         if replication.text("role") == Some("master") {
             masters.push(server);
         }
@@ -243,21 +253,23 @@ pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Serv
 /// # Errors
 /// Fails if the replica is disconnected or too far behind, or if an offset is unknown.
 pub fn in_step(replica: &Server, master: &Server, view: View<'_>) -> Result<(), String> {
-    let behind = written(master, view)?.saturating_sub(copied(replica, view)?);
+    let behind = master_offset(master, view)?.saturating_sub(copied(replica, view)?);
     if behind > LAG {
-        return Err(lacks(replica, behind));
+        return Err(lag_message(replica, behind));
     }
     Ok(())
 }
 
 /// The message for a replica that is too far behind.
-fn lacks(replica: &Server, bytes: u64) -> String {
+fn lag_message(replica: &Server, bytes: u64) -> String {
     format!("pod {} is {bytes} bytes behind its master", replica.pod)
 }
 
 /// The replication offset of a master, in bytes.
-fn written(master: &Server, view: View<'_>) -> Result<u64, String> {
-    let replication = view.replication(master).map_err(|one| told(&[one]))?;
+fn master_offset(master: &Server, view: View<'_>) -> Result<u64, String> {
+    let replication = view
+        .replication(master)
+        .map_err(|one| describe_failures(&[one]))?;
     let written = replication.value("master_repl_offset");
     written.ok_or_else(|| format!("pod {} does not report master_repl_offset", master.pod))
 }
@@ -276,7 +288,9 @@ fn serving(name: &str, pods: &[Pod]) -> Result<(), String> {
 /// # Errors
 /// Fails if the replica does not report it, or is not connected to its master.
 pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
-    let replication = view.replication(replica).map_err(|one| told(&[one]))?;
+    let replication = view
+        .replication(replica)
+        .map_err(|one| describe_failures(&[one]))?;
     let pod = &replica.pod;
     if replication.text("master_link_status") != Some("up") {
         return Err(format!("pod {pod} is not connected to its master"));
@@ -292,16 +306,16 @@ pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
 pub fn heir<'a>(
     shard: &'a Shard,
     master: &Server,
-    landscape: &Landscape<'a>,
+    landscape: &ClusterTopology<'a>,
     view: View<'_>,
 ) -> Result<&'a Server, String> {
-    let written = written(master, view)?;
+    let written = master_offset(master, view)?;
     let (mut heirs, mut lacking) = (Vec::new(), Vec::new());
     for one in landscape.of(shard).filter(|one| one.server != master) {
         let behind = |offset| written.saturating_sub(offset);
         match copied(one.server, view) {
             Ok(offset) if behind(offset) <= LAG => heirs.push((offset, one.server)),
-            Ok(offset) => lacking.push(lacks(one.server, behind(offset))),
+            Ok(offset) => lacking.push(lag_message(one.server, behind(offset))),
             Err(why) => lacking.push(why),
         }
     }

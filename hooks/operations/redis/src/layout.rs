@@ -8,7 +8,7 @@ use midships_client_redis::{NodeId, SLOTS, Slot, Slots};
 
 /// Slots that move from one master to another.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Move {
+pub struct SlotMove {
     /// The source master.
     pub from: NodeId,
     /// The target master.
@@ -17,8 +17,11 @@ pub struct Move {
     pub slots: Slots,
 }
 
+/// The former name of [`SlotMove`].
+pub use self::SlotMove as Move;
+
 /// A master and the number of slots that it must give or receive.
-struct Share<'a> {
+struct SlotQuota<'a> {
     id: &'a NodeId,
     slots: u16,
 }
@@ -32,7 +35,7 @@ struct Share<'a> {
 ///
 /// Unassigned slots stay unassigned: create or repair the cluster first.
 #[must_use]
-pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> {
+pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<SlotMove> {
     let has = |id: &NodeId| owners.get(id).map_or(0, Slots::len);
     let all: u16 = owners
         .values()
@@ -55,20 +58,20 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
         .map(|(place, id)| (id, each + u16::from(place < over)))
         .collect();
     let wants = |id: &NodeId| wanted.get(id).copied().unwrap_or(0);
-    let mut takers: Vec<Share<'_>> = staying
+    let mut takers: Vec<SlotQuota<'_>> = staying
         .iter()
         .filter_map(|id| {
             let slots = wants(id).checked_sub(has(id)).filter(|slots| *slots > 0)?;
-            Some(Share { id, slots })
+            Some(SlotQuota { id, slots })
         })
         .collect();
     // Match the largest deficit with the largest surplus, to keep the number of pairs low.
     takers.sort_by_key(|taker| Reverse(taker.slots));
-    let mut givers: Vec<(Share<'_>, Slots)> = owners
+    let mut givers: Vec<(SlotQuota<'_>, Slots)> = owners
         .iter()
         .filter_map(|(id, slots)| {
             let spare = has(id).checked_sub(wants(id)).filter(|slots| *slots > 0)?;
-            Some((Share { id, slots: spare }, slots.clone()))
+            Some((SlotQuota { id, slots: spare }, slots.clone()))
         })
         .collect();
     givers.sort_by_key(|(giver, _)| Reverse(giver.slots));
@@ -82,7 +85,7 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
             }
             let slots = last(&left, number);
             left = left.without(&slots);
-            moves.push(Move {
+            moves.push(SlotMove {
                 from: giver.id.clone(),
                 to: taker.id.clone(),
                 slots,
@@ -96,7 +99,7 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<Move> 
 
 /// The slot owners after applying `moves`.
 #[must_use]
-pub fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[Move]) -> BTreeMap<NodeId, Slots> {
+pub fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[SlotMove]) -> BTreeMap<NodeId, Slots> {
     let mut after = owners.clone();
     for one in moves {
         if let Some(giver) = after.get_mut(&one.from) {
@@ -151,7 +154,7 @@ mod tests {
     }
 
     /// The owners after some moves, which must be of slots that the giver has.
-    fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[Move]) -> BTreeMap<NodeId, Slots> {
+    fn after(owners: &BTreeMap<NodeId, Slots>, moves: &[SlotMove]) -> BTreeMap<NodeId, Slots> {
         let mut owners = owners.clone();
         for one in moves {
             let given = owners[&one.from].and(&one.slots);
@@ -162,7 +165,7 @@ mod tests {
         owners
     }
 
-    fn moved(moves: &[Move]) -> u16 {
+    fn moved(moves: &[SlotMove]) -> u16 {
         moves.iter().map(|one| one.slots.len()).sum()
     }
 

@@ -7,33 +7,39 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, SHARD_LABEL, Shard};
-use crate::flushing::Flushing;
+use crate::flushing::FsyncPolicies;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
-use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets, told, without_master};
+use crate::view::{
+    ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures,
+    without_master,
+};
 use crate::vocabulary::Query;
 use crate::{fitting, layout};
 
 /// The purpose of a slot migration, which determines its phase.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Placing {
+pub enum MigrationPurpose {
     /// Drains the shards that a scale-in removes, before Helm deletes them.
     DrainShards,
     /// Balances the slots after Helm has created new shards.
     RebalanceSlots,
 }
 
+/// The former name of [`MigrationPurpose`].
+pub use self::MigrationPurpose as Placing;
+
 /// Migrates slots for a scale-in or a scale-out.
 #[derive(Clone, Debug)]
 pub struct PlaceSlots {
     desired: Desired,
-    placing: Placing,
+    placing: MigrationPurpose,
     phase: Phase,
     may_defer: bool,
 }
@@ -50,7 +56,7 @@ struct Placement {
 impl PlaceSlots {
     /// Creates the operation. Outside the phase of `placing`, it only resumes an open plan.
     #[must_use]
-    pub fn new(desired: Desired, placing: Placing, phase: Phase) -> Self {
+    pub fn new(desired: Desired, placing: MigrationPurpose, phase: Phase) -> Self {
         Self {
             desired,
             placing,
@@ -69,11 +75,11 @@ impl PlaceSlots {
     }
 
     /// Whether `placing` belongs to the other phase.
-    fn is_over(&self) -> bool {
+    fn is_other_phase(&self) -> bool {
         self.phase
             != match self.placing {
-                Placing::DrainShards => Phase::Before,
-                Placing::RebalanceSlots => Phase::After,
+                MigrationPurpose::DrainShards => Phase::Before,
+                MigrationPurpose::RebalanceSlots => Phase::After,
             }
     }
 
@@ -96,10 +102,10 @@ impl PlaceSlots {
     }
 
     /// The servers that take part, or the result of planning if that is known without a layout.
-    fn involved(&self, view: View<'_>) -> Result<Departure, Planning<RedisStep>> {
+    fn involved(&self, view: View<'_>) -> Result<ScaleInServers, PlanningOutcome<RedisStep>> {
         let desired = &self.desired;
-        if self.placing == Placing::RebalanceSlots {
-            return Ok(Departure {
+        if self.placing == MigrationPurpose::RebalanceSlots {
+            return Ok(ScaleInServers {
                 staying: desired.shards.clone(),
                 leaving: Vec::new(),
                 has_slots: false,
@@ -107,7 +113,7 @@ impl PlaceSlots {
         }
         let sets = view
             .stateful_sets(&desired.full_name)
-            .map_err(|one| silent(&told(&[one])))?;
+            .map_err(|one| wait_for_cluster(&describe_failures(&[one])))?;
         if let Some(pod) = self.orphan(view) {
             return Err(waiting(
                 &format!(
@@ -120,13 +126,15 @@ impl PlaceSlots {
             return Err(nothing("no shards to remove"));
         }
         let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
-        let departure = Departure::of(&desired.full_name, &desired.standing(sets), leaves, view)
-            .map_err(|down| {
-                waiting(
-                    &format!("servers are not responding: {}", told(&down)),
-                    &departure::remedy(),
-                )
-            })?;
+        let departure =
+            ScaleInServers::of(&desired.full_name, &desired.standing(sets), leaves, view).map_err(
+                |down| {
+                    waiting(
+                        &format!("servers are not responding: {}", describe_failures(&down)),
+                        &departure::remedy(),
+                    )
+                },
+            )?;
         if departure.leaving.is_empty() {
             return Err(nothing(
                 "the shards to remove have no slots and no running members",
@@ -136,28 +144,31 @@ impl PlaceSlots {
     }
 
     /// Where the slots are and where they go, or the result of planning if none can or must move.
-    fn placement(&self, view: View<'_>) -> Result<Placement, Planning<RedisStep>> {
-        let Departure {
+    fn placement(&self, view: View<'_>) -> Result<Placement, PlanningOutcome<RedisStep>> {
+        let ScaleInServers {
             staying,
             leaving,
             has_slots,
         } = self.involved(view)?;
         if !leaving.is_empty() && !has_slots {
-            return Err(Planning::Steps(vec![RedisStep::NodesForgotten {
+            return Err(PlanningOutcome::Steps(vec![RedisStep::NodesForgotten {
                 staying,
                 leaving,
             }]));
         }
         let shards: Vec<Shard> = staying.iter().chain(&leaving).cloned().collect();
-        let landscape = view
-            .landscape(&shards)
-            .map_err(|down| silent(&format!("servers are not responding: {}", told(&down))))?;
-        let before = owned(&landscape, &leaving).map_err(Planning::Refused)?;
+        let landscape = view.landscape(&shards).map_err(|down| {
+            wait_for_cluster(&format!(
+                "servers are not responding: {}",
+                describe_failures(&down)
+            ))
+        })?;
+        let before = owned(&landscape, &leaving).map_err(PlanningOutcome::Refused)?;
         let lacking = Slots::all().without(&landscape.owned());
         if !lacking.is_empty() {
             let why = format!("slots {lacking} have no running master");
             return Err(if leaving.is_empty() {
-                silent(&why)
+                wait_for_cluster(&why)
             } else {
                 waiting(&why, &departure::remedy())
             });
@@ -177,7 +188,7 @@ impl PlaceSlots {
 /// The slots of each shard, as its master reports them. A removed shard that is already drained has
 /// no master and is left out.
 fn owned(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     leaving: &[Shard],
 ) -> Result<Vec<(ShardSlots, NodeId)>, Problem> {
     let mut owned = Vec::new();
@@ -199,7 +210,7 @@ fn owned(
 
 /// The layout `after`, except that each drained shard keeps one of its slots. Up to that point, the
 /// migration can be undone.
-fn with_last(before: &[ShardSlots], after: &[ShardSlots]) -> Vec<ShardSlots> {
+fn keeping_last_slot(before: &[ShardSlots], after: &[ShardSlots]) -> Vec<ShardSlots> {
     let kept: Vec<(u32, Slot)> = before
         .iter()
         .zip(after)
@@ -248,8 +259,8 @@ impl Operation for PlaceSlots {
 
     fn name(&self) -> &'static str {
         match self.placing {
-            Placing::DrainShards => "drain_shards",
-            Placing::RebalanceSlots => "rebalance_slots",
+            MigrationPurpose::DrainShards => "drain_shards",
+            MigrationPurpose::RebalanceSlots => "rebalance_slots",
         }
     }
 
@@ -266,12 +277,12 @@ impl Operation for PlaceSlots {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        if self.is_over() {
+        if self.is_other_phase() {
             return Vec::new();
         }
         let view = View::new(seen);
         let mut wanted = Vec::new();
-        if self.placing == Placing::DrainShards {
+        if self.placing == MigrationPurpose::DrainShards {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
             wanted.push(ask_pods(&self.desired.full_name));
             if let Ok(sets) = view.stateful_sets(&self.desired.full_name)
@@ -302,8 +313,8 @@ impl Operation for PlaceSlots {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        if self.is_over() {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
+        if self.is_other_phase() {
             return nothing(format!(
                 "this operation does not run {} Helm applies the release",
                 self.phase.as_str()
@@ -325,12 +336,12 @@ impl Operation for PlaceSlots {
             Ok(Some(_)) if self.may_defer => {
                 return nothing("slots are rebalanced after the memory settings are applied");
             }
-            Ok(Some(problem)) => return Planning::Refused(problem),
-            Err(unanswered) => return silent(&told(&[unanswered])),
+            Ok(Some(problem)) => return PlanningOutcome::Refused(problem),
+            Err(unanswered) => return wait_for_cluster(&describe_failures(&[unanswered])),
         }
         let mut steps = Vec::new();
-        let flushing = Flushing::of(&self.desired, &shards);
-        let middle = with_last(&before, &after);
+        let flushing = FsyncPolicies::of(&self.desired, &shards);
+        let middle = keeping_last_slot(&before, &after);
         if middle != before {
             steps.push(RedisStep::SlotsPlaced {
                 shards: shards.clone(),
@@ -353,12 +364,12 @@ impl Operation for PlaceSlots {
         if steps.is_empty() {
             return nothing("slots are balanced across the shards");
         }
-        Planning::Steps(steps)
+        PlanningOutcome::Steps(steps)
     }
 }
 
 /// Waits for a cluster whose state cannot be evaluated yet.
-fn silent(why: &str) -> Planning<RedisStep> {
+fn wait_for_cluster(why: &str) -> PlanningOutcome<RedisStep> {
     waiting(
         why,
         "get a master running in every shard (check `kubectl describe pod`), then run the upgrade again",

@@ -1,9 +1,9 @@
 //! The ordered lists of operations for an upgrade and for a scheduled repair.
 
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Phase};
 
-use crate::adjust_workloads::{AdjustWorkloads, Task};
+use crate::adjust_workloads::{AdjustWorkloads, AdjustmentKind};
 use crate::announce_addresses::AnnounceAddresses;
 use crate::await_pods::AWAIT_PODS;
 use crate::change_replicas::ChangeReplicas;
@@ -15,7 +15,7 @@ use crate::copy_definitions::COPY_DEFINITIONS;
 use crate::create_cluster::CreateCluster;
 use crate::desired::{Desired, Kind};
 use crate::grow_volumes::GrowVolumes;
-use crate::place_slots::{PlaceSlots, Placing};
+use crate::place_slots::{MigrationPurpose, PlaceSlots};
 use crate::raise_memory::RAISE_MEMORY;
 use crate::readiness;
 use crate::repair_members::REPAIR_MEMBERS;
@@ -26,17 +26,21 @@ use crate::restart_servers::RestartServers;
 use crate::rotate_passwords::RotatePasswords;
 use crate::spread_masters::SPREAD_MASTERS;
 use crate::steps::RedisStep;
-use crate::survey::Run;
+use crate::survey::Trigger;
 
-type OnRelease = Box<dyn Operation<Step = RedisStep>>;
+type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 
 /// The operations of a phase. Those whose plans can be undone or take long are in both, so that either phase can settle an open plan.
 ///
 /// Before Helm applies anything, no operation waits for a pod that the new values may fix. Afterwards, such pods are replaced first.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let (is_before, is_after) = (phase == Phase::Before, phase == Phase::After);
-    let run = if is_before { Run::Before } else { Run::After };
+    let run = if is_before {
+        Trigger::Before
+    } else {
+        Trigger::After
+    };
     let (is_cluster, is_pinned) = (
         desired.is_cluster(),
         desired.requirements.host_path().is_some(),
@@ -50,8 +54,11 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
             CHECK_ACCESS.bind(own(), run),
         ),
         when(is_before, CHECK_DATA.bind(own(), run)),
-        when(is_pinned, adjust(Task::Pin)),
-        when(is_after && is_cluster, adjust(Task::RemoveLeftovers)),
+        when(is_pinned, adjust(AdjustmentKind::Pin)),
+        when(
+            is_after && is_cluster,
+            adjust(AdjustmentKind::RemoveLeftovers),
+        ),
         when(is_after, REPLACE_PODS.bind(own(), run)),
         // The later operations need the hook and the servers to authenticate with the same
         // password.
@@ -71,9 +78,12 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         // This precedes the scale-in, so that servers being removed learn the new addresses while
         // clients still use them.
         when(is_cluster, AnnounceAddresses::new(own(), phase)),
-        when(is_cluster, place(Placing::DrainShards)),
+        when(is_cluster, place(MigrationPurpose::DrainShards)),
         when(!desired.is_standby(), ChangeReplicas::new(own(), phase)),
-        when(is_cluster, place(Placing::RebalanceSlots).deferring()),
+        when(
+            is_cluster,
+            place(MigrationPurpose::RebalanceSlots).deferring(),
+        ),
         when(is_after, CHECK_DATA.bind(own(), run)),
         when(true, ConfigureServers::new(own(), phase)),
         when(
@@ -82,17 +92,20 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         ),
         when(is_cluster, RestartNodes::new(own(), phase)),
         when(!is_cluster, RestartServers::new(own(), phase)),
-        when(is_after && is_cluster, place(Placing::RebalanceSlots)),
+        when(
+            is_after && is_cluster,
+            place(MigrationPurpose::RebalanceSlots),
+        ),
         // These two run last before the apply, because earlier operations read the StatefulSets
         // that they delete.
         when(true, GrowVolumes::new(own(), phase)),
-        when(is_before, adjust(Task::Recreate)),
+        when(is_before, adjust(AdjustmentKind::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
             is_after && is_cluster && desired.requirements.zones.enabled,
             SPREAD_MASTERS.bind(own(), run),
         ),
-        when(is_after && is_pinned, adjust(Task::Pin)),
+        when(is_after && is_pinned, adjust(AdjustmentKind::Pin)),
     ]
     .into_iter()
     .flatten()
@@ -101,12 +114,12 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
 
 /// The repairs of a scheduled run. None loses data, scales or restarts a healthy pod, and all plan nothing on a healthy release.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
-    let (own, run) = (|| desired.clone(), Run::Scheduled);
+pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
+    let (own, run) = (|| desired.clone(), Trigger::Scheduled);
     [
         when(
             desired.requirements.host_path().is_some(),
-            AdjustWorkloads::new(own(), Task::Pin, run),
+            AdjustWorkloads::new(own(), AdjustmentKind::Pin, run),
         ),
         when(true, REPLACE_PODS.bind(own(), run)),
         when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),
@@ -126,7 +139,10 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
     .collect()
 }
 
-fn when(applies: bool, operation: impl Operation<Step = RedisStep> + 'static) -> Option<OnRelease> {
+fn when(
+    applies: bool,
+    operation: impl Operation<Step = RedisStep> + 'static,
+) -> Option<BoxedOperation> {
     if applies {
         Some(Box::new(operation))
     } else {
@@ -137,9 +153,9 @@ fn when(applies: bool, operation: impl Operation<Step = RedisStep> + 'static) ->
 /// When the operations of a phase are planned. Before the upgrade, all are planned first, so that
 /// any refusal comes before the first change.
 #[must_use]
-pub fn surveys(phase: Phase) -> Surveys {
+pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {
-        Phase::Before => Surveys::First,
-        Phase::After => Surveys::InTurn,
+        Phase::Before => PlanningTime::First,
+        Phase::After => PlanningTime::InTurn,
     }
 }

@@ -7,18 +7,19 @@
 //! is overwritten, and the conflict is reported to the user.
 
 use midships_client_redis::Slots;
-use midships_engine::step::{Operation, Phase, Planning, Verdict};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
 use midships_operations_workloads::operation;
 
-use crate::departure::{self, Departure};
+use crate::departure::{self, ScaleInServers};
 use crate::desired::{Desired, Shard};
-use crate::flushing::Flushing;
+use crate::flushing::FsyncPolicies;
 use crate::moving;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{
-    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets, told,
+    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets,
+    describe_failures,
 };
 use crate::vocabulary::Query;
 
@@ -73,7 +74,7 @@ impl RepairSlots {
         let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
         // `drain_shards` reports the servers that a scale-in has to wait for.
         Some(
-            match Departure::of(&desired.full_name, &standing, leaves, view) {
+            match ScaleInServers::of(&desired.full_name, &standing, leaves, view) {
                 Ok(departure)
                     if !departure.leaving.is_empty()
                         && view.answering(&standing).owned() == Slots::all() =>
@@ -113,7 +114,7 @@ impl Operation for RepairSlots {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         let Some(shards) = self.shards(view) else {
             return absent("cannot list StatefulSets from the Kubernetes API");
@@ -124,21 +125,24 @@ impl Operation for RepairSlots {
         let landscape = match view.landscape(&shards) {
             Ok(landscape) => landscape,
             Err(silent) => {
-                return absent(&format!("servers are not responding: {}", told(&silent)));
+                return absent(&format!(
+                    "servers are not responding: {}",
+                    describe_failures(&silent)
+                ));
             }
         };
         let verdict = match moving::repair(&landscape, view, seen) {
             Ok(verdict) => verdict,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         match verdict {
             Verdict::Done => nothing("no open slots and no misplaced keys"),
-            // The step does the waiting.
+            // Planning does not wait here, because the planned step waits for the same condition.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
-                let flushing = Flushing::of(&self.desired, &shards);
-                Planning::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
+                let flushing = FsyncPolicies::of(&self.desired, &shards);
+                PlanningOutcome::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
             }
-            Verdict::Fail(problem) => Planning::Refused(problem),
+            Verdict::Fail(problem) => PlanningOutcome::Refused(problem),
         }
     }
 }

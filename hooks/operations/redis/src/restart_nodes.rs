@@ -5,7 +5,7 @@
 //! replica itself. Clients pause during the switchover, and no acknowledged write is lost. Roles
 //! are read again at every observation.
 
-use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::desired::Desired;
@@ -13,7 +13,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a cluster, one at a time.
@@ -72,13 +72,13 @@ impl Operation for RestartNodes {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
         let mut outdated = match self.outdated(View::new(seen)) {
             Ok(outdated) => outdated,
-            Err(unanswered) => return absent(&told(&[unanswered])),
+            Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
         if outdated.is_empty() {
             return nothing("all servers are on the current revision");
@@ -93,6 +93,6 @@ impl Operation for RestartNodes {
                 shards: self.desired.shards.clone(),
                 renewal,
             });
-        Planning::Steps(steps.collect())
+        PlanningOutcome::Steps(steps.collect())
     }
 }

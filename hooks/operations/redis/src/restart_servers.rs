@@ -6,7 +6,7 @@
 //! switches over before it stops. A standalone server is down while it restarts.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_engine::step::{Operation, Phase, Planning, Unanswered};
+use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
 use crate::desired::{Desired, Server};
@@ -14,7 +14,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, told};
+use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a standalone or Sentinel release, one at a time.
@@ -116,17 +116,17 @@ impl RestartServers {
 /// The restart order: unresponsive servers first, because the others wait for them, and the master
 /// last.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-enum Turn {
+enum RestartOrder {
     Silent,
     Replica,
     Master,
 }
 
-fn turn(server: &Server, view: View<'_>) -> Turn {
+fn turn(server: &Server, view: View<'_>) -> RestartOrder {
     match view.replication(server).map(|told| told.text("role")) {
-        Err(_) => Turn::Silent,
-        Ok(Some("master")) => Turn::Master,
-        Ok(_) => Turn::Replica,
+        Err(_) => RestartOrder::Silent,
+        Ok(Some("master")) => RestartOrder::Master,
+        Ok(_) => RestartOrder::Replica,
     }
 }
 
@@ -146,14 +146,14 @@ impl Operation for RestartServers {
         seen.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
         match self.steps(View::new(seen)) {
             Ok(steps) if steps.is_empty() => nothing("all pods are on the current revision"),
-            Ok(steps) => Planning::Steps(steps),
-            Err(unanswered) => absent(&told(&[unanswered])),
+            Ok(steps) => PlanningOutcome::Steps(steps),
+            Err(unanswered) => absent(&describe_failures(&[unanswered])),
         }
     }
 }

@@ -30,7 +30,7 @@ use midships_engine::step::Moment;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 
-use crate::desired::{Desired, Kind, Outside, Server, Shard, Shown, Watch};
+use crate::desired::{Desired, Kind, Outside, ProvidedPasswords, Server, Shard, Watch};
 use crate::requirements::Requirements;
 use crate::steps::leaving::LEAST;
 
@@ -76,7 +76,7 @@ type Keys = BTreeMap<u32, u64>;
 
 /// One server's view of another node.
 #[derive(Clone, Debug, Eq, PartialEq)]
-struct Known {
+struct KnownNode {
     /// Its address and its name, as it announces them.
     place: (String, String),
     role: Role,
@@ -89,18 +89,18 @@ struct Known {
 /// The password state of a server: whether it accepts the current and the previous password, and
 /// whether it authenticates with the current one.
 #[derive(Clone, Copy, Debug)]
-struct Taken {
+struct PasswordState {
     takes: bool,
     takes_before: bool,
     shows: bool,
 }
 
-impl Taken {
+impl PasswordState {
     /// The state of a server that started after the Secret changed.
-    fn fresh(shown: Shown) -> Self {
+    fn fresh(shown: ProvidedPasswords) -> Self {
         Self {
             takes: true,
-            takes_before: shown == Shown::WithPrevious,
+            takes_before: shown == ProvidedPasswords::WithPrevious,
             shows: true,
         }
     }
@@ -113,10 +113,10 @@ impl Taken {
     };
 
     /// The response to a password query.
-    fn told(self, shown: Shown) -> redis::Answer {
+    fn told(self, shown: ProvidedPasswords) -> redis::Answer {
         let before = match shown {
-            Shown::WithPrevious => Password::Previous,
-            Shown::Alone | Shown::Nothing => Password::Other,
+            ProvidedPasswords::WithPrevious => Password::Previous,
+            ProvidedPasswords::Alone | ProvidedPasswords::Nothing => Password::Other,
         };
         let taken = [(self.takes, Password::Current), (self.takes_before, before)];
         let taken = taken.into_iter().filter(|(is_taken, _)| *is_taken);
@@ -127,17 +127,17 @@ impl Taken {
     }
 
     /// Accepts the passwords in the Secret. With `only`, it drops any other.
-    fn take(&mut self, shown: Shown, only: bool) {
+    fn take(&mut self, shown: ProvidedPasswords, only: bool) {
         self.takes = true;
         match shown {
-            Shown::WithPrevious => self.takes_before = true,
+            ProvidedPasswords::WithPrevious => self.takes_before = true,
             _ if only => self.takes_before = false,
             _ => {}
         }
     }
 }
 
-/// A simulated server.
+/// One Redis server with its pod, keys and view of the cluster.
 #[derive(Clone, Debug)]
 struct SimulatedServer {
     server: Server,
@@ -149,7 +149,7 @@ struct SimulatedServer {
     template: u32,
     /// The current values of its runtime settings.
     settings: BTreeMap<String, String>,
-    passwords: Taken,
+    passwords: PasswordState,
     role: Role,
     slots: Slots,
     epoch: u64,
@@ -161,7 +161,7 @@ struct SimulatedServer {
     /// Its outgoing atomic migrations with their start times, newest first. `None` if it does not
     /// support them.
     given: Option<Vec<(SlotMigration, Moment)>>,
-    known: BTreeMap<NodeId, Known>,
+    known: BTreeMap<NodeId, KnownNode>,
     /// The forgotten nodes, and until when it ignores gossip about each.
     forgotten: BTreeMap<NodeId, Moment>,
     /// The time from which it is in sync with its master.
@@ -170,12 +170,12 @@ struct SimulatedServer {
     covered_from: Option<Moment>,
 }
 
-/// A simulated Sentinel.
+/// One Sentinel with its pod.
 #[derive(Clone, Debug)]
 struct SimulatedSentinel {
     server: Server,
     up_from: Moment,
-    passwords: Taken,
+    passwords: PasswordState,
     /// How often its pod was recreated. `template` is the revision of the current pod.
     pods: u32,
     template: u32,
@@ -239,7 +239,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
         version: Version::Redis7_0,
         settings: midships_model::redis_cluster::Values::default().online_settings(),
         named: Vec::new(),
-        shown: Shown::Alone,
+        shown: ProvidedPasswords::Alone,
         has_haproxy: false,
         volume_mebibytes: Some(1_024),
         sentinel_mebibytes: None,

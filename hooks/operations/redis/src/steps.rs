@@ -27,16 +27,16 @@ use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use self::condition::{Condition, Pending};
-use self::dead_pods::Fleet;
-use self::leaving::Leaving;
-use self::migration::{Goal, Migration};
-use self::passwords::Told;
+use self::condition::{Condition, PendingReason};
+use self::dead_pods::ReleasePods;
+use self::leaving::SentinelScaleIn;
+use self::migration::{Migration, SlotGoal};
+use self::passwords::RotationTargets;
 use self::restart::Renewal;
-use self::workloads::Adjustment;
+use self::workloads::StatefulSetChange;
 use crate::announcement::Announcement;
-use crate::desired::{Server, Shard, Shown, Watch};
-use crate::flushing::Flushing;
+use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
+use crate::flushing::FsyncPolicies;
 pub use crate::query::Observation;
 pub use crate::shard_slots::ShardSlots;
 use crate::standby::{Site, Takeover};
@@ -64,9 +64,9 @@ steps! {
             /// The desired slot owners.
             after: Vec<ShardSlots>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
+            flushing: Option<FsyncPolicies>,
         } as "slots_placed"
-            => &Migration { shards, flushing: *flushing, goal: Goal::Placed(before, after) },
+            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Placed(before, after) },
         /// The shards being removed own no slots. This cannot be undone: a master that loses its
         /// last slot becomes a replica of the new owner, and so do its replicas.
         ShardsEmptied {
@@ -77,16 +77,16 @@ steps! {
             /// The desired slot owners.
             after: Vec<ShardSlots>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
+            flushing: Option<FsyncPolicies>,
         } as "shards_emptied"
-            => &Migration { shards, flushing: *flushing, goal: Goal::Emptied(before, after) },
+            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Emptied(before, after) },
         /// No slot is open, and no master has keys in a slot that it does not own.
         SlotsRepaired {
             /// The shards of the cluster, including those being removed.
             shards: Vec<Shard>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
-            flushing: Option<Flushing>,
-        } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: Goal::Repaired },
+            flushing: Option<FsyncPolicies>,
+        } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: SlotGoal::Repaired },
         /// The remaining servers have forgotten the removed ones (`CLUSTER FORGET`).
         NodesForgotten {
             /// The remaining servers, by shard.
@@ -100,7 +100,7 @@ steps! {
             shards: Vec<Shard>,
             /// The same shards with only the remaining servers.
             staying: Vec<Shard>,
-        } as "masters_stay" => &handing_over::MastersStay { shards, staying },
+        } as "masters_stay" => &handing_over::MastersSwitchedOver { shards, staying },
         /// All servers know each other.
         NodesMet {
             /// The shards of the cluster.
@@ -144,15 +144,15 @@ steps! {
         /// replicas than will remain.
         WatchedMasterStays {
             /// The removed and the remaining servers.
-            set: Leaving,
+            set: SentinelScaleIn,
         } as "watched_master_stays" => set,
         /// Running servers and Sentinels accept exactly the passwords in the Secret.
         PasswordsRotated {
             /// The servers and Sentinels to configure.
             #[serde(flatten)]
-            everybody: Told,
+            everybody: RotationTargets,
             /// The passwords that the Secret provides.
-            shown: Shown,
+            shown: ProvidedPasswords,
         } as "passwords_rotated" => &passwords::PasswordsRotated { everybody, shown: *shown },
         /// A cluster server announces a new address, and all other servers are connected to it
         /// there.
@@ -190,18 +190,18 @@ steps! {
             /// The PVC size of the new StatefulSet, in MiB.
             mebibytes: u64,
         } as format!("room_made/{stateful_set}")
-            => &volumes::RoomMade { cluster, stateful_set, mebibytes: *mebibytes },
+            => &volumes::PodsOrphaned { cluster, stateful_set, mebibytes: *mebibytes },
         /// StatefulSets are changed in a way that Helm cannot.
         WorkloadsAdjusted {
             /// The release's full name.
             cluster: String,
             /// The change to make.
-            adjustment: Adjustment,
+            adjustment: StatefulSetChange,
         } as adjustment.name() => &workloads::WorkloadsAdjusted { cluster, adjustment },
         /// No Pending or crash-looping pod is on an outdated template.
         PodsReplaced {
             /// The pods of the release.
-            fleet: Fleet,
+            fleet: ReleasePods,
         } as "pods_replaced" => fleet,
         /// Servers that lost their volume are members again, and their old node IDs are forgotten.
         MembersRepaired {
@@ -290,7 +290,7 @@ impl Step for RedisStep {
                 Direction::Undoing => step.undo(seen),
             }
         })
-        .unwrap_or_else(|Pending(why)| wait(why))
+        .unwrap_or_else(|PendingReason(why)| wait(why))
     }
 
     fn relief(&self, seen: &Observation) -> Vec<Command> {

@@ -25,7 +25,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{ElectedBroker, Request, TopicConfiguration};
-use midships_engine::step::{Operation, Planning, Problem, Seen, Unanswered};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 use midships_operations_workloads::operation;
@@ -34,11 +34,11 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::steps::addition::{agreed_order, copied_topics, version};
 use crate::steps::key_values::order_queries;
-use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep};
-use crate::survey::{self, nothing, unanswering};
+use crate::steps::{AdditionPart, DeletedBrokers, RocketmqStep, ScaleOutCopy};
+use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{
     View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
     ask_stateful_sets,
@@ -48,7 +48,7 @@ use crate::vocabulary::{Answer, Query};
 /// The maximum number of PVCs that a refusal lists.
 const NAMED: usize = 5;
 
-/// The operation, for one release and one phase.
+/// Copies topics, subscription groups and the order configuration to a release's new broker groups.
 #[derive(Clone, Debug)]
 pub struct AddBrokers {
     desired: Desired,
@@ -59,7 +59,7 @@ pub struct AddBrokers {
 
 /// Whether a master still needs topics copied to it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum State {
+enum MasterState {
     /// It has user topics, user subscription groups or messages.
     Used,
     /// It has no user data.
@@ -69,7 +69,7 @@ enum State {
 }
 
 /// The source and targets of the copy, and the state of each master.
-type Found = (Addition, Vec<(Broker, State)>);
+type AdditionFindings = (ScaleOutCopy, Vec<(Broker, MasterState)>);
 
 impl AddBrokers {
     /// Creates the operation that fills a release's new groups.
@@ -96,7 +96,7 @@ impl AddBrokers {
     }
 
     /// The brokers that this upgrade adds. Empty on the first install.
-    fn coming(&self, view: View<'_>) -> Vec<&Broker> {
+    fn added_brokers(&self, view: View<'_>) -> Vec<&Broker> {
         let Ok((sets, pods)) = view.sets_and_pods(&self.desired.full_name) else {
             return Vec::new();
         };
@@ -114,8 +114,12 @@ impl AddBrokers {
     }
 
     /// The controllers' stale records of brokers that will be added with empty volumes.
-    fn gone(&self, coming: &[&Broker], view: View<'_>) -> Result<Gone, Unanswered> {
-        let mut gone = Gone {
+    fn stale_registrations(
+        &self,
+        coming: &[&Broker],
+        view: View<'_>,
+    ) -> Result<DeletedBrokers, Unanswered> {
+        let mut gone = DeletedBrokers {
             controllers: self.desired.controllers.clone(),
             cluster: coming
                 .first()
@@ -188,18 +192,18 @@ impl AddBrokers {
     }
 
     /// Refuses to add brokers that would start on retained PVCs, unless the values allow it.
-    fn plan_before(&self, view: View<'_>) -> Result<Planning<RocketmqStep>, Unanswered> {
+    fn plan_before(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         let (sets, _) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
-            return Ok(survey::nothing_stands());
+            return Ok(survey::release_absent());
         }
-        let coming = self.coming(view);
-        let gone = self.gone(&coming, view)?;
+        let coming = self.added_brokers(view);
+        let gone = self.stale_registrations(&coming, view)?;
         let forgetting = |why: String| {
             if gone.groups.is_empty() {
-                Planning::Nothing { why }
+                PlanningOutcome::Nothing { why }
             } else {
-                Planning::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
+                PlanningOutcome::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
             }
         };
         // A rollback cannot change `keptVolumes`, and these are the volumes that its revision had.
@@ -225,7 +229,7 @@ impl AddBrokers {
         }
         let named: Vec<&str> = kept.iter().take(NAMED).map(String::as_str).collect();
         let named = named.join(" ");
-        Ok(Planning::Refused(Problem {
+        Ok(PlanningOutcome::Refused(Problem {
             object: "brokers.keptVolumes".to_owned(),
             why: format!(
                 "{} brokers to be added have retained PVCs with old messages, topics and offsets: {named}",
@@ -239,7 +243,7 @@ impl AddBrokers {
     }
 
     /// Finds the new masters and the master to copy from.
-    fn addition(&self, view: View<'_>) -> Result<Option<Found>, Unanswered> {
+    fn addition(&self, view: View<'_>) -> Result<Option<AdditionFindings>, Unanswered> {
         view.inventory(&self.desired.full_name)?;
         let is_lost = |master: &Broker| {
             Health::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
@@ -255,7 +259,7 @@ impl AddBrokers {
         // A source that lost its volume is itself filled, from the first group that is in use.
         let mut used = found
             .iter()
-            .filter(|(_, state)| *state == State::Used)
+            .filter(|(_, state)| *state == MasterState::Used)
             .map(|(master, _)| master);
         let source = if is_lost(source) && used.clone().all(|master| master != source) {
             used.next().unwrap_or(source)
@@ -264,14 +268,14 @@ impl AddBrokers {
         };
         let targets = found
             .iter()
-            .filter(|(master, state)| *state != State::Used && master.name != source.name)
+            .filter(|(master, state)| *state != MasterState::Used && master.name != source.name)
             .filter(|(master, state)| {
-                !self.only_repairs || *state == State::Marked || is_lost(master)
+                !self.only_repairs || *state == MasterState::Marked || is_lost(master)
             })
             .filter(|(master, _)| lost_volumes::only_copy(master, &self.desired, view).is_none())
             .map(|(master, _)| master.clone())
             .collect();
-        let addition = Addition {
+        let addition = ScaleOutCopy {
             source: source.clone(),
             targets,
             name_servers: self.desired.name_servers.clone(),
@@ -280,10 +284,10 @@ impl AddBrokers {
         Ok(Some((addition, found)))
     }
 
-    fn survey(&self, view: View<'_>) -> Result<Planning<RocketmqStep>, Unanswered> {
-        let nothing = |why: String| Ok(Planning::Nothing { why });
+    fn survey(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+        let nothing = |why: String| Ok(PlanningOutcome::Nothing { why });
         let Some((addition, found)) = self.addition(view)? else {
-            return Ok(Planning::Refused(Problem {
+            return Ok(PlanningOutcome::Refused(Problem {
                 object: "brokers.newGroupsFrom".to_owned(),
                 why: format!("the release has no group `{}`", self.desired.source_group),
                 remedy: "set it to the zero-based index of an existing group".to_owned(),
@@ -298,9 +302,9 @@ impl AddBrokers {
         let source = &addition.source;
         if found
             .iter()
-            .any(|(master, state)| *state == State::Marked && master.name == source.name)
+            .any(|(master, state)| *state == MasterState::Marked && master.name == source.name)
         {
-            return Ok(Planning::Refused(Problem {
+            return Ok(PlanningOutcome::Refused(Problem {
                 object: format!("broker {}", source.pod),
                 why: "it is the source for new groups, but the copy of its own topics is incomplete"
                     .to_owned(),
@@ -309,7 +313,7 @@ impl AddBrokers {
             }));
         }
         let topics = copied_topics(&addition, view)?;
-        let has_marks = found.iter().any(|(_, state)| *state == State::Marked);
+        let has_marks = found.iter().any(|(_, state)| *state == MasterState::Marked);
         if topics.is_empty() && user_groups(source, view)?.is_empty() && !has_marks {
             return nothing(format!(
                 "{} groups are new, and group {} has no topics or subscription groups to copy",
@@ -318,23 +322,23 @@ impl AddBrokers {
             ));
         }
         if let Some(problem) = Self::check_attributes(&addition, &topics, view)? {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
         if addition.spread
             && let Err(problem) = agreed_order(&addition, view)?
         {
-            return Ok(Planning::Refused(problem));
+            return Ok(PlanningOutcome::Refused(problem));
         }
-        let empty = found
-            .into_iter()
-            .filter(|(master, state)| *state == State::Empty && addition.targets.contains(master));
+        let empty = found.into_iter().filter(|(master, state)| {
+            *state == MasterState::Empty && addition.targets.contains(master)
+        });
         let unmarked = empty.map(|(master, _)| master.name).collect();
-        Ok(Planning::Steps(self.steps(&addition, unmarked)))
+        Ok(PlanningOutcome::Steps(self.steps(&addition, unmarked)))
     }
 
     /// Refuses topics with attributes that a new master's version does not support.
     fn check_attributes(
-        addition: &Addition,
+        addition: &ScaleOutCopy,
         topics: &[&TopicConfiguration],
         view: View<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
@@ -361,7 +365,7 @@ impl AddBrokers {
         Ok(None)
     }
 
-    fn steps(&self, addition: &Addition, unmarked: Vec<String>) -> Vec<RocketmqStep> {
+    fn steps(&self, addition: &ScaleOutCopy, unmarked: Vec<String>) -> Vec<RocketmqStep> {
         let mut parts = Vec::new();
         if !unmarked.is_empty() {
             parts.push(AdditionPart::GroupsMarked(unmarked));
@@ -384,7 +388,7 @@ impl AddBrokers {
         };
         let mut steps: Vec<RocketmqStep> = parts.into_iter().map(step).collect();
         steps.push(RocketmqStep::BrokersRegistered {
-            scene: Scene::of(&self.desired, self.desired.name_servers.clone()),
+            scene: PlanContext::of(&self.desired, self.desired.name_servers.clone()),
         });
         steps.push(step(AdditionPart::MarksRemoved));
         steps
@@ -396,12 +400,12 @@ fn claim_of(broker: &Broker) -> String {
     format!("data-{}", broker.pod)
 }
 
-fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Unanswered> {
+fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<MasterState, Unanswered> {
     if view
         .subscription_groups(&master.address)?
         .contains_key(MARK)
     {
-        return Ok(State::Marked);
+        return Ok(MasterState::Marked);
     }
     // Message traces from clients that reached the new broker early do not count as use.
     let is_traced = metadata::is_traced(
@@ -414,7 +418,11 @@ fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Un
             .iter()
             .any(|topic| !(lost_volume && topic.name.starts_with('%')))
         || (view.log_end(&master.address)? > 0 && !is_traced);
-    Ok(if is_used { State::Used } else { State::Empty })
+    Ok(if is_used {
+        MasterState::Used
+    } else {
+        MasterState::Empty
+    })
 }
 
 impl Operation for AddBrokers {
@@ -425,13 +433,13 @@ impl Operation for AddBrokers {
         survey::limits(&self.desired, self.phase)
     );
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_pods(cluster)];
         if self.phase == Phase::Before {
             wanted.push(ask_stateful_sets(cluster));
-            let coming = self.coming(view);
+            let coming = self.added_brokers(view);
             if !coming.is_empty() && (self.desired.is_elected() || !self.reuses_volumes()) {
                 wanted.push(ask_claims(cluster));
                 wanted.push(ask_inventory(cluster));
@@ -463,12 +471,12 @@ impl Operation for AddBrokers {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
-            return self
-                .plan_before(view)
-                .unwrap_or_else(|unanswered| unanswering(&unanswered.object, &unanswered.why));
+            return self.plan_before(view).unwrap_or_else(|unanswered| {
+                wait_for_unresponsive(&unanswered.object, &unanswered.why)
+            });
         }
         let masters: Vec<&Broker> = self.desired.masters().collect();
         if masters.len() < 2 {
@@ -479,7 +487,7 @@ impl Operation for AddBrokers {
         }
         match self.survey(view) {
             Ok(planning) => planning,
-            Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => wait_for_unresponsive(&unanswered.object, &unanswered.why),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{GrownClaim, Resized};
-use midships_engine::step::{Operation, Planning, Seen};
+use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED};
 
@@ -10,11 +10,11 @@ use crate::desired::{Desired, Phase};
 use crate::health;
 use crate::recovery::stateful_sets::is_recreated;
 use crate::steps::RocketmqStep;
-use crate::survey::{self, nothing, unanswering};
+use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
 use crate::vocabulary::{Answer, Query};
 
-/// The operation for one release. It runs only in the pre-upgrade phase.
+/// Expands the PVCs of a release. It runs only in the pre-upgrade phase.
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
     desired: Desired,
@@ -65,7 +65,7 @@ impl Operation for GrowVolumes {
     type Step = RocketmqStep;
     operation!(self, "grow_volumes");
 
-    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+    fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster)];
@@ -80,15 +80,15 @@ impl Operation for GrowVolumes {
         view.unasked(wanted)
     }
 
-    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+    fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {
             Ok(sets) => sets,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => return wait_for_unresponsive(&unanswered.object, &unanswered.why),
         };
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return survey::release_absent();
         }
         let mut kept: Vec<_> = sets.iter().collect();
         if let Ok(inventory) = view.inventory(cluster) {
@@ -99,7 +99,7 @@ impl Operation for GrowVolumes {
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            Err(unanswered) => return wait_for_unresponsive(&unanswered.object, &unanswered.why),
         };
         let applied = view.config_map(&self.desired.after_config_map());
         self.grow(

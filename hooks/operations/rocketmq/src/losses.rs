@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Unanswered};
-use midships_operations_workloads::discard::{self, Extent, Lineage};
+use midships_operations_workloads::discard::{self, Lineage, LogRange};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -70,7 +70,7 @@ impl Safeguards {
         let writable: Vec<&Broker> = self.remaining.iter().filter(is_writable).collect();
         for master in removed {
             if !self.remaining.is_empty()
-                && let Some(problem) = only_there(master, &writable, view)?
+                && let Some(problem) = check_topics_remain_writable(master, &writable, view)?
             {
                 let remedy = "make sure that a remaining group is up and accepts writes to these \
                               topics, then retry the upgrade"
@@ -109,7 +109,7 @@ pub(crate) fn replica_ahead(
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
     };
-    let extent = |end: i64| Extent::new(0, end.max(0).unsigned_abs());
+    let extent = |end: i64| LogRange::new(0, end.max(0).unsigned_abs());
     // The Job has compared the contents of the logs before it runs the operations.
     let checked = discard::check(
         extent(end),
@@ -162,7 +162,7 @@ pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
 }
 
 /// Refuses if a topic is writable on this master and on no remaining one.
-pub(crate) fn only_there(
+pub(crate) fn check_topics_remain_writable(
     master: &Broker,
     staying: &[&Broker],
     view: View<'_>,

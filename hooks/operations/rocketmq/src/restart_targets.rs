@@ -10,14 +10,14 @@ use crate::query::Query;
 
 /// A name server to restart, with the context that its step needs.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct NameServerRenewal {
+pub struct NameServerRestart {
     /// The cluster: the release's full name.
     pub cluster: String,
-    /// Its pod.
+    /// The name of the name server's pod.
     pub pod: String,
-    /// Its StatefulSet.
+    /// The name of the StatefulSet that owns the pod.
     pub stateful_set: String,
-    /// Its address.
+    /// The name server's address, as `host:port`.
     pub address: String,
     /// The addresses of the other name servers.
     pub others: Vec<String>,
@@ -31,12 +31,12 @@ pub struct NameServerRenewal {
 
 /// A pod whose server did not respond when the plan was created.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Silent {
+pub struct UnresponsivePod {
     /// The cluster: the release's full name.
     pub cluster: String,
     /// The pod's name.
     pub pod: String,
-    /// Its StatefulSet.
+    /// The name of the StatefulSet that owns the pod.
     pub stateful_set: String,
     /// The address of the server in it.
     pub address: String,
@@ -48,15 +48,15 @@ pub struct Silent {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Server {
-    /// A name server.
+    /// A name server, which gives clients their routes.
     NameServer,
-    /// A broker.
+    /// A broker, which stores messages.
     Broker,
-    /// A controller.
+    /// A controller, which elects the masters of broker groups.
     Controller,
 }
 
-impl Silent {
+impl UnresponsivePod {
     /// A probe query that the server responds to if it is serving.
     #[must_use]
     pub fn query(&self) -> Query {

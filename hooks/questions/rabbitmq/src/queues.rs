@@ -1,18 +1,20 @@
 //! Queues and streams with their depth, consumers and replicas.
 
 use futures::future::select_ok;
-use midships_answers::{Column, Problem, ProblemKind, Told, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, ProblemKind, QueryResult, or_nothing, table, with_problems,
+};
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
-use crate::scope::{Endpoint, Scope, listed, short};
+use crate::scope::{Endpoint, Scope, join_short_names, short_name};
 
-/// Selects queues.
+/// The virtual host, name and limit that restrict a queue listing.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Filter {
-    /// Only this virtual host.
+    /// Lists only the queues of this virtual host.
     pub vhost: Option<String>,
-    /// Only queues with this name.
+    /// Lists only the queues with this name.
     pub queue: Option<String>,
     /// Stop, and report a problem, once this many queues have been read.
     pub limit: Option<usize>,
@@ -21,7 +23,7 @@ pub struct Filter {
 /// The queues of a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 pub struct Queues {
-    /// Sorted by virtual host and name.
+    /// The matching queues, sorted by virtual host and name.
     pub queues: Vec<Queue>,
     /// Failed requests, unavailable queues and offline replicas.
     pub problems: Vec<Problem>,
@@ -86,7 +88,7 @@ impl Queue {
     }
 
     fn problem(&self) -> Option<Problem> {
-        let offline = listed(
+        let offline = join_short_names(
             self.members
                 .iter()
                 .filter(|member| !self.online.contains(member)),
@@ -123,7 +125,7 @@ impl Queue {
             or_nothing(self.messages_unacknowledged),
             or_nothing(self.consumers),
             or_nothing((!self.members.is_empty()).then_some(replicas)),
-            short(&self.leader).to_owned(),
+            short_name(&self.leader).to_owned(),
         ]
     }
 }
@@ -193,6 +195,7 @@ impl Queues {
     }
 }
 
+/// An entry of a management API listing of which only the name is needed, such as a virtual host.
 #[derive(serde::Deserialize)]
 struct Named {
     name: String,
@@ -239,7 +242,7 @@ pub(crate) fn failed(endpoint: &Endpoint, error: &client::Error) -> Problem {
     Problem::new(&endpoint.name, format!("could not be queried: {error}"))
 }
 
-impl Told for Queues {
+impl QueryResult for Queues {
     fn text(&self) -> String {
         let columns = [
             Column::Text("VHOST"),

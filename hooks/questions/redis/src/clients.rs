@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Question, Servers};
+use crate::ask::{AddressedQueries, QuerySession, Servers};
 use crate::figures;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{number, read, text};
 
@@ -20,7 +20,7 @@ pub struct Clients {
     /// The connections grouped by host, name and kind, largest group first.
     pub totals: Vec<Total>,
     /// The connections, by descending output buffer size and then by descending idle time.
-    pub connections: Vec<Connected>,
+    pub connections: Vec<ClientConnection>,
     /// The total number of connections, including those beyond the limit.
     pub number: usize,
     /// The queries that failed.
@@ -66,7 +66,7 @@ pub enum ConnectionKind {
 /// One connection, from a line of `CLIENT LIST`.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Connected {
+pub struct ClientConnection {
     /// The address of the server.
     pub server: String,
     /// The client ID on that server.
@@ -95,14 +95,17 @@ pub struct Connected {
     pub library: Option<String>,
 }
 
+// Keeps the released name available.
+pub use self::ClientConnection as Connected;
+
 impl Clients {
     /// Lists the connections of all servers, and keeps the first `limit`.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope, limit: usize) -> Self {
-        let asking = Asking::new(servers);
-        let landscape = Landscape::ask(&asking, scope).await;
+        let asking = QuerySession::new(servers);
+        let landscape = Discovery::ask(&asking, scope).await;
         let mut problems: Vec<Problem> = landscape.silent.values().cloned().collect();
         let servers: Vec<_> = landscape.with_keys().collect();
-        let questions: Vec<Question> = servers
+        let questions: Vec<AddressedQueries> = servers
             .iter()
             .map(|found| {
                 (
@@ -139,15 +142,15 @@ impl Clients {
 
 /// Parses `CLIENT LIST` output, without the connection whose ID is `own`.
 #[must_use]
-pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<Connected> {
-    let connections = lines.lines().map(|line| of_line(server, line));
+pub fn tabulate(server: &str, lines: &str, own: i64) -> Vec<ClientConnection> {
+    let connections = lines.lines().map(|line| parse_line(server, line));
     let own = u64::try_from(own).unwrap_or_default();
     connections.filter(|one| one.number != own).collect()
 }
 
 /// Parses a line such as `id=3 addr=127.0.0.1:4711 name=`. Fields that a version lacks are empty or
 /// zero.
-fn of_line(server: &str, line: &str) -> Connected {
+fn parse_line(server: &str, line: &str) -> ClientConnection {
     let pairs = line.split(' ').filter_map(|pair| pair.split_once('='));
     let fields: BTreeMap<&str, &str> = pairs.collect();
     let word = |key: &str| {
@@ -159,7 +162,7 @@ fn of_line(server: &str, line: &str) -> Connected {
         Some(version) => format!("{name} {version}"),
         None => name,
     });
-    Connected {
+    ClientConnection {
         server: server.to_owned(),
         number: number("id").unwrap_or_default(),
         address: word("addr").unwrap_or_default(),
@@ -192,7 +195,7 @@ fn kind(flags: &str) -> ConnectionKind {
     found.map_or(ConnectionKind::Client, |(_, kind)| kind)
 }
 
-fn totals(connections: &[Connected]) -> Vec<Total> {
+fn totals(connections: &[ClientConnection]) -> Vec<Total> {
     let mut totals: BTreeMap<(&str, Option<&String>, ConnectionKind), Total> = BTreeMap::new();
     for one in connections {
         let host = one
@@ -230,7 +233,7 @@ impl ConnectionKind {
     }
 }
 
-impl Told for Clients {
+impl QueryResult for Clients {
     fn text(&self) -> String {
         let columns = [
             Column::Text("HOST"),
@@ -284,7 +287,7 @@ impl Told for Clients {
     }
 }
 
-fn row(one: &Connected) -> [String; 12] {
+fn row(one: &ClientConnection) -> [String; 12] {
     [
         one.server.clone(),
         one.address.clone(),

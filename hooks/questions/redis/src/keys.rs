@@ -3,22 +3,22 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::landscape::Landscape;
+use crate::landscape::Discovery;
 use crate::query::Query;
 use crate::reading::{number, read, text};
-use crate::scan::{Looked, Portion, Rate, Walk, Watching};
+use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
 
 /// The filter and the limits of a key search.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Wanted {
+pub struct KeySearch {
     /// A glob-style pattern for `SCAN MATCH`. `None` matches all keys.
     pub pattern: Option<Bytes>,
     /// The required type, such as `hash`. `None` matches any type.
@@ -31,6 +31,9 @@ pub struct Wanted {
     pub time: Duration,
 }
 
+// Keeps the released name available.
+pub use self::KeySearch as Wanted;
+
 /// The result of a key search.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -38,7 +41,7 @@ pub struct Keys {
     /// The matching keys, in scan order.
     pub keys: Vec<Key>,
     /// How many keys were scanned, and how many exist.
-    pub looked: Looked,
+    pub looked: ScanProgress,
     /// Whether the search stopped at a limit, so that more keys may match.
     pub is_limited: bool,
     /// The queries that failed.
@@ -65,14 +68,14 @@ impl Keys {
     pub async fn ask<S: Servers>(
         servers: &S,
         scope: &Scope,
-        wanted: &Wanted,
-        watching: Watching<'_>,
+        wanted: &KeySearch,
+        watching: ProgressCallback<'_>,
     ) -> Self {
         let begun = Instant::now();
-        let asking = Asking::new(servers);
-        let (places, mut problems) = Landscape::ask(&asking, scope).await.places(scope);
+        let asking = QuerySession::new(servers);
+        let (places, mut problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
         let pattern = wanted.pattern.clone();
-        let walk = Walk::begin(&asking, places, pattern, wanted.rate, None, watching);
+        let walk = KeyspaceScan::begin(&asking, places, pattern, wanted.rate, None, watching);
         let mut walk = walk.await;
         let mut seen = BTreeSet::new();
         let mut keys = Vec::new();
@@ -80,7 +83,7 @@ impl Keys {
         while let Some(mut portion) = walk.next().await {
             // `SCAN` may return a key twice.
             portion.keys.retain(|key| seen.insert(key.clone()));
-            match described(&asking, portion).await {
+            match fetch_metadata(&asking, portion).await {
                 Ok(described) => keys.extend(described.into_iter().filter(|key| {
                     let kind = wanted.kind.as_ref();
                     kind.is_none_or(|kind| *kind == key.kind)
@@ -112,11 +115,11 @@ impl Keys {
 
 /// Fetches the type and TTL of keys. Keys that have been deleted or migrated since the scan are
 /// left out; the new owner reports the migrated ones.
-async fn described<S: Servers>(
-    asking: &Asking<'_, S>,
-    portion: Portion,
+async fn fetch_metadata<S: Servers>(
+    asking: &QuerySession<'_, S>,
+    portion: KeyBatch,
 ) -> Result<Vec<Key>, Problem> {
-    let Portion { place, keys } = portion;
+    let KeyBatch { place, keys } = portion;
     if keys.is_empty() {
         return Ok(Vec::new());
     }
@@ -150,7 +153,7 @@ async fn described<S: Servers>(
 /// The maximum number of characters of a key in a table.
 const SHOWN: usize = 200;
 
-impl Told for Keys {
+impl QueryResult for Keys {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TYPE"),
@@ -159,7 +162,7 @@ impl Told for Keys {
             Column::Text("KEY"),
         ];
         let rows: Vec<_> = self.keys.iter().map(row).collect();
-        let Looked { keys, of } = self.looked;
+        let ScanProgress { keys, of } = self.looked;
         let end = if self.is_limited {
             "; more keys may match, raise --limit to see them"
         } else {

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::api::{DynApi, Place, Refusal, Result};
 use crate::details::component_of;
-use crate::places::Places;
+use crate::places::PodRoutes;
 
 /// The values field that names the Secret with the CA certificate.
 pub(crate) const TLS_SECRET: &str = "/tls/secretName";
@@ -24,7 +24,7 @@ pub struct Access {
     pub(crate) desired: Desired<Value>,
     pods: Vec<Pod>,
     secrets: BTreeMap<String, Secret>,
-    places: Places,
+    places: PodRoutes,
 }
 
 // The released type had both traits. The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
@@ -38,7 +38,7 @@ impl Access {
         desired: Desired<Value>,
         pods: Vec<Pod>,
         mut secret_names: Vec<String>,
-        places: Places,
+        places: PodRoutes,
     ) -> Result<Self> {
         let mut secrets = BTreeMap::new();
         secret_names.retain(|name| !name.is_empty());
@@ -54,11 +54,11 @@ impl Access {
         })
     }
 
-    pub(crate) fn places(&self) -> Places {
+    pub(crate) fn places(&self) -> PodRoutes {
         self.places.clone()
     }
 
-    /// `POD:PORT` for each pod of a component.
+    /// Returns `POD:PORT` for each pod of a component, or an error if it has no pods.
     pub(crate) fn addresses(&self, component: &str, port: u16) -> Result<Vec<String>> {
         let addresses: Vec<_> = self
             .pods
@@ -74,7 +74,8 @@ impl Access {
         Ok(addresses)
     }
 
-    /// One value of a Secret that the family has named.
+    /// Returns the value of key `entry` in a Secret. Only the Secrets that the product family lists
+    /// in `Family::secrets` have been read.
     pub(crate) fn secret(&self, name: &str, entry: &str) -> Result<String> {
         key(
             self.secrets.get(name).unwrap_or(&Secret::default()),
@@ -105,7 +106,7 @@ impl Access {
     }
 }
 
-/// The string at a JSON pointer, or an empty one.
+/// Returns the string at a JSON pointer, or an empty string if there is none.
 pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
     values
         .pointer(pointer)
@@ -118,12 +119,12 @@ pub(crate) fn count(values: &Value, pointer: &str) -> u64 {
     values.pointer(pointer).and_then(Value::as_u64).unwrap_or(0)
 }
 
-/// The items of a list. Anything else has none.
+/// Iterates over a JSON array. Any other JSON value yields no items.
 pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// The text under a key of a Secret.
+/// Returns the non-empty UTF-8 text under a key of a Secret, without trailing newlines.
 fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
     let content = secret.data.as_ref().and_then(|data| data.get(key));
     let text = content.and_then(|content| String::from_utf8(content.0.clone()).ok());

@@ -1,6 +1,8 @@
-//! Diagnoses a release: what is wrong, and what to type. It changes nothing.
+//! Diagnoses a release: reports each problem with a command that fixes or inspects it. The
+//! diagnosis itself changes nothing.
 //!
-//! `observation` and the `query` functions read; the `examine` functions only judge what was read.
+//! `observation` and the `query` functions do the I/O; the `examine` functions only evaluate the
+//! data that was read.
 
 mod absence;
 #[cfg(test)]
@@ -57,7 +59,7 @@ use midships_answers::Problem;
 
 use self::catalog::Kind;
 pub use self::catalog::Severity;
-use self::examiner::Servers;
+use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
@@ -65,7 +67,7 @@ use crate::api::{Api, DynApi, Place, Result};
 use crate::family::Report;
 use crate::{families, long_stop};
 
-/// How much is examined.
+/// How much of a release a diagnosis examines. Each level includes the previous one.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
 pub enum Depth {
@@ -85,7 +87,7 @@ pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
     diagnose(api, place, Depth::Everything, &[]).await
 }
 
-/// Examines a release to a depth.
+/// Like [`examine`], but runs only the checks up to `depth`.
 ///
 /// # Errors
 /// As [`examine`].
@@ -110,10 +112,10 @@ pub async fn examine_probed(
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
 pub async fn topology(api: &impl Api, place: &Place) -> Result<Report> {
-    judged_topology(api, place).await
+    diagnosed_topology(api, place).await
 }
 
-fn judged_topology<'a>(
+fn diagnosed_topology<'a>(
     api: &'a dyn DynApi,
     place: &'a Place,
 ) -> LocalBoxFuture<'a, Result<Report>> {
@@ -131,10 +133,11 @@ fn judged_topology<'a>(
         let problems: Vec<_> = findings
             .map(|it| Problem::new(it.id, format!("({}): {}", it.title, it.evidence.join("; "))))
             .collect();
-        // A diagnosis overlooks what an operation does on purpose.
+        // A diagnosis ignores the disruption that a running operation causes on purpose, so keep
+        // the query's own problems in that case too.
         let keeps_details =
             !problems.is_empty() || !found.has_queried_servers || found.has(Kind::OperationRunning);
-        Ok(report.judged(problems, keeps_details))
+        Ok(report.with_findings(problems, keeps_details))
     })
 }
 
@@ -167,7 +170,7 @@ pub(crate) fn diagnose<'a>(
                 .filter(|_| depth == Depth::Everything);
             let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
             let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
-            found.has_queried_servers = found.known(SERVERS, servers).is_some();
+            found.has_queried_servers = found.value_or_record(SERVERS, servers).is_some();
             disks::examine(&seen, disks, &mut found);
         }
         Ok(found.ranked())
@@ -235,7 +238,7 @@ async fn examine_servers(
     };
     let is_thorough = depth == Depth::Everything;
     (examiner.servers)(
-        Servers {
+        ServerQueryContext {
             api,
             seen,
             access: &access,

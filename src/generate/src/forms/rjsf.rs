@@ -1,8 +1,8 @@
-//! The form schema and the `uiSchema` of RJSF (react-jsonschema-form).
+//! Generates the form schema and the `uiSchema` for RJSF (react-jsonschema-form).
 //!
-//! RJSF hides a field by not having it in the schema, so that every group and field with a condition of its own stands in the
-//! `then` of a condition at the root. Its text fields give nothing for an empty text; where an empty text means something
-//! else than the default, `ui:emptyValue` keeps it.
+//! RJSF hides a field only if the schema lacks it, so each conditional group or field goes into the
+//! `then` of a top-level condition. An empty text input submits no value, so `ui:emptyValue` is set
+//! where the empty string differs from the default.
 
 use std::collections::BTreeMap;
 
@@ -11,9 +11,10 @@ use serde_json::{Map, Value, json};
 
 use super::fields::{options, plain};
 use super::texts::Language;
-use crate::schema::{all_of, filled, holds, nested, object, with};
+use crate::schema::{all_of, holds, nested, non_empty_constraint, object, with_name};
 
-/// The schema: what always matters at its place, everything else under its condition.
+/// Returns the form schema, with unconditional fields in place and each other field under its
+/// condition.
 pub(super) fn schema(description: &Description) -> Value {
     let mut whole = plain(description.schema());
     let own = description.conditions();
@@ -36,7 +37,7 @@ pub(super) fn schema(description: &Description) -> Value {
         let mut then = nested(path, branch);
         for field in required.iter().filter(|field| field.visible == *condition) {
             if is_within(field.path, path) {
-                demand(&mut then, field.path, field.schema);
+                make_required(&mut then, field.path, field.schema);
             }
         }
         branches.push(object([("if", holds(condition)), ("then", then)]));
@@ -45,7 +46,7 @@ pub(super) fn schema(description: &Description) -> Value {
         remove(&mut whole, path);
     }
     for field in required.iter().filter(|field| field.visible.is_always()) {
-        demand(&mut whole, field.path, field.schema);
+        make_required(&mut whole, field.path, field.schema);
     }
     all_of(&mut whole, branches);
     whole
@@ -66,29 +67,36 @@ fn remove(schema: &mut Value, path: &str) {
 }
 
 /// Makes a property required, and not empty.
-fn demand(schema: &mut Value, path: &str, field: &Value) {
+fn make_required(schema: &mut Value, path: &str, field: &Value) {
     let mut place = schema;
     let mut steps = path.split('.').peekable();
     while let Some(step) = steps.next() {
         if steps.peek().is_none() {
-            place["required"] = with(&place["required"], step);
+            place["required"] = with_name(&place["required"], step);
         }
         place = &mut place["properties"][step];
     }
-    if let (Some(place), Value::Object(filled)) = (place.as_object_mut(), filled(field)) {
+    if let (Some(place), Value::Object(filled)) =
+        (place.as_object_mut(), non_empty_constraint(field))
+    {
         place.extend(filled);
     }
 }
 
-/// Whether an empty text is a value, by what schemas say of texts: many fields say the same, and asking takes long.
-pub(super) type Empties = BTreeMap<String, bool>;
+/// Caches whether a string schema accepts the empty string. Many fields share a schema, and
+/// compiling a validator is slow.
+pub(super) type EmptyStringCache = BTreeMap<String, bool>;
 
-/// How the fields are shown, in one language.
-pub(super) fn ui(description: &Description, language: Language, empties: &mut Empties) -> Value {
+/// Returns the `uiSchema`, with texts in one language.
+pub(super) fn ui(
+    description: &Description,
+    language: Language,
+    empties: &mut EmptyStringCache,
+) -> Value {
     group(description.schema(), language, empties)
 }
 
-fn group(schema: &Value, language: Language, empties: &mut Empties) -> Value {
+fn group(schema: &Value, language: Language, empties: &mut EmptyStringCache) -> Value {
     let mut ui = Map::new();
     let Some(properties) = schema["properties"].as_object() else {
         return Value::Null;
@@ -113,7 +121,7 @@ fn group(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     Value::Object(ui)
 }
 
-fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
+fn field(schema: &Value, language: Language, empties: &mut EmptyStringCache) -> Value {
     let mut ui = json!({ "ui:help": language.change(schema) });
     if schema["enum"].is_array() {
         ui["ui:enumNames"] = json!(language.choices(schema));
@@ -125,7 +133,7 @@ fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     }
     ui["ui:options"] = Value::Object(options);
     if is_yaml {
-        // A host that has no field of this name shows its own for the type.
+        // A page that registers no `yaml` field falls back to the default field for the type.
         ui["ui:field"] = json!("yaml");
     }
     let takes_text = schema["type"] == "string" || schema["type"].is_array();
@@ -153,8 +161,8 @@ fn field(schema: &Value, language: Language, empties: &mut Empties) -> Value {
     ui
 }
 
-/// Whether an empty text is a value of the field.
-fn takes_empty(schema: &Value, empties: &mut Empties) -> bool {
+/// Whether the field accepts the empty string.
+fn takes_empty(schema: &Value, empties: &mut EmptyStringCache) -> bool {
     let mut of_texts = Map::new();
     for keyword in ["type", "minLength", "pattern"] {
         if let Some(value) = schema.get(keyword) {
@@ -199,7 +207,11 @@ mod tests {
     #[test]
     fn an_empty_text_that_is_not_the_default_is_kept() {
         let description = rocketmq::description().unwrap();
-        let ui = ui(&description, Language::English, &mut Empties::new());
+        let ui = ui(
+            &description,
+            Language::English,
+            &mut EmptyStringCache::new(),
+        );
         let requests = &ui["brokers"]["resources"]["requests"];
         assert_eq!(requests["cpu"]["ui:emptyValue"], "");
         assert!(requests["memory"].get("ui:emptyValue").is_none());

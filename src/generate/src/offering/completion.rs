@@ -1,4 +1,4 @@
-//! What an offering sets beyond what a user may: the values that are locked and those of the chosen size.
+//! Applies the values that an offering sets itself: locked values, and those of the chosen size.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,43 +9,43 @@ use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
 use super::own_fields::{MapKey, Type};
-use super::range::Range;
+use super::range::QuantityRange;
 
-/// A field and its value.
-pub(super) type Setting = (String, Value);
+/// A field's path and its value.
+pub(super) type FieldSetting = (String, Value);
 
-/// The field whose choices set others.
+/// An offering's size selector: the field whose choices set other fields.
 #[derive(Clone, Debug)]
-pub(super) struct Choice {
-    /// Its name in the values.
+pub(super) struct SizeSelector {
+    /// The selector's key in the values.
     pub field: String,
-    /// What each size sets, by name, in the order of the file.
-    pub sizes: Vec<(String, Vec<Setting>)>,
+    /// Each size's name and the values that it sets, in the order of the offering file.
+    pub sizes: Vec<(String, Vec<FieldSetting>)>,
 }
 
-/// A field of the offering's own, and the keys that it sets.
+/// A field that the offering adds, and the map keys of the base chart that it sets.
 #[derive(Clone, Debug)]
-pub(super) struct Own {
+pub(super) struct OwnFieldTargets {
     pub name: String,
     pub kind: Type,
     pub targets: Vec<MapKey>,
 }
 
-/// What is laid over the values of an offering to make them values of the base chart.
+/// The overrides that turn an offering's values into values of its base chart.
 #[derive(Clone, Debug)]
-pub(crate) struct Completion {
-    /// What nothing can change. A path may be one of a group, all fields of which are locked.
-    pub(super) locked: Vec<Setting>,
-    /// What depends on the size.
-    pub(super) choice: Option<Choice>,
+pub(crate) struct OfferingOverrides {
+    /// The locked values. A path can name a group whose fields are all locked.
+    pub(super) locked: Vec<FieldSetting>,
+    /// The size selector, with the values that each size sets.
+    pub(super) choice: Option<SizeSelector>,
     /// The bounds of quantities.
-    pub(super) ranges: Vec<Range>,
+    pub(super) ranges: Vec<QuantityRange>,
     /// The offering's own fields.
-    pub(super) own: Vec<Own>,
+    pub(super) own: Vec<OwnFieldTargets>,
 }
 
-impl Completion {
-    /// For a chart of the model, where there is nothing to complete.
+impl OfferingOverrides {
+    /// No overrides, as for a built-in chart.
     pub(crate) const NOTHING: Self = Self {
         locked: Vec::new(),
         choice: None,
@@ -61,7 +61,7 @@ impl Completion {
             .collect()
     }
 
-    /// The fields at the root that the base chart does not have.
+    /// Returns the top-level fields that the offering adds to the base chart.
     pub(crate) fn of_offering(&self) -> Vec<&str> {
         let own = self.own.iter().map(|field| field.name.as_str());
         self.size_field().into_iter().chain(own).collect()
@@ -114,7 +114,8 @@ impl Completion {
             .collect()
     }
 
-    /// Makes values of the offering, defaults included, values of the base chart. A size that does not exist sets nothing.
+    /// Converts an offering's values, including defaults, into values of the base chart. An unknown
+    /// size sets nothing.
     pub(crate) fn complete(&self, values: &Value) -> Value {
         let mut completed = values.clone();
         for (path, value) in &self.locked {
@@ -150,8 +151,8 @@ impl Completion {
         completed
     }
 
-    /// The named template that does the same in Helm. Each template of the chart includes it first, since Helm renders them
-    /// in no order that it promises; to do it twice changes nothing.
+    /// Returns the Helm named template that is equivalent to [`Self::complete`]. Each template of
+    /// the chart includes it first, because Helm guarantees no rendering order. It is idempotent.
     pub(crate) fn template(&self, chart: &str) -> String {
         let mut text = format!(
             "{{{{/* What the offering sets itself, whatever the values say: each template includes it first. */}}}}\n\
@@ -183,7 +184,7 @@ impl Completion {
                 choice.field
             );
         }
-        for Own {
+        for OwnFieldTargets {
             name,
             kind,
             targets,
@@ -210,7 +211,7 @@ impl Completion {
     }
 }
 
-/// Puts a value at a path; what is no mapping on the way becomes one.
+/// Sets the value at a dotted path. Any parent that is not a mapping is replaced by one.
 pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
     let mut place = values;
     for step in path.split('.') {
@@ -222,9 +223,9 @@ pub(super) fn put(values: &mut Value, path: &str, value: &Value) {
     *place = value.clone();
 }
 
-/// The lines of a template that set fields; groups that the values lack are made.
-fn set_all(text: &mut String, settings: &[Setting]) {
-    let mut groups: BTreeMap<&str, Vec<&Setting>> = BTreeMap::new();
+/// Appends the template lines that set fields, creating any parent group that the values lack.
+fn set_all(text: &mut String, settings: &[FieldSetting]) {
+    let mut groups: BTreeMap<&str, Vec<&FieldSetting>> = BTreeMap::new();
     for setting in settings {
         let group = setting.0.rsplit_once('.').map_or("", |(group, _)| group);
         groups.entry(group).or_default().push(setting);
@@ -242,7 +243,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
             let _ = writeln!(
                 text,
                 "{{{{- if not (kindIs \"map\" .Values.{above}) }}}}{{{{ $_ := set {} {} dict }}}}{{{{ end }}}}",
-                of_helm(outer),
+                values_expression(outer),
                 json!(name)
             );
         }
@@ -253,7 +254,7 @@ fn set_all(text: &mut String, settings: &[Setting]) {
             let _ = writeln!(
                 text,
                 "{{{{- $_ := set {} {} {} }}}}",
-                of_helm(group),
+                values_expression(group),
                 json!(name),
                 literal(value)
             );
@@ -261,8 +262,8 @@ fn set_all(text: &mut String, settings: &[Setting]) {
     }
 }
 
-/// The values at a path, empty for the root, in Helm's templates.
-fn of_helm(group: &str) -> String {
+/// Returns the Helm expression for the values group at a path. The empty path is the root.
+fn values_expression(group: &str) -> String {
     if group.is_empty() {
         ".Values".to_owned()
     } else {
@@ -270,7 +271,7 @@ fn of_helm(group: &str) -> String {
     }
 }
 
-/// A value as an expression of Helm's templates. A JSON string is a string of theirs too.
+/// Returns a value as a Helm template expression. A JSON string is also a valid template string.
 fn literal(value: &Value) -> String {
     match value {
         Value::Object(object) if object.is_empty() => "dict".to_owned(),
@@ -286,12 +287,12 @@ fn literal(value: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn completion() -> Completion {
+    fn completion() -> OfferingOverrides {
         let size = |name: &str, groups: u32| {
             let settings = vec![("brokers.groups".to_owned(), json!(groups))];
             (name.to_owned(), settings)
         };
-        Completion {
+        OfferingOverrides {
             locked: vec![
                 ("brokers.enabled".to_owned(), json!(true)),
                 (
@@ -300,7 +301,7 @@ mod tests {
                 ),
                 ("imagePullSecrets".to_owned(), json!([])),
             ],
-            choice: Some(Choice {
+            choice: Some(SizeSelector {
                 field: "size".to_owned(),
                 sizes: vec![size("small", 1), size("large", 4)],
             }),

@@ -1,4 +1,4 @@
-//! The file of an offering: what a platform team makes of a chart, as it is written.
+//! The format of an offering file, in which a platform team narrows a built-in chart.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,11 +12,11 @@ use midships_model::description::{Description, DescriptionError};
 
 use super::metadata::Maintainer;
 use super::own_fields::{Level, OwnField};
-use super::range::{Range, is_quantity};
+use super::range::{QuantityRange, is_quantity};
 use crate::registry::CHARTS;
 
 /// Part of a chart's values, as in its `values.yaml`.
-pub(super) type Excerpt = Map<String, Value>;
+pub(super) type PartialValues = Map<String, Value>;
 
 /// How to treat fields that the offering does not list.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -86,10 +86,10 @@ impl Exposed {
     }
 
     /// The bounds of a field that is a quantity, if it has any.
-    pub(super) fn range(&self, schema: &Value) -> Option<Range> {
+    pub(super) fn range(&self, schema: &Value) -> Option<QuantityRange> {
         let [minimum, maximum] =
             [&self.minimum, &self.maximum].map(|bound| bound.as_ref().map(word));
-        (is_quantity(schema) && (minimum.is_some() || maximum.is_some())).then(|| Range {
+        (is_quantity(schema) && (minimum.is_some() || maximum.is_some())).then(|| QuantityRange {
             path: self.path.clone(),
             minimum,
             maximum,
@@ -112,7 +112,7 @@ pub(super) struct Size {
     #[schemars(length(max = 300))]
     pub help_zh: String,
     /// Values in `values.yaml` format. All sizes must set the same fields, and users cannot override them.
-    pub values: Excerpt,
+    pub values: PartialValues,
 }
 
 /// A field whose choices set several fields of the base chart.
@@ -210,10 +210,10 @@ pub(super) struct File {
     pub annotations: BTreeMap<String, String>,
     /// Overrides of the base chart's defaults, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    pub presets: Excerpt,
+    pub presets: PartialValues,
     /// Values that users cannot change, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
-    pub locked: Excerpt,
+    pub locked: PartialValues,
     /// Paths of fields and groups that are hidden in forms but allowed in values files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200), inner(length(min = 1, max = 200)))]
@@ -237,7 +237,7 @@ pub(super) struct File {
 impl File {
     /// The file with its values in canonical spelling.
     pub(super) fn normalized(mut self, base: &Description) -> Self {
-        let shape = crate::normalize::Shape::of(base.schema());
+        let shape = crate::normalize::ValueShape::of(base.schema());
         let sizes = self.sizes.iter_mut().flat_map(|sizes| &mut sizes.choices);
         for excerpt in sizes
             .map(|size| &mut size.values)
@@ -248,14 +248,15 @@ impl File {
         self
     }
 
-    /// The names of the fields at the root that the base chart does not have.
+    /// Returns the names of the top-level fields that the offering adds to the base chart.
     pub(super) fn own_names(&self) -> impl Iterator<Item = &str> {
         let size = self.sizes.iter().map(|sizes| sizes.field.as_str());
         size.chain(self.fields.iter().map(|field| field.name.as_str()))
     }
 
-    /// Each part that is written as the base chart's values, with the steps to it.
-    pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &Excerpt)> {
+    /// Returns each section that holds base chart values, with its path segments in the offering
+    /// file.
+    pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &PartialValues)> {
         let mut excerpts = vec![
             (vec!["locked".to_owned()], &self.locked),
             (vec!["presets".to_owned()], &self.presets),
@@ -269,7 +270,7 @@ impl File {
     }
 }
 
-/// The schema that files of offerings are checked with.
+/// Returns the schema that offering files are validated against.
 pub(super) fn plain_schema() -> Value {
     let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
     let schema = settings.into_generator().into_root_schema_for::<File>();
@@ -278,10 +279,10 @@ pub(super) fn plain_schema() -> Value {
     schema
 }
 
-/// The schema of the file of an offering, for editors.
+/// Returns the JSON Schema of an offering file, for editors.
 ///
 /// # Errors
-/// When the fields of a base chart cannot be described: a fault of this program.
+/// If the fields of a base chart cannot be described, which is a bug.
 pub fn offering_schema() -> Result<Value, DescriptionError> {
     let mut bases = Vec::new();
     for entry in CHARTS {
@@ -290,7 +291,7 @@ pub fn offering_schema() -> Result<Value, DescriptionError> {
     Ok(schema(&bases))
 }
 
-/// The schema for editors: it also knows the fields of each base chart.
+/// Builds the schema for editors, which also describes the fields of each base chart.
 fn schema(bases: &[(&str, Description)]) -> Value {
     let mut schema = plain_schema();
     let names: Vec<&str> = bases.iter().map(|(name, _)| *name).collect();
@@ -317,7 +318,8 @@ fn schema(bases: &[(&str, Description)]) -> Value {
     schema
 }
 
-/// The schema of part of a chart's values: nothing is required, and only what editors show of a field is kept.
+/// Returns the schema for partial values: no field is required, and only the keywords that editors
+/// show are kept.
 fn excerpt(schema: &Value) -> Value {
     let Some(object) = schema.as_object() else {
         return schema.clone();
@@ -343,7 +345,7 @@ fn excerpt(schema: &Value) -> Value {
     Value::Object(kept.collect())
 }
 
-/// Takes Rust's formats of numbers out of a schema.
+/// Removes the `format` keywords that `schemars` adds for Rust's number types.
 fn without_formats(schema: &mut Value) {
     match schema {
         Value::Object(object) => {
@@ -371,8 +373,8 @@ pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
     groups
 }
 
-/// Whether the bounds of an exposed field leave a value to it.
-pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
+/// Whether a value satisfies the choices and integer bounds of an exposed field.
+pub(super) fn satisfies_bounds(entry: &Exposed, value: &Value) -> bool {
     let number = value.as_i64();
     let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
     let is_choice = value.as_str().is_none_or(|text| {
@@ -384,7 +386,7 @@ pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
         && is_in(maximum, |number, bound| number > bound)
 }
 
-/// Tighter bounds for a field.
+/// Tightens a field's schema with the constraints of its `exposed` entry.
 pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
     if let Some(range) = entry.range(schema) {
         range.describe(schema);
@@ -423,7 +425,7 @@ pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
         schema["enum"] = json!(entry.choices);
         schema["type"] = json!("string");
         if let Some(schema) = schema.as_object_mut() {
-            // A picker would offer everything that there is.
+            // Remove the picker widget, which would also offer values outside the choices.
             schema.shift_remove("x-widget");
         }
     }

@@ -8,9 +8,10 @@ use serde_json::Value;
 use super::constraints::given_bounds;
 use super::file::File;
 use super::findings::Findings;
-use super::states::{State, States};
+use super::states::{FieldState, FieldStates};
 
-/// A field, the fields that get around it, and how. `*` stands for any start of a path; `@` for the same one as in the first field.
+/// Each entry has a field, the fields that can bypass a lock on it, and how they do. `*` matches
+/// any path prefix, and `@` stands for the prefix that `*` matched in the first field.
 const BYPASSES: [(&str, &[&str], &str); 11] = [
     (
         "*.pod.antiAffinity",
@@ -83,12 +84,17 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     }
 }
 
-/// Adds the warnings.
-pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
+/// Warns about each lock that blocks a recovery, or that an unlocked field can bypass.
+pub(super) fn check(
+    file: &File,
+    base: &Description,
+    states: &FieldStates<'_>,
+    findings: &mut Findings,
+) {
     let fields = base.fields();
     let is_open = |path: &str| match states.of(path) {
-        Some(State::Hidden) => true,
-        Some(State::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
+        Some(FieldState::Hidden) => true,
+        Some(FieldState::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
         _ => false,
     };
     for field in &fields {
@@ -98,7 +104,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
         let steps: Vec<&str> = steps.iter().map(String::as_str).collect();
         let is_fixed = matches!(
             states.of(field.path),
-            Some(State::Locked(_) | State::Sized(_))
+            Some(FieldState::Locked(_) | FieldState::Sized(_))
         );
         if is_fixed && field.schema["x-recovery"] == true {
             findings.add(
@@ -141,7 +147,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
     }
 }
 
-/// Where the file locks or bounds a field by name.
+/// Returns the path in the offering file that locks or constrains a field explicitly.
 fn place_of_limit(file: &File, path: &str) -> Option<Vec<String>> {
     let mut excerpts = file.excerpts().into_iter();
     let set = excerpts.find(|(steps, excerpt)| {

@@ -8,12 +8,12 @@ use super::findings::{Findings, finding};
 use super::own_fields::OwnField;
 use crate::namespace::ALIASES;
 use crate::rendered::Chart;
-use crate::template::actions::{self, Action, Piece, Pipeline, Term};
+use crate::template::actions::{self, Action, Operand, Pipeline, TemplatePiece};
 use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
 const FUNCTIONS: &str = include_str!("helm-functions.txt");
-/// The functions whose result is valid YAML, or has none of the text that they get.
+/// The functions whose result is valid YAML, or contains none of their input text.
 const QUOTING: &str = "quote toJson mustToJson toRawJson toYaml b64enc sha256sum sha1sum len \
     eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
 /// Helm's built-in objects, and what the chart adds.
@@ -36,22 +36,22 @@ const RELEASE: [&str; 6] = [
     "IsUpgrade",
 ];
 
-/// What is wrong with a template, and the fix.
-struct Mistake {
+/// A problem in a manifest template, with its fix.
+struct TemplateMistake {
     found: String,
     hint: String,
     severity: Severity,
 }
 
 /// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
-pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
+pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
     let mut read = Vec::new();
     for (steps, excerpt) in file.excerpts() {
         let manifests = excerpt
             .get("extraManifests")
             .and_then(|list| list.as_array());
         for (index, manifest) in manifests.into_iter().flatten().enumerate() {
-            let mut checker = Checker {
+            let mut checker = TemplateChecker {
                 file,
                 base,
                 blocks: Vec::new(),
@@ -63,7 +63,7 @@ pub(super) fn judge(file: &File, base: &Description, findings: &mut Findings) {
             let index = index.to_string();
             let steps = steps.iter().map(String::as_str);
             let steps: Vec<&str> = steps.chain(["extraManifests", &index]).collect();
-            for Mistake {
+            for TemplateMistake {
                 found,
                 hint,
                 severity,
@@ -139,28 +139,28 @@ pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart
 }
 
 /// An open `if`, `with`, `range` or `define`.
-struct Block {
+struct OpenBlock {
     keyword: String,
-    /// How many variables were declared before it.
+    /// The number of variables that were declared before the block.
     variables: usize,
-    /// Whether `.` is a user's text inside it.
+    /// Whether `.` holds user-supplied text inside the block.
     has_text_dot: bool,
 }
 
-struct Checker<'a> {
+struct TemplateChecker<'a> {
     file: &'a File,
     base: &'a Description,
-    blocks: Vec<Block>,
+    blocks: Vec<OpenBlock>,
     /// The variables in scope, and whether each holds a user's text.
     variables: Vec<(String, bool)>,
-    /// The own fields that were read.
+    /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
-    mistakes: Vec<Mistake>,
+    mistakes: Vec<TemplateMistake>,
 }
 
-impl Checker<'_> {
+impl TemplateChecker<'_> {
     fn refuse(&mut self, found: impl Into<String>, hint: impl Into<String>) {
-        self.mistakes.push(Mistake {
+        self.mistakes.push(TemplateMistake {
             found: found.into(),
             hint: hint.into(),
             severity: Severity::Error,
@@ -170,12 +170,12 @@ impl Checker<'_> {
     fn template(&mut self, text: &str) {
         let pieces = actions::parse(text);
         for piece in &pieces {
-            if let Piece::Action(action) = piece {
+            if let TemplatePiece::Action(action) = piece {
                 self.action(action);
             }
         }
         // The parser leaves everything from the first malformed action as text.
-        if let Some(Piece::Text(rest)) = pieces.last()
+        if let Some(TemplatePiece::Text(rest)) = pieces.last()
             && let Some(start) = rest.find("{{")
         {
             let line = rest[start..].lines().next().unwrap_or_default();
@@ -211,7 +211,7 @@ impl Checker<'_> {
         let is_bare = matches!(&action.head[..], [word] if ["else", "break", "continue"].contains(&word.as_str()));
         let is_text = !is_bare && self.pipeline(&action.pipeline);
         if ["if", "with", "range", "define", "block"].contains(&keyword) {
-            self.blocks.push(Block {
+            self.blocks.push(OpenBlock {
                 keyword: keyword.to_owned(),
                 variables: self.variables.len(),
                 has_text_dot: if keyword == "if" {
@@ -229,7 +229,7 @@ impl Checker<'_> {
             .map(|name| ((*name).to_owned(), is_text && Some(name) == names.last()));
         self.variables.extend(variables);
         if is_text && action.head.is_empty() && !is_block {
-            let action = actions::print(&[Piece::Action(action.clone())]);
+            let action = actions::print(&[TemplatePiece::Action(action.clone())]);
             self.refuse(
                 format!("`{action}`, where a user's text could become YAML"),
                 "end the action with `| quote`",
@@ -241,7 +241,7 @@ impl Checker<'_> {
         self.blocks.last().is_some_and(|block| block.has_text_dot)
     }
 
-    /// Checks a pipeline, and tells whether its result can contain a user's text without quotes.
+    /// Checks a pipeline. Returns whether its result can contain unquoted user-supplied text.
     fn pipeline(&mut self, pipeline: &Pipeline) -> bool {
         let mut is_text = false;
         for command in pipeline {
@@ -254,8 +254,8 @@ impl Checker<'_> {
             };
             for term in command {
                 is_text |= match term {
-                    Term::Group(inner, _) => self.pipeline(inner),
-                    Term::Word(word) => self.word(word),
+                    Operand::Group(inner, _) => self.pipeline(inner),
+                    Operand::Word(word) => self.word(word),
                 };
             }
             if is_text && function.is("tpl") {
@@ -269,7 +269,7 @@ impl Checker<'_> {
         is_text
     }
 
-    /// Checks a word, and tells whether it stands for a user's text.
+    /// Checks one operand. Returns whether it evaluates to user-supplied text.
     fn word(&mut self, word: &str) -> bool {
         let start = word.split('.').next().unwrap_or_default();
         let mut is_text = start.is_empty() && self.has_text_dot();
@@ -290,7 +290,7 @@ impl Checker<'_> {
             .iter()
             .find(|field| word.trim_matches('"') == field.name)
         {
-            // As in `index .Values "name"`.
+            // A quoted field name counts as a read, as in `index .Values "name"`.
             self.read.push(field.name.clone());
         }
         let path = &word[start.len()..];
@@ -331,7 +331,7 @@ impl Checker<'_> {
             return;
         }
         let near = nearest(name, &known);
-        self.mistakes.push(Mistake {
+        self.mistakes.push(TemplateMistake {
             found: format!("the unknown function `{name}`"),
             hint: near.map_or_else(
                 || "check that your version of Helm has it".to_owned(),
@@ -341,7 +341,8 @@ impl Checker<'_> {
         });
     }
 
-    /// Checks a path below `.Values`, and tells whether it has the free text of an own field.
+    /// Checks a path below `.Values`. Returns whether it holds free text from one of the offering's
+    /// own fields.
     fn value(&mut self, path: &str) -> bool {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());

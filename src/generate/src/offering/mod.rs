@@ -1,8 +1,10 @@
-//! Offerings: stand-alone charts with a short form, which platform teams narrow from the charts of this project by a file.
+//! Offerings: standalone charts with a short form, which a platform team derives from a built-in
+//! chart by writing an offering file.
 //!
-//! An offering says of every field of its base chart whether forms show it (*exposed*), only values may set it (*hidden*),
-//! nothing can change it (*locked*), or the chosen size sets it. Its chart has the templates of the base chart; each of them
-//! first sets what the offering sets, so that no value from outside reaches a locked field, and the schema does not have it.
+//! Each field of the base chart is *exposed* (shown in forms), *hidden* (settable only in values),
+//! *locked* (not settable), or set by the chosen size. An offering's chart has the base chart's
+//! templates. Each template first applies the offering's own settings, so no user value reaches a
+//! locked field, and the schema omits locked fields.
 
 mod compare;
 pub(crate) mod completion;
@@ -30,80 +32,81 @@ use midships_model::rules::{Finding, Release, Severity};
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
-use crate::change::{Answer, ChangeError};
-use crate::chart::{self, Plan};
+use crate::change::{ChangeError, ChangePreview};
+use crate::chart::{self, ChartInputs};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
 use crate::own_image::OwnImage;
 use crate::portal::PortalForm;
-use crate::registry::{self, Entry};
+use crate::registry::{self, ChartEntry};
 use crate::rendered::Chart;
 use crate::review::Review;
-use crate::validate::{self, Fields, Target, ValidateError, dotted};
+use crate::validate::{self, CompiledFields, ValidateError, ValidationTarget, dotted};
 use crate::yaml;
-use completion::{Choice, Completion, Own};
+use completion::{OfferingOverrides, OwnFieldTargets, SizeSelector};
 use file::File;
 use findings::{Findings, finding};
-use narrowed::{Reader, narrowed};
-use states::States;
+use narrowed::{DescriptionAudience, narrowed};
+use states::FieldStates;
 
 pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
 
-/// The most bytes of a picture: it stands in the chart, which Helm stores in a Secret.
+/// The maximum size of an icon in bytes. The icon is embedded in the chart, which Helm stores in a
+/// Secret.
 const MOST_OF_ICON: usize = 64 * 1024;
 
-/// Why an offering could not be read or made at all. Each is a fault of this program, not of a user.
+/// An error that prevented an offering from being read. Each variant is a bug, not a user error.
 #[derive(Debug, Snafu)]
 pub enum OfferingError {
-    /// The fields of the base chart or those that are left cannot be described.
+    /// The fields of the base chart or of the offering cannot be described.
     #[snafu(display("failed to describe the fields: {source}; this is a bug"))]
     Describe {
-        /// Why.
+        /// The underlying error.
         source: DescriptionError,
     },
-    /// The file cannot be checked.
+    /// The offering file could not be validated.
     #[snafu(display("{source}"))]
     Check {
-        /// Why.
+        /// The underlying error.
         source: ValidateError,
     },
 }
 
-/// The picture of an offering, and the file that it is in.
+/// The icon file of an offering.
 #[derive(Clone, Debug)]
 pub struct Icon {
-    /// The name of the file beside that of the offering.
+    /// The file name, in the same directory as the offering file.
     pub name: String,
-    /// Its bytes.
+    /// The SVG or PNG content.
     pub bytes: Vec<u8>,
 }
 
-/// An offering that makes sense.
+/// A validated offering: a chart that exposes a subset of a built-in chart's fields.
 #[derive(Clone, Debug)]
 pub struct Offering {
-    entry: &'static Entry,
+    entry: &'static ChartEntry,
     file: File,
     icon: Option<String>,
     base: Description,
-    fields: Arc<Fields>,
+    fields: Arc<CompiledFields>,
     forms: Description,
-    completion: Completion,
+    completion: OfferingOverrides,
     portal: Option<PortalForm>,
     warnings: Vec<Finding>,
 }
 
-/// What became of the file of an offering.
+/// The result of reading an offering file.
 #[derive(Clone, Debug)]
-pub enum Reading {
-    /// It makes sense.
+pub enum OfferingReadResult {
+    /// The file is valid.
     Offering(Box<Offering>),
-    /// What is wrong with it, by place.
+    /// The file is invalid. The findings are sorted by source position.
     Refused(Vec<Finding>),
 }
 
-/// The name of the picture beside it that the file of an offering asks for; none where it asks for none, cannot be read, or names a place
-/// elsewhere, which is refused with the rest.
+/// Returns the name of the icon file that an offering file refers to. Returns `None` if it names no
+/// icon, cannot be parsed, or names a path outside its directory, which [`Offering::read`] refuses.
 #[must_use]
 pub fn icon_of(text: &str) -> Option<String> {
     let given = yaml::compose(text.trim_start_matches('\u{feff}'))
@@ -117,15 +120,15 @@ pub fn icon_of(text: &str) -> Option<String> {
 }
 
 impl Offering {
-    /// Reads the file of an offering. Findings are sorted by their place in the text.
+    /// Parses and validates an offering file. Findings are sorted by source position.
     ///
     /// # Errors
-    /// When this program is at fault.
+    /// Only if the generator has a bug. Invalid input is reported as findings.
     pub fn read(
         text: &str,
         icon: Option<&Icon>,
         images: &[OwnImage],
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         Self::read_with_docs(text, icon, images, None)
     }
 
@@ -138,10 +141,12 @@ impl Offering {
         icon: Option<&Icon>,
         images: &[OwnImage],
         docs: Option<&DocsUrl>,
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
         if composed.is_broken {
-            return Ok(Reading::Refused(validate::sorted(composed.findings)));
+            return Ok(OfferingReadResult::Refused(validate::sorted(
+                composed.findings,
+            )));
         }
         let root = composed.root;
         let mut findings = composed.findings;
@@ -152,15 +157,15 @@ impl Offering {
                 &given,
                 "start with the keys chart, name, version, title and description",
             );
-            return Ok(Reading::Refused(vec![found]));
+            return Ok(OfferingReadResult::Refused(vec![found]));
         }
         let schema = file::plain_schema();
         let validator = validate::compiled(&schema).context(CheckSnafu)?;
-        let judged = validate::judge(&validator, &schema, &json!({}), &root, &given);
+        let judged = validate::validate_document(&validator, &schema, &json!({}), &root, &given);
         findings.extend(judged.findings);
         let file = match serde_json::from_value::<File>(given) {
             Ok(file) if findings.is_empty() => file,
-            _ => return Ok(Reading::Refused(validate::sorted(findings))),
+            _ => return Ok(OfferingReadResult::Refused(validate::sorted(findings))),
         };
         let Some(entry) = registry::named(&file.chart) else {
             findings.push(finding(
@@ -170,7 +175,7 @@ impl Offering {
                 registry::names(),
                 "set chart to one of the built-in charts".to_owned(),
             ));
-            return Ok(Reading::Refused(placed(findings, &root)));
+            return Ok(OfferingReadResult::Refused(with_positions(findings, &root)));
         };
         let base = entry.description(images).context(DescribeSnafu)?;
         let base = docs_url::with_runbook(&file.chart, base, docs).context(DescribeSnafu)?;
@@ -184,42 +189,45 @@ impl Offering {
                 "choose another name".to_owned(),
             ));
         }
-        let icon = picture(&file, icon, &mut findings);
+        let icon = icon_url(&file, icon, &mut findings);
         if !findings.is_empty() {
-            return Ok(Reading::Refused(placed(findings, &root)));
+            return Ok(OfferingReadResult::Refused(with_positions(findings, &root)));
         }
         Self::of_file(entry, file.normalized(&base), icon, base, &root)
     }
 
-    /// Makes the offering of a file that its schema accepts.
+    /// Builds the offering from a file that has passed schema validation.
     fn of_file(
-        entry: &'static Entry,
+        entry: &'static ChartEntry,
         file: File,
         icon: Option<String>,
         base: Description,
         root: &yaml::Node,
-    ) -> Result<Reading, OfferingError> {
+    ) -> Result<OfferingReadResult, OfferingError> {
         let mut findings = Findings::default();
-        let states = States::of_file(&file, &base, &mut findings);
+        let states = FieldStates::of_file(&file, &base, &mut findings);
         if findings.0.is_empty() {
-            own_field_checks::judge(&file, &base, &states, &mut findings);
-            manifests::judge(&file, &base, &mut findings);
-            locks::judge(&file, &base, &states, &mut findings);
+            own_field_checks::check(&file, &base, &states, &mut findings);
+            manifests::check(&file, &base, &mut findings);
+            locks::check(&file, &base, &states, &mut findings);
         }
-        let (warnings, errors): (Vec<_>, Vec<_>) = placed(findings.0, root)
+        let (warnings, errors): (Vec<_>, Vec<_>) = with_positions(findings.0, root)
             .into_iter()
             .partition(|finding| finding.severity == Severity::Warning);
         if !errors.is_empty() {
-            return Ok(Reading::Refused(errors));
+            return Ok(OfferingReadResult::Refused(errors));
         }
         let describe = |reader| {
             let (schema, defaults) = narrowed(&file, &base, &states, reader);
             Description::of_finished(&file.name, schema, defaults).context(DescribeSnafu)
         };
-        let (described, forms) = (describe(Reader::Values)?, describe(Reader::Forms)?);
-        let completion = Completion {
+        let (described, forms) = (
+            describe(DescriptionAudience::Values)?,
+            describe(DescriptionAudience::Forms)?,
+        );
+        let completion = OfferingOverrides {
             locked: states.locked(&base),
-            choice: states.sizes().map(|sizes| Choice {
+            choice: states.sizes().map(|sizes| SizeSelector {
                 field: sizes.field.clone(),
                 sizes: states.settings_of_sizes(),
             }),
@@ -231,7 +239,7 @@ impl Offering {
             own: file
                 .fields
                 .iter()
-                .map(|field| Own {
+                .map(|field| OwnFieldTargets {
                     name: field.name.clone(),
                     kind: field.kind,
                     targets: field.targets(&base),
@@ -243,7 +251,7 @@ impl Offering {
             file,
             icon,
             base,
-            fields: Arc::new(Fields::new(described).context(CheckSnafu)?),
+            fields: Arc::new(CompiledFields::new(described).context(CheckSnafu)?),
             forms,
             completion,
             portal: None,
@@ -255,9 +263,9 @@ impl Offering {
             offering.chart().ok()
         }));
         if findings.is_empty() {
-            Ok(Reading::Offering(Box::new(offering)))
+            Ok(OfferingReadResult::Offering(Box::new(offering)))
         } else {
-            Ok(Reading::Refused(placed(findings, root)))
+            Ok(OfferingReadResult::Refused(with_positions(findings, root)))
         }
     }
 
@@ -285,34 +293,35 @@ impl Offering {
         &self.file.version
     }
 
-    /// The name of the chart that it is made from.
+    /// The name of the built-in chart that the offering is based on.
     #[must_use]
     pub fn base(&self) -> &str {
         &self.file.chart
     }
 
-    /// What is known of the fields that are left, hidden ones too.
+    /// Describes the fields that users can set, including hidden ones.
     #[must_use]
     pub fn description(&self) -> &Description {
         &self.fields.description
     }
 
-    /// What is known of the fields that forms show.
+    /// Describes the fields that forms show.
     #[must_use]
     pub fn form(&self) -> &Description {
         &self.forms
     }
 
-    /// The values of the offering, defaults included, as values of the base chart.
+    /// Converts the offering's values, including defaults, into values of the base chart.
     #[must_use]
     pub fn complete(&self, values: &Value) -> Value {
         midships_model::manifest::strip_defaults(self.completion.complete(values))
     }
 
-    /// Checks a file of values for the offering's chart, as [`crate::validate()`] does for a chart of this project.
+    /// Validates a values file for the offering's chart, as [`crate::validate()`] does for a
+    /// built-in chart.
     ///
     /// # Errors
-    /// When this program is at fault.
+    /// Only if the generator has a bug. Invalid input is reported as findings.
     pub fn validate(
         &self,
         text: &str,
@@ -363,7 +372,7 @@ impl Offering {
     /// Finds the values of a file that have no effect, as [`crate::without_effect`] does.
     #[must_use]
     pub fn without_effect(&self, text: &str) -> Vec<Finding> {
-        validate::idle(&self.target(), text)
+        validate::ineffective_values(&self.target(), text)
     }
 
     /// Finds the changes that would be refused, as [`crate::forbidden_changes`] does.
@@ -372,24 +381,24 @@ impl Offering {
         validate::forbidden(&self.target(), old, new)
     }
 
-    /// Tells what it takes to go from old values to new ones, as [`crate::change()`] does.
+    /// Previews the upgrade from `old` to `new` values, as [`crate::change()`] does.
     ///
     /// # Errors
-    /// When this program is at fault.
-    pub fn change(&self, old: &str, new: &str) -> Result<Answer, ChangeError> {
+    /// Only if the generator has a bug. Invalid input is reported as findings.
+    pub fn change(&self, old: &str, new: &str) -> Result<ChangePreview, ChangeError> {
         crate::change::between(&self.target(), old, new)
     }
 
-    /// The values of a file laid over the offering's defaults, as Helm does.
+    /// Merges a values file over the offering's defaults, as Helm does.
     #[must_use]
     pub fn merged(&self, text: &str) -> Value {
-        validate::laid_over(self.description(), text)
+        validate::merged_with_defaults(self.description(), text)
     }
 
-    /// The offering's chart.
+    /// Renders the offering's chart in memory.
     ///
     /// # Errors
-    /// When a template source does not render: a fault of this program.
+    /// If a template source fails to render, which is a bug.
     pub fn chart(&self) -> Result<Chart, chart::Error> {
         let mut chart = chart::make(&self.plan())?;
         self.add_metadata(chart.files.get_mut("Chart.yaml"));
@@ -418,7 +427,7 @@ impl Offering {
         }
     }
 
-    /// What is wrong between the templates and the fields, as [`crate::lint()`] tells of a chart.
+    /// Returns the mismatches between the templates and the fields, as [`crate::lint()`] does.
     ///
     /// # Errors
     /// When a template cannot be read.
@@ -426,8 +435,8 @@ impl Offering {
         crate::lint::between(self.entry, chart, &self.base)
     }
 
-    fn target(&self) -> Target<'_> {
-        Target {
+    fn target(&self) -> ValidationTarget<'_> {
+        ValidationTarget {
             entry: self.entry,
             fields: &self.fields,
             base: &self.base,
@@ -435,9 +444,9 @@ impl Offering {
         }
     }
 
-    fn plan(&self) -> Plan<'_> {
+    fn plan(&self) -> ChartInputs<'_> {
         let file = &self.file;
-        Plan {
+        ChartInputs {
             entry: self.entry,
             name: file.name.clone(),
             version: file.version.clone(),
@@ -455,7 +464,7 @@ impl Offering {
         }
     }
 
-    /// Where the file sets a field, with a size or without.
+    /// Returns the path in the offering file that sets a field, ignoring sizes other than `size`.
     fn place_of_setting(&self, path: &str, size: Option<usize>) -> Option<String> {
         let of_other_size = |steps: &[String]| {
             let size = size.map(|size| size.to_string());
@@ -498,7 +507,8 @@ impl Offering {
         rejected.collect()
     }
 
-    /// What the rules of the base chart say of the defaults with each size. What a form must be told is no fault.
+    /// Checks the defaults of each size against the base chart's rules. A required field that the
+    /// form asks for may be empty.
     fn defaults_findings(&self) -> Result<Vec<Finding>, OfferingError> {
         let mut findings = Vec::new();
         let sizes = self.file.sizes.as_ref();
@@ -555,7 +565,8 @@ fn excerpt_findings(
     for (steps, _) in file.excerpts() {
         if let Some(found) = root.at(&steps) {
             let (node, defaults) = (found.node, base.defaults());
-            let judged = validate::judge(&validator, &schema, defaults, node, &node.value());
+            let judged =
+                validate::validate_document(&validator, &schema, defaults, node, &node.value());
             findings.extend(judged.findings.into_iter().map(|finding| {
                 let path = format!("{}.{}", dotted(&steps), finding.path);
                 Finding { path, ..finding }
@@ -565,8 +576,9 @@ fn excerpt_findings(
     Ok(findings)
 }
 
-/// Gives findings the places of what they are about, or of what is around it, and sorts them.
-fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
+/// Gives each finding the source position of its path, or of the nearest parent in the file, and
+/// sorts the findings.
+fn with_positions(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
     let with_place = findings.into_iter().map(|finding| {
         let mut path = finding.path.clone();
         let mut place = finding.place;
@@ -580,8 +592,8 @@ fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
     validate::sorted(with_place.collect())
 }
 
-/// The picture as the address that stands in the chart.
-fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
+/// Validates the icon, and returns it as the `data:` URL for `Chart.yaml`.
+fn icon_url(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
     let name = file.icon.as_ref()?;
     let mut refuse = |found: String, hint: &str| {
         let allowed = format!("an SVG or PNG file of at most {MOST_OF_ICON} bytes");

@@ -7,19 +7,25 @@ use serde_json::json;
 use super::file::File;
 use super::findings::Findings;
 use super::own_fields::{MapKey, OwnField, maps};
-use super::states::{State, States, WORDS_OF_YAML, simplified};
+use super::states::{FieldState, FieldStates, WORDS_OF_YAML, simplified};
 use crate::validate::nearest;
 
 const RULE: &str = "offering-field";
 
-/// Whether Helm, browsers and this program all read a regular expression. Rust's own syntax is close to Go's; the rest has no flags.
+/// Whether Helm, browsers and Rust all accept a regular expression. Rust's syntax is close to Go's,
+/// and browsers have no inline flags.
 fn is_portable(pattern: &str) -> bool {
     let mut groups = pattern.split("(?").skip(1);
     regex::Regex::new(pattern).is_ok() && groups.all(|rest| rest.starts_with(':'))
 }
 
 /// Finds the mistakes in an offering's own fields.
-pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findings: &mut Findings) {
+pub(super) fn check(
+    file: &File,
+    base: &Description,
+    states: &FieldStates<'_>,
+    findings: &mut Findings,
+) {
     let mut taken: Vec<&str> = OF_PARENTS.into_iter().chain(WORDS_OF_YAML).collect();
     taken.extend(file.sizes.iter().map(|sizes| sizes.field.as_str()));
     let mut keys = Vec::new();
@@ -88,7 +94,7 @@ pub(super) fn judge(file: &File, base: &Description, states: &States<'_>, findin
     }
 }
 
-/// What is allowed instead of a path that is no key of a map, and the fix.
+/// Returns the allowed values and the fix for a `sets` path that is not a key of a map field.
 fn unknown_map(path: &str, base: &Description) -> (String, String) {
     let maps = maps(base);
     let mut starts = path.match_indices('.').map(|(end, _)| &path[..end]);
@@ -99,12 +105,12 @@ fn unknown_map(path: &str, base: &Description) -> (String, String) {
     (format!("a key of {}", maps.join(", ")), hint)
 }
 
-/// What is allowed instead of a key that a field cannot set, and the fix.
+/// Returns the allowed values and the fix if the field cannot set this map key.
 fn target_problem(
     field: &OwnField,
     MapKey { map, key }: &MapKey,
     base: &Description,
-    states: &States<'_>,
+    states: &FieldStates<'_>,
 ) -> Option<(String, String)> {
     let schema = base.schema_at(map)?;
     if simplified(base.condition(map), states).is_none() {
@@ -115,9 +121,9 @@ fn target_problem(
         ));
     }
     let is_fixed = match states.of(map)? {
-        State::Locked(value) => value.get(key).is_some(),
-        State::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
-        State::Exposed(_) | State::Hidden => states.default_of(map)?.get(key).is_some(),
+        FieldState::Locked(value) => value.get(key).is_some(),
+        FieldState::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
+        FieldState::Exposed(_) | FieldState::Hidden => states.default_of(map)?.get(key).is_some(),
     };
     if is_fixed {
         let allowed = "a key that locked, presets and sizes do not set".to_owned();

@@ -9,11 +9,12 @@ use serde_json::{Value, json};
 
 use super::file::File;
 use super::findings::Findings;
-use super::narrowed::{Reader, narrowed};
-use super::states::States;
+use super::narrowed::{DescriptionAudience, narrowed};
+use super::states::FieldStates;
 use crate::yaml;
 
-/// Each file ends in its `exposed` list, which the shared backup fields continue.
+/// Embeds the offering file of each short form. Each file ends in its `exposed` list, to which the
+/// shared backup fields are appended.
 macro_rules! sources {
     ($($chart:literal),+) => {
         [$((
@@ -45,8 +46,8 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
     let file: File = serde_json::from_value(yaml::compose(source).root.value())
         .map_err(|source| DescriptionError::Defaults { source })?;
     // The tests validate the files, which is too slow to repeat on every run.
-    let states = States::of_file(&file, base, &mut Findings::default());
-    let (mut schema, defaults) = narrowed(&file, base, &states, Reader::Forms);
+    let states = FieldStates::of_file(&file, base, &mut Findings::default());
+    let (mut schema, defaults) = narrowed(&file, base, &states, DescriptionAudience::Forms);
     for field in base.fields() {
         let pointer = format!("/properties/{}", field.path.replace('.', "/properties/"));
         let Some(own) = schema.pointer_mut(&pointer) else {
@@ -62,7 +63,8 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
                 let most = own["maximum"].as_u64().unwrap_or(1);
                 own["enum"] = (1..=most).step_by(2).collect::<Value>();
             }
-            // These notes describe upgrade paths.
+            // Remove the help of the version choices: it describes upgrade paths, and this is an
+            // install form.
             (rabbitmq::CHART, "version") => {
                 let count = own["enum"].as_array().map_or(0, Vec::len);
                 for key in ["x-enum-help", "x-enum-help-zh"] {

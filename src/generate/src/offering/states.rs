@@ -1,4 +1,5 @@
-//! What an offering makes of each field of its base chart, and what of it makes no sense.
+//! Decides whether an offering exposes, hides or locks each field of its base chart, and reports
+//! contradictions.
 
 use std::collections::BTreeMap;
 
@@ -6,47 +7,47 @@ use midships_model::condition::{Condition, Term, at};
 use midships_model::description::{Description, Field, OF_PARENTS, is_empty, is_within};
 use serde_json::{Map, Value, json};
 
-use super::completion::Setting;
+use super::completion::FieldSetting;
 use super::constraints::{self, given_bounds};
-use super::file::{Excerpt, Exposed, File, Others, Sizes, groups, leaves};
+use super::file::{Exposed, File, Others, PartialValues, Sizes, groups, satisfies_bounds};
 use super::findings::Findings;
 use crate::validate::nearest;
 
-/// What becomes of a field.
+/// How an offering treats one field of its base chart.
 #[derive(Clone, Debug)]
-pub(super) enum State<'a> {
-    /// Forms show it.
+pub(super) enum FieldState<'a> {
+    /// Forms show the field.
     Exposed(&'a Exposed),
-    /// Values may set it, but no form shows it.
+    /// Values can set the field, but forms do not show it.
     Hidden,
-    /// It has this value, and nothing can change it.
+    /// The field is fixed to this value.
     Locked(Value),
-    /// It has one of these values, in the order of the sizes.
+    /// The chosen size sets the field. The values are in the order of the sizes.
     Sized(Vec<Value>),
 }
 
-/// What becomes of every field.
+/// The state and the default of every field of the base chart.
 #[derive(Debug)]
-pub(super) struct States<'a> {
+pub(super) struct FieldStates<'a> {
     file: &'a File,
-    fields: BTreeMap<String, State<'a>>,
+    fields: BTreeMap<String, FieldState<'a>>,
     defaults: BTreeMap<String, Value>,
 }
 
 /// Fields that depend on where a chart is installed, and that its error messages tell users to set.
 const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
 
-/// Words that are no text in YAML unless they are quoted.
+/// Words that YAML reads as a boolean or null unless they are quoted.
 pub(super) const WORDS_OF_YAML: [&str; 9] =
     ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-impl<'a> States<'a> {
-    /// Settles what becomes of every field, and finds what makes no sense.
+impl<'a> FieldStates<'a> {
+    /// Determines the state of every field, and adds a finding for each contradiction in the file.
     pub(super) fn of_file(
         file: &'a File,
         base: &Description,
         findings: &mut Findings,
-    ) -> States<'a> {
+    ) -> FieldStates<'a> {
         known_paths(file, base, findings);
         empty_groups(file, base, findings);
         let presets = settings(&file.presets, base);
@@ -56,7 +57,7 @@ impl<'a> States<'a> {
             .map(|field| (field.path.to_owned(), field.default.clone()))
             .collect();
         defaults.extend(presets.iter().cloned());
-        let mut states = States {
+        let mut states = FieldStates {
             file,
             fields: BTreeMap::new(),
             defaults,
@@ -76,7 +77,7 @@ impl<'a> States<'a> {
                 .filter(|(_, is_set)| *is_set)
                 .map(|(name, _)| *name)
                 .collect();
-            twice(file, path, &set_by, exposed, hidden, findings);
+            report_conflict(file, path, &set_by, exposed, hidden, findings);
             let is_in_fixed_resources = path.strip_suffix(".other").is_some_and(|group| {
                 let amounts = ["cpu", "memory"].map(|name| format!("{group}.{name}"));
                 amounts
@@ -84,9 +85,9 @@ impl<'a> States<'a> {
                     .all(|amount| locked.contains_key(amount) || sized.contains_key(amount))
             });
             let state = if let Some(value) = locked.get(path) {
-                State::Locked(value.clone())
+                FieldState::Locked(value.clone())
             } else if let Some(values) = sized.get(path) {
-                State::Sized(values.clone())
+                FieldState::Sized(values.clone())
             } else if (field.schema["x-privileged"] == true || is_in_fixed_resources)
                 && [exposed, hidden]
                     .iter()
@@ -94,41 +95,40 @@ impl<'a> States<'a> {
                     .all(|(_, length)| *length < path.len())
             {
                 // These fields could get around a lock, so a group or `others` does not open them.
-                State::Locked(states.defaults[path].clone())
+                FieldState::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
                     (Some((at, length)), hidden)
                         if hidden.is_none_or(|(_, other)| length > other) =>
                     {
-                        State::Exposed(&file.exposed[at])
+                        FieldState::Exposed(&file.exposed[at])
                     }
-                    (_, Some(_)) => State::Hidden,
-                    _ if file.others == Others::Hidden => State::Hidden,
-                    _ if field.schema["x-recovery"] == true => State::Hidden,
+                    (_, Some(_)) => FieldState::Hidden,
+                    _ if file.others == Others::Hidden => FieldState::Hidden,
+                    _ if field.schema["x-recovery"] == true => FieldState::Hidden,
                     _ if SETTABLE_UNLESS_LOCKED
                         .iter()
                         .any(|place| is_within(path, place)) =>
                     {
-                        State::Hidden
+                        FieldState::Hidden
                     }
-                    _ => State::Locked(states.defaults[path].clone()),
+                    _ => FieldState::Locked(states.defaults[path].clone()),
                 }
             };
             states.fields.insert(path.to_owned(), state);
         }
         if findings.0.is_empty() {
-            states.settle(base);
-            states.judge(base, findings);
+            states.lock_inapplicable(base);
+            states.check(base, findings);
         }
         states
     }
 
-    /// What becomes of a field; none where there is no such field.
-    pub(super) fn of(&self, path: &str) -> Option<&State<'a>> {
+    /// Returns the state of a field, or `None` if the base chart has no such field.
+    pub(super) fn of(&self, path: &str) -> Option<&FieldState<'a>> {
         self.fields.get(path)
     }
 
-    /// The sizes.
     pub(super) fn sizes(&self) -> Option<&'a Sizes> {
         self.file.sizes.as_ref()
     }
@@ -138,8 +138,8 @@ impl<'a> States<'a> {
         self.defaults.get(path)
     }
 
-    /// What is locked: of a group that is locked as a whole, the whole.
-    pub(super) fn locked(&self, base: &Description) -> Vec<Setting> {
+    /// Returns the locked values. A group whose fields are all locked is returned as one value.
+    pub(super) fn locked(&self, base: &Description) -> Vec<FieldSetting> {
         let mut settings = Vec::new();
         let properties = base.schema()["properties"].as_object();
         for (name, schema) in properties.into_iter().flatten() {
@@ -148,7 +148,7 @@ impl<'a> States<'a> {
         settings
     }
 
-    fn locked_in(&self, path: &str, schema: &Value, settings: &mut Vec<Setting>) {
+    fn locked_in(&self, path: &str, schema: &Value, settings: &mut Vec<FieldSetting>) {
         if let Some(value) = self.whole(path, schema) {
             settings.push((path.to_owned(), value));
             return;
@@ -163,7 +163,7 @@ impl<'a> States<'a> {
     fn whole(&self, path: &str, schema: &Value) -> Option<Value> {
         let Some(properties) = schema["properties"].as_object() else {
             return match self.of(path)? {
-                State::Locked(value) => Some(value.clone()),
+                FieldState::Locked(value) => Some(value.clone()),
                 _ => None,
             };
         };
@@ -175,12 +175,12 @@ impl<'a> States<'a> {
         members.map(Value::Object)
     }
 
-    /// What each size sets.
-    pub(super) fn settings_of_sizes(&self) -> Vec<(String, Vec<Setting>)> {
+    /// Returns each size's name with the values that it sets.
+    pub(super) fn settings_of_sizes(&self) -> Vec<(String, Vec<FieldSetting>)> {
         let sizes = self.sizes().map_or(&[][..], |sizes| &sizes.choices);
         let each = sizes.iter().enumerate().map(|(index, size)| {
             let settings = self.fields.iter().filter_map(|(path, state)| match state {
-                State::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
+                FieldState::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
                 _ => None,
             });
             (size.name.clone(), settings.collect())
@@ -188,7 +188,7 @@ impl<'a> States<'a> {
         each.collect()
     }
 
-    /// What a change of the size takes, by the fields that differ: what takes the most comes first.
+    /// Returns the mutabilities of the fields that differ between sizes, most disruptive first.
     pub(super) fn mutabilities_of_sizes(&self, base: &Description) -> Vec<String> {
         let strength = |word: &str| match word {
             "create-only" | "while-stopped" | "enable_controllers" | "replace_volumes" => 4,
@@ -199,7 +199,7 @@ impl<'a> States<'a> {
         };
         let mut words: Vec<String> = Vec::new();
         for field in base.fields() {
-            let State::Sized(values) = &self.fields[field.path] else {
+            let FieldState::Sized(values) = &self.fields[field.path] else {
                 continue;
             };
             if values.iter().all(|value| *value == values[0])
@@ -224,15 +224,16 @@ impl<'a> States<'a> {
         words
     }
 
-    /// Locks the fields that never matter and are hidden, or exposed with their whole group: to set one would have no effect.
-    fn settle(&mut self, base: &Description) {
+    /// Locks the fields that can never apply, if they are hidden or exposed only through their
+    /// group. Setting them would have no effect.
+    fn lock_inapplicable(&mut self, base: &Description) {
         loop {
             let never: Vec<String> = base
                 .fields()
                 .into_iter()
                 .filter(|field| match self.of(field.path) {
-                    Some(State::Hidden) => true,
-                    Some(State::Exposed(entry)) => entry.path != field.path,
+                    Some(FieldState::Hidden) => true,
+                    Some(FieldState::Exposed(entry)) => entry.path != field.path,
                     _ => false,
                 })
                 .filter(|field| simplified(field.visible, self).is_none())
@@ -243,29 +244,29 @@ impl<'a> States<'a> {
             }
             for path in never {
                 let value = self.defaults[&path].clone();
-                self.fields.insert(path, State::Locked(value));
+                self.fields.insert(path, FieldState::Locked(value));
             }
         }
     }
 
-    /// Finds exposed fields that depend on what no form shows or that never matter, bounds that are none, and choices with
-    /// which a field would be needed that no form shows.
-    fn judge(&self, base: &Description, findings: &mut Findings) {
+    /// Reports exposed fields that depend on a hidden field or never apply, invalid constraints,
+    /// and choices that require a field that no form shows.
+    fn check(&self, base: &Description, findings: &mut Findings) {
         for field in base.fields().iter().filter(|field| field.is_required()) {
-            self.judge_need(field, findings);
+            self.check_required(field, findings);
         }
         for (index, entry) in self.file.exposed.iter().enumerate() {
             let index = index.to_string();
             let fields = base.fields().into_iter();
             let inside = fields.filter(
-                |field| matches!(self.of(field.path), Some(State::Exposed(own)) if own.path == entry.path),
+                |field| matches!(self.of(field.path), Some(FieldState::Exposed(own)) if own.path == entry.path),
             );
             let mut is_shown = false;
             for field in inside {
                 is_shown = true;
-                self.judge_visibility(&index, &field, base, findings);
+                self.check_visibility(&index, &field, base, findings);
                 if field.path == entry.path {
-                    constraints::judge(&index, entry, &field, &self.defaults[field.path], findings);
+                    constraints::check(&index, entry, &field, &self.defaults[field.path], findings);
                 }
             }
             if !is_shown {
@@ -295,20 +296,21 @@ impl<'a> States<'a> {
         }
     }
 
-    /// A field that must not be empty while it matters has a value, or forms show it whenever they can make it matter.
-    fn judge_need(&self, field: &Field<'_>, findings: &mut Findings) {
+    /// Checks that a required field has a value, or is exposed whenever form input can make it
+    /// required.
+    fn check_required(&self, field: &Field<'_>, findings: &mut Findings) {
         let lacks = match &self.fields[field.path] {
-            State::Exposed(_) => return,
-            State::Hidden => is_empty(&self.defaults[field.path]),
-            State::Locked(value) => is_empty(value),
-            State::Sized(values) => values.iter().any(is_empty),
+            FieldState::Exposed(_) => return,
+            FieldState::Hidden => is_empty(&self.defaults[field.path]),
+            FieldState::Locked(value) => is_empty(value),
+            FieldState::Sized(values) => values.iter().any(is_empty),
         };
         let Some(condition) = simplified(field.visible, self).filter(|_| lacks) else {
             return;
         };
         let is_of_form = condition.terms.iter().all(|term| {
             let is_size = self.sizes().is_some_and(|sizes| sizes.field == term.path);
-            is_size || matches!(self.of(&term.path), Some(State::Exposed(_)))
+            is_size || matches!(self.of(&term.path), Some(FieldState::Exposed(_)))
         });
         if is_of_form {
             let when = if condition.is_always() {
@@ -329,7 +331,7 @@ impl<'a> States<'a> {
         }
     }
 
-    fn judge_visibility(
+    fn check_visibility(
         &self,
         index: &str,
         field: &Field<'_>,
@@ -343,7 +345,7 @@ impl<'a> States<'a> {
                 .schema_at(&term.path)
                 .is_some_and(|schema| schema["x-recovery"] == true)
                 && self.file.others == Others::Locked;
-            if matches!(self.of(&term.path), Some(State::Hidden)) && !is_for_recovery {
+            if matches!(self.of(&term.path), Some(FieldState::Hidden)) && !is_for_recovery {
                 findings.add(
                     &steps,
                     "offering-condition",
@@ -373,7 +375,7 @@ impl<'a> States<'a> {
 }
 
 /// The fields of an excerpt with their values.
-pub(super) fn settings(excerpt: &Excerpt, base: &Description) -> Vec<Setting> {
+pub(super) fn settings(excerpt: &PartialValues, base: &Description) -> Vec<FieldSetting> {
     let excerpt = Value::Object(excerpt.clone());
     let fields = base.fields().into_iter();
     let given = fields.filter_map(|field| {
@@ -383,7 +385,7 @@ pub(super) fn settings(excerpt: &Excerpt, base: &Description) -> Vec<Setting> {
     given.collect()
 }
 
-/// The longest of some paths that is a path or is above it: its place and its length.
+/// Returns the index and length of the longest of `paths` that equals `path` or is a parent of it.
 fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option<(usize, usize)> {
     let above = paths
         .enumerate()
@@ -393,7 +395,7 @@ fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option
         .max_by_key(|(_, length)| *length)
 }
 
-/// Finds groups without fields in what is written as values: they would set nothing.
+/// Reports empty groups in `locked`, `presets` and the sizes, because they would set nothing.
 fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
     let groups = groups(base);
     for (steps, excerpt) in file.excerpts() {
@@ -413,7 +415,7 @@ fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// Finds paths that the base chart does not have, and paths that stand twice.
+/// Reports paths in `exposed` and `hidden` that the base chart lacks, or that are listed twice.
 fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
     let mut known: Vec<&str> = groups(base).into_iter().collect();
     known.extend(base.fields().iter().map(|field| field.path));
@@ -453,8 +455,8 @@ fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// Finds a field that is set in two ways, or set and shown.
-fn twice(
+/// Reports a field that is locked or set by the sizes, and is also listed elsewhere in the file.
+fn report_conflict(
     file: &File,
     path: &str,
     set_by: &[&str],
@@ -503,7 +505,7 @@ fn twice(
     }
 }
 
-/// The values of the fields that sizes set; finds sizes that make no sense.
+/// Returns each size's value for every field that the sizes set, and reports invalid sizes.
 fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<String, Vec<Value>> {
     let Some(sizes) = &file.sizes else {
         return BTreeMap::new();
@@ -594,14 +596,15 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
     values_of
 }
 
-/// A condition of the base chart for the offering's values; none where it never holds.
-pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<Condition> {
+/// Simplifies a condition of the base chart given the offering's settings. Returns `None` if it can
+/// never hold.
+pub(super) fn simplified(condition: &Condition, states: &FieldStates<'_>) -> Option<Condition> {
     let mut simple = Condition::default();
     for term in &condition.terms {
         let term = match states.of(&term.path) {
-            Some(State::Locked(value)) if term.values.contains(value) => continue,
-            Some(State::Locked(_)) | None => return None,
-            Some(State::Sized(values)) => {
+            Some(FieldState::Locked(value)) if term.values.contains(value) => continue,
+            Some(FieldState::Locked(_)) | None => return None,
+            Some(FieldState::Sized(values)) => {
                 let sizes = states.sizes()?;
                 let names = sizes.choices.iter().map(|size| json!(size.name));
                 let (held, others): (Vec<_>, Vec<_>) = names
@@ -613,15 +616,15 @@ pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<C
                     others: others.into_iter().map(|(name, _)| name).collect(),
                 }
             }
-            Some(State::Exposed(entry)) => {
-                let is_left = |value: &&Value| leaves(entry, value);
+            Some(FieldState::Exposed(entry)) => {
+                let is_left = |value: &&Value| satisfies_bounds(entry, value);
                 Term {
                     path: term.path.clone(),
                     values: term.values.iter().filter(is_left).cloned().collect(),
                     others: term.others.iter().filter(is_left).cloned().collect(),
                 }
             }
-            Some(State::Hidden) => term.clone(),
+            Some(FieldState::Hidden) => term.clone(),
         };
         if term.values.is_empty() {
             return None;

@@ -1,14 +1,14 @@
-//! The operation chart `rocketmq-topic-transfer`: a Job that moves a topic, and one that takes that back.
+//! The operation chart `rocketmq-topic-transfer`: a Job that moves a topic, and a Job that rolls
+//! the move back.
 
 use midships_model::model::Model;
 use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
 use serde_json::{Value, json};
 
-use super::entry::{Entry, sources};
-use super::facts::{Facts, administrator, reference, requested, secret_of_tls, version};
+use super::entry::{ChartEntry, sources};
+use super::facts::{TemplateFacts, administrator, reference, requested, secret_of_tls, version};
 
-/// The chart in the registry.
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
     title: "RocketMQ topic transfer",
     about: "Transfers a RocketMQ topic to other brokers without stopping producers or consumers.",
@@ -53,12 +53,12 @@ pub(super) const ENTRY: Entry = Entry {
     facts,
 };
 
-/// What values amount to, and the constants of the model.
-fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+/// Computes the chart's template variables from its complete values and the model's constants.
+fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let hook = &values.hook;
     let (requested_cpu, requested_memory) = requested(&[(1, &hook.resources)]);
-    Ok(Facts {
+    Ok(TemplateFacts {
         product: "RocketMQ",
         app_version: version(&hook.image).to_owned(),
         what_notes_say: "the result and how to roll back",

@@ -6,11 +6,11 @@ use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
 use super::nearest::nearest;
-use super::places::placed;
+use super::places::with_positions;
 use crate::normalize::globals;
 use crate::yaml::Node;
 
-/// The rule about values of fields that do not matter.
+/// The ID of the rule that warns about values without effect.
 pub(super) const NO_EFFECT: &str = "no-effect";
 
 /// The warnings for a document, given its complete values.
@@ -26,7 +26,7 @@ pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -
             severity: Severity::Warning,
             ..Finding::default()
         };
-        findings.push(placed(finding, root, description.defaults()));
+        findings.push(with_positions(finding, root, description.defaults()));
     };
     let given = root.value();
     let mut values = values.clone();

@@ -15,7 +15,8 @@ pub const FEEDER_SERVICE: &str = "feeder";
 pub const FEEDER_PORT: u16 = 6390;
 /// The `save` setting of a standby. It keeps an RDB file and no AOF, because only that file stores the replication offset.
 pub const SAVE_POINTS: &str = "300 1";
-/// The smallest fence. A demotion blocks writes by setting `min-replicas-to-write` to this or more; the number identifies the attempt.
+/// The smallest fence value. A demotion fences writes by setting `min-replicas-to-write` to this or more; the exact number identifies the
+/// attempt.
 pub const FIRST_FENCE: u64 = 1_000_000_000;
 
 /// The key of [`Record::status`].
@@ -109,9 +110,9 @@ pub struct Status {
     /// Whether this site has been demoted, and the other one has not recorded anything since.
     pub awaits_promotion: bool,
     /// Why the standby is not a current copy.
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<StandbyProblem>,
     /// The response to [`Record::stop`].
-    pub stop: Option<Stopped>,
+    pub stop: Option<StopResponse>,
 }
 
 impl Status {
@@ -125,7 +126,7 @@ impl Status {
     }
 }
 
-/// What kind of action a [`Trouble`] needs.
+/// What kind of action a [`StandbyProblem`] needs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub enum Cause {
@@ -141,7 +142,7 @@ pub enum Cause {
 /// Why a standby is not a current copy, or cannot be promoted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Trouble {
+pub struct StandbyProblem {
     /// The category, which determines the action needed.
     pub cause: Cause,
     /// The values field or Kubernetes object that has the problem.
@@ -155,7 +156,10 @@ pub struct Trouble {
     pub chain: String,
 }
 
-impl Trouble {
+/// The former name of [`StandbyProblem`].
+pub use self::StandbyProblem as Trouble;
+
+impl StandbyProblem {
     /// Creates a problem report with an empty `chain`.
     #[must_use]
     pub fn new(
@@ -181,9 +185,9 @@ impl Trouble {
 pub struct Stop {
     /// Identifies the attempt.
     pub id: u64,
-    /// `replication.forcePromotion`.
+    /// Whether the user has forced the promotion (`replication.forcePromotion`).
     pub is_forced: bool,
-    /// `replication.promoteAt`.
+    /// The point in time at which to stop replicating (`replication.promoteAt`).
     pub time: String,
 }
 
@@ -191,13 +195,13 @@ pub struct Stop {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Stopped {
+pub struct StopResponse {
     /// The ID of the request.
     pub id: u64,
     /// False while the shards are still catching up.
     pub is_final: bool,
     /// Why the standby must not be promoted.
-    pub refusal: Option<Trouble>,
+    pub refusal: Option<StandbyProblem>,
     /// The time at which the shards stop.
     pub time: Option<i64>,
     /// The chain that the shards follow. It is empty, as is `offsets`, if the servers keep their current data.
@@ -207,6 +211,9 @@ pub struct Stopped {
     /// Whether the shards have every write of the old primary.
     pub is_complete: bool,
 }
+
+/// The former name of [`StopResponse`].
+pub use self::StopResponse as Stopped;
 
 /// One complete copy of the data.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -224,14 +231,14 @@ pub struct Dataset {
     /// Whether the promoted masters have formed a cluster.
     pub is_serving: bool,
     /// One server for each shard that has slots.
-    pub holders: Vec<Holder>,
+    pub holders: Vec<ShardServer>,
 }
 
 /// The server that has one shard of a [`Dataset`].
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Holder {
+pub struct ShardServer {
     /// The name of the server's pod.
     pub pod: String,
     /// The slots; empty if they are not known.
@@ -241,6 +248,9 @@ pub struct Holder {
     /// The server's replication offset.
     pub offset: u64,
 }
+
+/// The former name of [`ShardServer`].
+pub use self::ShardServer as Holder;
 
 /// The recording, chain and shard encoded in a standby server's replication ID. Redis stores the ID with its data, so it identifies a
 /// volume.
@@ -262,7 +272,7 @@ impl Stream {
     /// One shard of a chain in the recording that `source` names.
     #[must_use]
     pub fn new(source: &str, chain: &str, shard: usize, shards: usize) -> Self {
-        // FNV-1a, which will not change between releases.
+        // Hash with FNV-1a, because the result must not change between releases.
         let source = source.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
             (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
         });
@@ -274,7 +284,7 @@ impl Stream {
         }
     }
 
-    /// Whether it belongs to the recording that `source` names.
+    /// Whether this stream belongs to the recording that `source` names.
     #[must_use]
     pub fn is_of(&self, source: &str) -> bool {
         *self == Self::new(source, &self.chain, self.shard, self.shards)

@@ -1,4 +1,4 @@
-//! What an upgrade that enables controllers may change, and which changes of the brokers' names are refused.
+//! Checks an upgrade that enables controllers: the changes that may accompany it, and the refused changes of broker names.
 
 use serde_json::Value;
 
@@ -8,7 +8,8 @@ use crate::risk::{Assessment, RiskKind};
 
 const ENABLED: &str = "controllers.enabled";
 const NAMING: &str = "brokers.naming";
-/// The sections whose operations would need the controllers before they exist, or whose change the old pods would miss.
+/// The sections that must not change while controllers are being enabled: their operations would need the controllers before they exist, or
+/// the old pods would miss the change.
 const SERVER_SECTIONS: [&str; 6] = [
     "accessControl",
     "brokers",
@@ -23,20 +24,20 @@ const SERVER_SECTIONS: [&str; 6] = [
 pub fn conflicts(changes: &[Change]) -> Vec<String> {
     if !changes
         .iter()
-        .any(|it| it.path == ENABLED && it.new == true)
+        .any(|change| change.path == ENABLED && change.new == true)
     {
         return Vec::new();
     }
-    let conflicting = changes.iter().filter(|it| {
+    let conflicting = changes.iter().filter(|change| {
         // New replicas need no operation, but the conversion would wait for them.
-        (matches!(it.effect, Effect::Restart | Effect::Operation(_))
-            || it.path == "brokers.replicasPerGroup")
-            && it.path != "brokers.replication"
+        (matches!(change.effect, Effect::Restart | Effect::Operation(_))
+            || change.path == "brokers.replicasPerGroup")
+            && change.path != "brokers.replication"
             && SERVER_SECTIONS
                 .iter()
-                .any(|section| is_within(&it.path, section))
+                .any(|section| is_within(&change.path, section))
     });
-    conflicting.map(|it| it.path.clone()).collect()
+    conflicting.map(|change| change.path.clone()).collect()
 }
 
 /// Adds the refusals and the downtime. `old` and `new` are complete values.

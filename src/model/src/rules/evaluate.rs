@@ -59,7 +59,7 @@ impl Scope<'_> {
         if self.has_result(check.conditions, false)? {
             return None;
         }
-        let mut violations = self.act(&check.action).unwrap_or_default();
+        let mut violations = self.run_action(&check.action).unwrap_or_default();
         for violation in &mut violations {
             let related = check.related.iter().map(|path| self.path(path));
             let others = related.filter(|path| *path != violation.path);
@@ -68,7 +68,7 @@ impl Scope<'_> {
         Some(violations)
     }
 
-    fn act(&self, action: &Action) -> Option<Vec<Violation>> {
+    fn run_action(&self, action: &Action) -> Option<Vec<Violation>> {
         let mut results = Vec::new();
         match action {
             Action::Report(path, found) => {
@@ -204,7 +204,7 @@ fn display(value: &Value) -> String {
     }
 }
 
-/// Truth as in a Go template.
+/// Whether a Go template's `if` treats the value as true.
 fn is_truthy(value: &Value) -> bool {
     match value {
         Value::Null => false,

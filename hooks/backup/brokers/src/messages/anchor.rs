@@ -3,11 +3,12 @@
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
 
-/// The ID of a cursor. It is empty before the first message.
+/// Identifies a message by its commit log offset, timestamps and queue position. It is stored as
+/// the ID of the group's cursor, and is empty until the first message is recorded.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct Anchor(pub String);
+pub(super) struct MessageAnchor(pub String);
 
-impl Anchor {
+impl MessageAnchor {
     fn new(position: u64, (stored, born): (i64, i64), queue: u32, offset: u64) -> Self {
         Self(format!("{position}:{stored}:{born}:{queue}:{offset}"))
     }
@@ -21,12 +22,13 @@ impl Anchor {
         )
     }
 
-    /// The commit log offset of its message.
+    /// Returns the message's commit log offset, or `None` if the anchor is empty.
     pub fn position(&self) -> Option<u64> {
         self.0.split_once(':')?.0.parse().ok()
     }
 
-    /// Whether a broker has the message. An error proves nothing.
+    /// Checks whether the broker at `address` has this message. An error does not mean that the
+    /// message is missing.
     pub async fn is_held_by(&self, client: &Client, address: &str) -> Result<bool, CallError> {
         let Some(log_offset) = self.position() else {
             return Ok(true);
@@ -35,8 +37,13 @@ impl Anchor {
             .call_for_messages(address, &MessageRequest::View { log_offset })
             .await
         {
-            Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|it| {
-                Self::new(log_offset, (it.stored, it.born), it.queue, it.offset) == *self
+            Ok(MessageReply::Messages(found)) => Ok(found.iter().any(|message| {
+                Self::new(
+                    log_offset,
+                    (message.stored, message.born),
+                    message.queue,
+                    message.offset,
+                ) == *self
             })),
             Ok(_) => Ok(false),
             Err(error) if error.is_no_record() => Ok(false),

@@ -14,63 +14,66 @@ use midships_operations_rocketmq::copies::queue_ends::Queue;
 use serde_json::{Map, Value, json};
 
 use super::format::Sample;
-use super::numbering::Numbering;
-use super::scan::{Scan, damaged};
-use super::survey::{Member, hours};
+use super::numbering::QueueRenumbering;
+use super::scan::{GroupScan, damaged};
+use super::survey::{BrokerStatus, hours};
 use super::tables::{
-    DELAY_LEVELS, GROUPS, MEANINGFUL, OFFSETS, Offsets, RETENTION, SETTINGS, TIMER_WHEEL, TOPICS,
-    Tables, TimerProgress, has_simple_queues, offsets_file,
+    ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION, SCHEDULING_SETTINGS, SETTINGS,
+    TIMER_WHEEL, TOPICS, Tables, TimerProgress, has_simple_queues, offsets_file,
 };
-use super::timers::{self, Timers};
-use super::topics::Topics;
+use super::timers::{self, ObsoleteTimers};
+use super::topics::RestoredTopics;
 
-/// Its queues hold the delayed messages of each level.
+/// The system topic that holds delayed messages, in one queue per delay level.
 const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
 
 /// The restored messages of a queue.
 #[derive(Debug, Default)]
 pub(super) struct RestoredQueue {
-    pub numbering: Numbering,
-    /// The lowest offset of its consumer groups, if it has any.
+    pub numbering: QueueRenumbering,
+    /// The lowest committed offset among the queue's consumer groups, if it has any.
     pub read_before: Option<u64>,
 }
 
-/// By topic and queue ID.
-type Queues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
+/// The restored queues, by topic name and queue ID.
+type RestoredQueues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 
-/// The store of one broker group.
+/// The planned contents of one broker group's store after a restore.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct GroupPlan {
-    /// The offsets of its commit log.
+    /// The range of commit log offsets to restore.
     pub log: Range<u64>,
-    /// The size of its commit log files.
+    /// The size of each commit log file, in bytes.
     pub file_size: u64,
-    /// The version of its master.
+    /// The RocketMQ version of the recorded master.
     pub version: ProductVersion,
     /// The next offset of each queue that has had a message.
     pub ends: BTreeMap<Queue, u64>,
-    /// The entries that make a queue whose messages have all expired continue at its end.
+    /// The offsets to fill with padding entries, so that a queue whose messages have all expired
+    /// continues at its previous end offset.
     pub padded: BTreeMap<Queue, Range<u64>>,
     pub(super) since: i64,
-    /// The number of recorded messages up to the cut, and of those that had expired by then.
+    /// The number of recorded messages up to the restore point. `expired` counts those that had
+    /// expired by then.
     pub(super) recorded: u64,
     pub(super) expired: u64,
-    pub(super) queues: Queues,
-    pub(super) timers: (Timers, TimerProgress),
+    pub(super) queues: RestoredQueues,
+    pub(super) timers: (ObsoleteTimers, TimerProgress),
     pub(super) topics: Map<String, Value>,
     pub(super) warnings: Vec<String>,
     settings: BTreeMap<String, String>,
-    offsets: Offsets,
+    offsets: ConsumerOffsets,
     tables: Tables,
 }
 
 impl GroupPlan {
-    pub(super) fn of(mut scan: Scan) -> Result<Self> {
+    pub(super) fn of(mut scan: GroupScan) -> Result<Self> {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
-            // Of the tables of a later time, only the definitions can be used.
+            // The group has no sample before the restore point, so use its first later sample. Keep
+            // only the definitions, because offsets from a later time would skip messages.
             sample = Sample {
                 start: 0,
                 before: 0,
@@ -87,7 +90,7 @@ impl GroupPlan {
         if sample.file_size == 0 || scan.end < start.max(scan.base_end) {
             return Err(damaged("it lacks a part of a broker group"));
         }
-        let mut topics = Topics::of(&scan, &sample)?;
+        let mut topics = RestoredTopics::of(&scan, &sample)?;
         let mut queues = restored_queues(&scan, start, &mut topics)?;
         let (ends, padded) = queue_ends(&scan, start, &topics, &queues);
         let mut offsets = sample.tables.offsets()?;
@@ -102,7 +105,7 @@ impl GroupPlan {
                     queue.read_before = Some(queue.read_before.map_or(own, |it| it.min(own)));
                     *offset = own.cast_signed();
                 }
-                // An offset beyond the end would skip new messages.
+                // A consumer offset beyond the end of its queue would skip new messages.
                 if topics.table.get(topic).is_none_or(has_simple_queues) {
                     let end = ends.get(&(topic.to_owned(), *id));
                     *offset = (*offset).min(end.map_or(0, |end| end.cast_signed()));
@@ -143,18 +146,18 @@ impl GroupPlan {
 
     /// The recorded settings that a broker needs to deliver these messages at the right time.
     pub fn required_settings(&self) -> impl Iterator<Item = (&str, &str)> {
-        let recorded = MEANINGFUL
+        let recorded = SCHEDULING_SETTINGS
             .into_iter()
             .filter_map(|key| Some((key, self.settings.get(key)?.as_str())));
         // Without a timer wheel, there are no timer messages.
         recorded.filter(|(key, value)| *key != TIMER_WHEEL || *value == "true")
     }
 
-    /// Checks that a broker has the [`Self::required_settings`].
+    /// Checks that a target broker has the [`Self::required_settings`].
     ///
     /// # Errors
-    /// When one differs.
-    pub fn require_settings(&self, member: &Member) -> Result<()> {
+    /// When a setting differs from the recorded value.
+    pub fn require_settings(&self, member: &BrokerStatus) -> Result<()> {
         let mut required = self.required_settings();
         match required.find(|(key, value)| {
             !member
@@ -176,7 +179,8 @@ impl GroupPlan {
         }
     }
 
-    /// A digest of the decisions that change bytes of the commit log.
+    /// Returns a hash of the decisions to renumber or hide messages, which change bytes of the
+    /// commit log.
     #[must_use]
     pub fn digest(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
@@ -188,18 +192,20 @@ impl GroupPlan {
         hasher.finish()
     }
 
-    /// How long the recorded master kept a commit log file, if the recording has that.
+    /// Returns how long the recorded master kept commit log files, if the recording has that
+    /// setting.
     #[must_use]
     pub fn retention(&self) -> Option<Duration> {
         hours(self.settings.get(RETENTION)?)
     }
 
-    /// The files of the store other than the commit log, by path. The target keeps the topics and groups that the recording lacks.
+    /// Builds the store's files other than the commit log, by path. Topics and consumer groups that
+    /// exist only in `target` are kept.
     ///
     /// # Errors
     /// When a table is invalid.
     pub fn files(&self, target: &Tables) -> Result<Vec<(String, Vec<u8>)>> {
-        // A new version makes name servers and replicas take the table.
+        // A new data version makes name servers and replicas adopt the table.
         let version = json!({"counter": 1, "timestamp": now() / 1_000});
         let mut topics = target.topics()?;
         topics.extend(self.topics.clone());
@@ -224,7 +230,8 @@ impl GroupPlan {
             .into_iter()
             .chain(self.tables.unchanged_files())
             .map(|(name, text)| (format!("config/{name}"), text.into_bytes()));
-        // Without times, recovery indexes the whole log. With controllers, it stops at the confirmed offset.
+        // Zero timestamps make crash recovery index the whole log. With controllers, recovery stops
+        // at the confirmed offset, which is the last field.
         let checkpoint = [0, 0, 0, 0, self.log.end].map(u64::to_be_bytes).concat();
         Ok(files
             .chain([("checkpoint".to_owned(), checkpoint)])
@@ -232,9 +239,15 @@ impl GroupPlan {
     }
 }
 
-/// The runs of each queue that are neither deleted nor expired before `start`.
-fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queues> {
-    let mut restored = Queues::new();
+/// Selects and numbers the messages to restore in each queue. Omits the messages of deleted topics
+/// and those that expired before the commit log offset `start`, because the source no longer had
+/// them.
+fn restored_queues(
+    scan: &GroupScan,
+    start: u64,
+    topics: &mut RestoredTopics,
+) -> Result<RestoredQueues> {
+    let mut restored = RestoredQueues::new();
     for (name, topic) in &scan.topics {
         let deleted_before = topics.deletions.get(name).map_or(0, |it| it.before);
         let (is_system, queues) = (
@@ -245,7 +258,7 @@ fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queue
             let kept = runs
                 .iter()
                 .filter(|it| it.first.position >= deleted_before && it.last.position >= start);
-            let mut numbering = Numbering::of(kept, start > 0);
+            let mut numbering = QueueRenumbering::of(kept, start > 0);
             if is_system || !topics.table.get(name).is_none_or(has_simple_queues) {
                 if numbering.has_overlap() && !is_system {
                     return Err(damaged(format!(
@@ -272,12 +285,13 @@ fn restored_queues(scan: &Scan, start: u64, topics: &mut Topics) -> Result<Queue
     Ok(restored)
 }
 
-/// The end of each queue, and the padding of those that have no message from `start` on.
+/// Returns the end offset of each queue, and the padding for queues that have no message from the
+/// commit log offset `start` on.
 fn queue_ends(
-    scan: &Scan,
+    scan: &GroupScan,
     start: u64,
-    topics: &Topics,
-    queues: &Queues,
+    topics: &RestoredTopics,
+    queues: &RestoredQueues,
 ) -> (BTreeMap<Queue, u64>, BTreeMap<Queue, Range<u64>>) {
     let deletion = |name: &str| topics.deletions.get(name).copied().unwrap_or_default();
     let mut last = BTreeMap::new();
@@ -311,7 +325,8 @@ fn queue_ends(
             last.extend(end.map(|end| ((name.clone(), *id), end)));
         }
     }
-    // Names come from the store, and become paths. Padding looks expired only if the log starts after offset 0.
+    // Topic names come from the backup and become file paths, so validate them. Padding looks like
+    // expired messages only if the log starts after offset 0.
     let is_name = |name: &str| {
         !name.is_empty()
             && name

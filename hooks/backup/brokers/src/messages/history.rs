@@ -1,38 +1,44 @@
 //! Follows the samples of a recording, and collects the evidence of deleted topics and lost queues.
 //!
-//! An idle log has the same end in many samples, so their sequence numbers order the evidence.
+//! An idle commit log has the same end offset in many samples, so the evidence is ordered by the
+//! samples' sequence numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use serde_json::Value;
 
-use super::format::{Coverage, Ends, QueueEnds, Sample};
+use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample};
 use super::tables::{TOPICS, Tables};
-use super::topic_table::{TopicTable, Version};
+use super::topic_table::{TableVersion, TopicTable};
 
 /// A change of the topic table that may include a deletion.
 #[derive(Debug, Default)]
-pub(super) struct Change {
-    /// The first sample that shows it.
+pub(super) struct TopicTableChange {
+    /// The sequence number of the first sample that shows the change.
     pub sequence: u64,
-    /// The messages before this commit log offset preceded it.
+    /// Messages before this commit log offset were stored before the change.
     pub after: u64,
-    /// No message from this offset on preceded it.
+    /// Messages from this commit log offset on were stored after the change.
     pub before: u64,
-    /// When it was complete, in Unix milliseconds.
+    /// When the change was complete, in Unix milliseconds.
     pub time: i64,
     pub epoch: Option<i64>,
-    /// Whether no other change can have followed the creation of a topic.
+    /// Whether one deletion and one creation were the only changes, so that `time` would be the
+    /// exact time at which the topic was recreated.
     pub is_exact: bool,
-    /// If the recorder has checked the queues, the topics that may have been emptied.
+    /// The topics that the change may have emptied, or `None` if the recorder did not check the
+    /// queues.
     pub suspects: Option<BTreeSet<String>>,
 }
 
-impl Change {
-    /// Whether the recorder has found a topic intact after this change. It knew the topic if that had a message at the position `first`.
-    /// `restart` is that of a message with which a queue starts again, which may have refilled it by then.
-    pub fn has_spared(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
+impl TopicTableChange {
+    /// Whether the recorder found `topic` intact after this change.
+    ///
+    /// The recorder checked the topic only if its message at commit log offset `first` preceded the
+    /// change. `restart` is the commit log offset at which a queue restarted from 0. If that
+    /// precedes the check, new messages may have refilled the queue, so the check proves nothing.
+    pub fn left_topic_intact(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
         self.suspects.as_ref().is_some_and(|suspects| {
             first < self.after
                 && !suspects.contains(topic)
@@ -41,72 +47,77 @@ impl Change {
     }
 }
 
-/// What a master has reported about the queues of a topic.
+/// The end offsets of a topic's queues, as a master reported them in one sample.
 #[derive(Debug)]
-pub(super) struct Probe {
+pub(super) struct QueueProbe {
     pub sequence: u64,
-    /// The end of its commit log before it was asked.
+    /// The end of the master's commit log before the queues were read.
     pub before: u64,
     pub epoch: Option<i64>,
     pub follows_restart: bool,
     pub ends: QueueEnds,
 }
 
-/// A topic that has left the table, and whose queues the recorder has not found empty.
+/// The disappearance of a topic from the topic table, when the recorder did not find its queues
+/// empty.
 #[derive(Debug)]
-pub(super) struct Removal {
-    pub change: Change,
-    /// Its last entry.
+pub(super) struct TopicRemoval {
+    pub change: TopicTableChange,
+    /// The topic's last entry in the topic table.
     pub settings: Value,
-    /// Whether another master has taken over, which may never have fetched that entry.
+    /// Whether a failover happened. The new master may never have replicated the topic's entry.
     pub has_new_master: bool,
 }
 
-/// A deletion of a topic.
+/// The extent of a topic deletion, which determines the messages that a restore omits.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Deletion {
-    /// It has removed the runs that began before this commit log offset.
+pub(super) struct TopicDeletion {
+    /// The deletion removed the runs of messages that began before this commit log offset.
     pub before: u64,
-    /// The probes of earlier samples describe the deleted topic.
+    /// Queue probes from samples before this sequence number describe the deleted topic.
     pub sequence: u64,
 }
 
-impl Deletion {
+impl TopicDeletion {
     pub fn include(&mut self, other: Self) {
         self.before = self.before.max(other.before);
         self.sequence = self.sequence.max(other.sequence);
     }
 }
 
-/// What the samples say about one topic, oldest first.
+/// The evidence that the samples hold about one topic, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Trace {
-    pub probes: Vec<Probe>,
-    pub removals: Vec<Removal>,
-    /// The samples in which a new master lacked it, with its last entry. For a topic without messages, that looks like a deletion.
+pub(super) struct TopicEvidence {
+    pub probes: Vec<QueueProbe>,
+    pub removals: Vec<TopicRemoval>,
+    /// The samples in which a new master lacked the topic, each with the topic's last table entry.
+    /// For a topic without messages, this looks like a deletion.
     pub forgotten: Vec<(u64, Value)>,
-    /// Those that the recorder has seen.
-    pub deletions: Vec<Deletion>,
-    /// An offset from which no message belongs to the last of these.
+    /// The deletions that the recorder observed directly.
+    pub deletions: Vec<TopicDeletion>,
+    /// Messages from this commit log offset on were stored after the last of `deletions`.
     pub deleted_by: Option<u64>,
 }
 
+/// The evidence of topic deletions in all samples of one broker group.
 #[derive(Debug, Default)]
-pub(super) struct History {
-    /// The last topic table, even if it is from after the cut.
+pub(super) struct TopicHistory {
+    /// The newest topic table, even if it was sampled after the restore point.
     pub last_topics: Tables,
-    /// These too include the ones after the cut, because a sample follows its change by a few seconds.
-    pub changes: Vec<Change>,
-    pub traces: BTreeMap<String, Trace>,
+    /// The topic table changes. Includes those sampled after the restore point, because a sample
+    /// lags a change by a few seconds.
+    pub changes: Vec<TopicTableChange>,
+    pub traces: BTreeMap<String, TopicEvidence>,
     table: Option<TopicTable>,
     count: u64,
-    /// The end of the log at the first sample, and its `before` at the last one.
+    /// The commit log's end in the first sample. `last_before` is the `before` of the latest
+    /// sample.
     first_end: u64,
     last_before: u64,
 }
 
-impl History {
-    /// Takes the evidence of the next sample, and numbers it.
+impl TopicHistory {
+    /// Assigns the next sequence number to `sample`, and moves its evidence into the history.
     pub fn review(&mut self, sample: &mut Sample) -> Result<()> {
         self.count += 1;
         sample.sequence = self.count;
@@ -124,7 +135,7 @@ impl History {
         }
         for (name, before) in std::mem::take(&mut sample.deleted) {
             let (trace, sequence) = (self.traces.entry(name).or_default(), self.count);
-            trace.deletions.push(Deletion { before, sequence });
+            trace.deletions.push(TopicDeletion { before, sequence });
             trace.deleted_by = Some(sample.end);
         }
         let probes = std::mem::take(&mut sample.probes);
@@ -137,32 +148,38 @@ impl History {
         Ok(())
     }
 
-    /// The same for a base, which repeats the last sample with all its tables, and adds the `ends` of all queues.
-    pub fn review_base(&mut self, sample: &mut Sample, ends: Ends) -> Result<()> {
-        // No topic was deleted since that sample.
+    /// Like [`Self::review`], for a base. A base repeats the last sample with all its tables, and
+    /// adds the end offsets of all queues.
+    pub fn review_base(&mut self, sample: &mut Sample, ends: QueueEndsByTopic) -> Result<()> {
+        // The base repeats the last sample, so no topic was deleted in between.
         (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);
         Ok(())
     }
 
-    fn note_probes(&mut self, probes: Ends, before: u64, follows_restart: bool) {
+    fn note_probes(&mut self, probes: QueueEndsByTopic, before: u64, follows_restart: bool) {
         let (sequence, epoch) = (
             self.count,
             self.table.as_ref().and_then(|it| it.version?.epoch),
         );
         for (name, ends) in probes {
-            self.traces.entry(name).or_default().probes.push(Probe {
-                sequence,
-                before,
-                epoch,
-                follows_restart,
-                ends,
-            });
+            self.traces
+                .entry(name)
+                .or_default()
+                .probes
+                .push(QueueProbe {
+                    sequence,
+                    before,
+                    epoch,
+                    follows_restart,
+                    ends,
+                });
         }
     }
 
-    /// Forgets what the samples after `sequence` say about topics.
+    /// Discards the per-topic evidence from samples after `sequence`, so that deletions after the
+    /// restore point have no effect.
     pub fn cut(&mut self, sequence: u64) {
         for trace in self.traces.values_mut() {
             trace.probes.retain(|it| it.sequence <= sequence);
@@ -172,14 +189,14 @@ impl History {
         }
     }
 
-    fn change(&self, version: Option<Version>, sample: &Sample) -> Change {
-        Change {
+    fn change(&self, version: Option<TableVersion>, sample: &Sample) -> TopicTableChange {
+        TopicTableChange {
             sequence: self.count,
             after: self.last_before,
             before: sample.end,
             time: version.map_or(i64::MAX, |it| it.time),
             epoch: version.and_then(|it| it.epoch),
-            ..Change::default()
+            ..TopicTableChange::default()
         }
     }
 
@@ -188,8 +205,8 @@ impl History {
             return;
         };
         if earlier.is_none() {
-            // It stands for all that happened before the first sample.
-            self.changes.push(Change {
+            // This entry represents all changes before the first sample.
+            self.changes.push(TopicTableChange {
                 sequence: 0,
                 after: 0,
                 before: self.first_end,
@@ -200,7 +217,7 @@ impl History {
             && sample.coverage != Coverage::Restarted
             && earlier.is_none_or(|it| table.may_hide_deletion(it))
         {
-            self.changes.push(Change {
+            self.changes.push(TopicTableChange {
                 is_exact: earlier.is_some_and(|it| table.fits_one_recreation(it)),
                 suspects: (sample.coverage == Coverage::Probed)
                     .then(|| sample.probes.keys().cloned().collect()),
@@ -213,7 +230,7 @@ impl History {
         let Some(earlier) = &self.table else {
             return Ok(());
         };
-        let removed: Vec<_> = earlier.beyond(table).cloned().collect();
+        let removed: Vec<_> = earlier.topics_missing_from(table).cloned().collect();
         if removed.is_empty() {
             return Ok(());
         }
@@ -230,8 +247,8 @@ impl History {
             if sample.deleted.contains_key(&name) {
                 continue;
             }
-            let removal = Removal {
-                change: Change {
+            let removal = TopicRemoval {
+                change: TopicTableChange {
                     after: sample.before,
                     ..self.change(table.version, sample)
                 },

@@ -1,22 +1,23 @@
 //! Finds the messages that pop consumers have received and not acknowledged.
 //!
-//! A group's offset is already past them. Their checkpoints name the old cluster and broker, so a restored broker would not redeliver
-//! them. The restore moves the offset back instead.
+//! The consumer group's offset is already past these messages. Their pop checkpoints name the old
+//! cluster and broker, so a restored broker would not redeliver them. The restore rewinds the
+//! offset instead.
 
 use std::collections::HashMap;
 
 use midships_client_rocketmq::commit_log::Record;
 use serde::Deserialize;
 
-use super::tables::Offsets;
+use super::tables::ConsumerOffsets;
 
 pub(super) const REVIVE_PREFIX: &str = "rmq_sys_REVIVE_LOG_";
 const REVIVE_GROUP: &str = "CID_RMQ_SYS_REVIVE_GROUP";
 
-/// The body of a checkpoint or of an acknowledgement.
+/// The JSON body of a pop checkpoint or acknowledgement message.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Body {
+struct PopMessageBody {
     #[serde(rename = "t")]
     topic: String,
     #[serde(rename = "c")]
@@ -39,7 +40,7 @@ struct Body {
     all_acknowledged: Vec<i64>,
 }
 
-impl Body {
+impl PopMessageBody {
     fn open_offsets(&self) -> Vec<i64> {
         let distance = |index: u8| {
             self.distances
@@ -54,28 +55,31 @@ impl Body {
 }
 
 #[derive(Debug)]
-struct Checkpoint {
+struct PopCheckpoint {
     offsets: Vec<i64>,
-    /// Its queue and offset in the revive topic, once its invisible time is over.
+    /// The checkpoint's queue ID and offset in the revive topic, once its invisible time has
+    /// passed.
     expired: Option<(u32, u64)>,
 }
 
-/// The open checkpoints, by `TOPIC@GROUP`, queue, first offset and time.
+/// The pop checkpoints with unacknowledged messages, by `TOPIC@GROUP`, queue ID, first offset and
+/// pop time.
 #[derive(Debug, Default)]
-pub(super) struct Pops(HashMap<(String, u32, i64, i64), Checkpoint>);
+pub(super) struct OpenPopCheckpoints(HashMap<(String, u32, i64, i64), PopCheckpoint>);
 
-impl Pops {
+impl OpenPopCheckpoints {
     pub fn count(&self) -> usize {
         self.0.len()
     }
 
-    /// Notes a record of a system topic. Checkpoints and acknowledgements pass through the timer topic, and then the revive topic.
+    /// Updates the open checkpoints from a record of a system topic. Checkpoints and
+    /// acknowledgements pass through the timer topic, and then the revive topic.
     pub fn note(&mut self, record: &Record) {
         let has_expired = record.topic.starts_with(REVIVE_PREFIX);
         if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
             return;
         }
-        let Ok(body) = serde_json::from_slice::<Body>(record.body) else {
+        let Ok(body) = serde_json::from_slice::<PopMessageBody>(record.body) else {
             return;
         };
         let key = (
@@ -88,7 +92,7 @@ impl Pops {
         if is_checkpoint && record.property("TIMER_DEQUEUE_MS").is_empty() {
             self.0.insert(
                 key.clone(),
-                Checkpoint {
+                PopCheckpoint {
                     offsets: body.open_offsets(),
                     expired: None,
                 },
@@ -108,8 +112,9 @@ impl Pops {
         }
     }
 
-    /// Forgets the checkpoints whose messages the broker of this cluster has moved to a retry topic.
-    pub fn forget_revived(&mut self, cluster: &str, offsets: &Offsets) {
+    /// Drops the checkpoints whose messages the broker has already moved to a retry topic, from
+    /// which they are redelivered anyway.
+    pub fn forget_revived(&mut self, cluster: &str, offsets: &ConsumerOffsets) {
         let revived = offsets.get(&format!("{REVIVE_PREFIX}{cluster}@{REVIVE_GROUP}"));
         let is_revived = |(queue, offset): (u32, u64)| {
             revived
@@ -120,8 +125,8 @@ impl Pops {
             .retain(|_, checkpoint| !checkpoint.expired.is_some_and(is_revived));
     }
 
-    /// Moves each group back to its first open message.
-    pub fn rewind(&self, offsets: &mut Offsets) {
+    /// Rewinds each consumer group's offsets to its first unacknowledged message.
+    pub fn rewind(&self, offsets: &mut ConsumerOffsets) {
         for ((key, queue, ..), checkpoint) in &self.0 {
             let committed = offsets
                 .get_mut(key)

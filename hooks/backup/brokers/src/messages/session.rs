@@ -1,4 +1,5 @@
-//! At each tick, compares the recorded logs with the masters, samples their tables, and chooses the brokers that the taps follow.
+//! The work of one recorder tick: compares the recorded commit logs with the masters, samples the
+//! masters' tables, and chooses the broker from which each log is read.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -11,67 +12,79 @@ use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::anchor::Anchor;
-use super::format::{Coverage, Ends, SKEW, Sample};
-use super::survey::{Brokers, Member, Site, unavailable};
+use super::anchor::MessageAnchor;
+use super::format::{Coverage, QueueEndsByTopic, SKEW, Sample};
+use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
-use super::tap::{Source, Tap};
-use super::watch::{Interval, Watch};
+use super::tap::{CommitLogTap, ReplicationSource};
+use super::watch::{DeletionWatcher, SampleInterval};
 use crate::block_on;
 
-/// How long the taps may take to reach what the masters had at the start of a tick.
+/// How long a tick waits for the recording to reach the offsets that the masters had when the tick
+/// began.
 const CATCH_UP: Duration = Duration::from_secs(1);
-/// A restore reads every segment since the oldest retained message. A quiet log that is spread over this many, with fewer bytes in each,
-/// is copied again, so that they can be deleted.
+/// A restore reads every segment since the oldest retained message. If a commit log is spread over
+/// this many segments, with fewer than `SCATTERED_BYTES` in each on average, it is copied again so
+/// that the old segments can be deleted.
 const SCATTERED_SEGMENTS: u64 = 100_000;
 const SCATTERED_BYTES: u64 = 32 << 10;
 
-/// What a process knows about one broker group.
-pub(super) struct Group {
-    pub tap: Tap,
-    /// The sum of the samples that it has written, and the time of the last.
+/// The recorder's in-memory state for one broker group.
+pub(super) struct GroupState {
+    pub tap: CommitLogTap,
+    /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, Sample)>>,
-    /// The anchors of earlier ticks that no master has confirmed yet.
-    unverified: Mutex<Vec<Anchor>>,
-    verified: Mutex<Option<Anchor>>,
+    /// The last recorded message of each earlier tick, until a master confirms that it has the
+    /// message.
+    unverified: Mutex<Vec<MessageAnchor>>,
+    verified: Mutex<Option<MessageAnchor>>,
     /// The brokers that responded at the last tick.
-    members: Mutex<Vec<Member>>,
-    /// The master of the last sample.
-    sampled: Mutex<Option<Sampled>>,
+    members: Mutex<Vec<BrokerStatus>>,
+    /// The master from which the last sample was read.
+    sampled: Mutex<Option<SampledMaster>>,
 }
 
-struct Sampled {
+struct SampledMaster {
     address: String,
     boot: u64,
-    /// Whether a tick has found no master since. On 5.x, a change of settings looks like a restart too.
+    /// Whether a tick has found no master since the sample. The boot time alone does not prove a
+    /// restart, because on RocketMQ 5 a change of settings looks like one.
     was_down: bool,
 }
 
-pub(super) struct Session<'a> {
+/// The state that the recorder's threads share while they write one chain.
+pub(super) struct RecorderSession<'a> {
     pub writer: &'a Writer<'a>,
-    pub site: &'a dyn Site,
-    /// By number. A removed group stays, so that its number can return.
-    pub groups: Mutex<Vec<Arc<Group>>>,
+    pub site: &'a dyn BrokerDiscovery,
+    /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
+    /// its number.
+    pub groups: Mutex<Vec<Arc<GroupState>>>,
 }
 
-/// Makes the frames so far belong to an earlier copy of a group's log.
-fn start_over(state: &mut State, group: usize) {
+/// Starts a new copy of a group's commit log. Restores from later bases ignore the group's earlier
+/// frames.
+fn restart_log_copy(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
     log.since = state.head.last_frame;
     (state.head.logs_mut()[group], state.head.cursors[group]) = (log, Cursor::default());
 }
 
-impl Session<'_> {
-    /// Returns whether the chain has every message from before this call. `start` runs the tap of a new group.
-    pub fn confirm(&self, control: &Control, start: &mut dyn FnMut(Arc<Group>)) -> Result<bool> {
+impl RecorderSession<'_> {
+    /// Runs one tick, and returns whether the recording has every message stored before this call.
+    /// `start` spawns the log reader of a new broker group.
+    pub fn confirm(
+        &self,
+        control: &Control,
+        start: &mut dyn FnMut(Arc<GroupState>),
+    ) -> Result<bool> {
         let (time, brokers) = (now(), self.site.brokers()?);
-        let groups = self.follow_scaling(brokers.groups.len(), start);
+        let groups = self.sync_group_count(brokers.groups.len(), start);
         self.writer.queue.state().head.until = time;
         let examined = groups
             .iter()
             .enumerate()
-            .map(|(number, group)| self.examine(&brokers, number, group));
+            .map(|(number, group)| self.verify_and_sample(&brokers, number, group));
         let goals: Vec<_> = block_on(async { join_all(examined).await.into_iter().collect() })?;
         let Some(goals) = goals.into_iter().collect::<Option<Vec<u64>>>() else {
             return Ok(false);
@@ -109,18 +122,23 @@ impl Session<'_> {
         Ok(true)
     }
 
-    /// Returns the current groups. Scaling adds and removes those with the highest numbers.
-    fn follow_scaling(&self, count: usize, start: &mut dyn FnMut(Arc<Group>)) -> Vec<Arc<Group>> {
+    /// Adds and removes broker groups to match `count`, and returns the current groups. Scaling
+    /// always affects the highest group numbers.
+    fn sync_group_count(
+        &self,
+        count: usize,
+        start: &mut dyn FnMut(Arc<GroupState>),
+    ) -> Vec<Arc<GroupState>> {
         let (mut groups, state) = (locked(&self.groups), &mut *self.writer.queue.state());
         for number in 0..count.max(state.head.cursors.len()) {
             if number == state.head.cursors.len() {
                 state.head.cursors.push(Cursor::default());
                 state.head.logs_mut().push(LogIndex::default());
-                start_over(state, number);
+                restart_log_copy(state, number);
             }
             if number == groups.len() {
-                let group = Arc::new(Group {
-                    tap: Tap::new(number),
+                let group = Arc::new(GroupState {
+                    tap: CommitLogTap::new(number),
                     sample: Mutex::default(),
                     unverified: Mutex::default(),
                     verified: Mutex::default(),
@@ -131,7 +149,7 @@ impl Session<'_> {
                 start(group);
             }
             match (state.head.logs()[number].is_removed, number < count) {
-                (true, true) => start_over(state, number),
+                (true, true) => restart_log_copy(state, number),
                 (false, false) => {
                     Sample {
                         is_removed: true,
@@ -144,7 +162,7 @@ impl Session<'_> {
                     locked(&groups[number].tap.link).source = None;
                     locked(&groups[number].unverified).clear();
                     *locked(&groups[number].sample) = None;
-                    *locked(&groups[number].tap.watch) = Watch::default();
+                    *locked(&groups[number].tap.watch) = DeletionWatcher::default();
                 }
                 _ => {}
             }
@@ -152,15 +170,16 @@ impl Session<'_> {
         groups[..count].to_vec()
     }
 
-    /// Returns where the master's log ends, if its tables were sampled.
-    async fn examine(
+    /// Verifies and samples one broker group. Returns the end offset of its master's commit log, or
+    /// `None` if no sample was recorded.
+    async fn verify_and_sample(
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
+        group: &GroupState,
     ) -> Result<Option<u64>> {
         let cursor = self.writer.queue.state().head.cursors[number].clone();
-        let anchor = Anchor(cursor.id.clone());
+        let anchor = MessageAnchor(cursor.id.clone());
         if locked(&group.verified).as_ref() != Some(&anchor)
             && locked(&group.unverified).last() != Some(&anchor)
         {
@@ -169,7 +188,7 @@ impl Session<'_> {
         let earlier = std::mem::take(&mut *locked(&group.members));
         let members = brokers.members_since(number, &earlier).await;
         *locked(&group.members) = members.iter().flatten().cloned().collect();
-        let master = Member::master(&members, number);
+        let master = BrokerStatus::master(&members, number);
         if let Ok(master) = master {
             if let Some(setting) = master.unsupported_setting() {
                 let why =
@@ -197,32 +216,35 @@ impl Session<'_> {
             *locked(&group.verified) = Some(anchor);
             self.start_copy(number, group, &members, master);
         }
-        let offered = self.offer(number, group, &members, master.as_ref().ok().copied());
+        let offered = self.choose_source(number, group, &members, master.as_ref().ok().copied());
         if let Some(sampled) = locked(&group.sampled).as_mut() {
             sampled.was_down |= master.is_err();
         }
         if master.is_err() || locked(&group.tap.link).failure.is_some() {
-            // The master may return with another log that is longer, as after a restore. The tap cannot continue that.
+            // The master may come back with a different, longer log, for example after a restore.
+            // The recording cannot continue from such a log, so verify it again.
             *locked(&group.verified) = None;
         }
         let master = master?;
         let has_room = self.writer.queue.has_room();
         if !has_room {
-            // Topics can change unseen meanwhile, so a restart no longer explains the next table.
+            // While the buffer is full, topics can change without being sampled. A restart then no
+            // longer explains the changes in the next topic table.
             *locked(&group.sampled) = None;
         }
         let is_sampled = has_room && self.sample(brokers, number, group, master).await?;
         offered.map(|()| is_sampled.then_some(master.log.end))
     }
 
-    /// How a master's log differs from the recorded one, which ended at `cursor` before the master was asked.
+    /// Returns why the master's commit log does not continue the recording, or `None` if it does.
+    /// `cursor` is the end of the recording before the master was queried.
     async fn discontinuity(
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
+        group: &GroupState,
         cursor: &Cursor,
-        master: &Member,
+        master: &BrokerStatus,
     ) -> Result<Option<&'static str>> {
         const LOST: &str = "lacks messages that were recorded, after an asynchronous failover, a power loss or a lost volume";
         let (mut has_lost, anchors) = (
@@ -239,7 +261,8 @@ impl Session<'_> {
             }
         }
         locked(&group.unverified).clear();
-        // A restore replaces the messages of `helm test`, and no others.
+        // A restore only ever overwrites the messages of `helm test`, so losing other messages is
+        // not a restore.
         let had_only_tests = has_lost
             && cursor.offset <= MAX_TEST_BYTES
             && locked(&group.tap.watch).has_only_tests();
@@ -253,19 +276,21 @@ impl Session<'_> {
         Ok(is_restored.then_some(RESTORED).or(has_lost.then_some(LOST)))
     }
 
-    /// Sets the offset at which the copy of a log starts, unless it has started and is not scattered.
+    /// Sets the offset at which the recording of a commit log starts. A copy that has already
+    /// started is left alone, unless it is spread over too many segments.
     fn start_copy(
         &self,
         number: usize,
-        group: &Group,
-        members: &[Result<Member>],
-        master: &Member,
+        group: &GroupState,
+        members: &[Result<BrokerStatus>],
+        master: &BrokerStatus,
     ) {
         let whole = members
             .iter()
             .flatten()
-            .filter(|it| it.may_be_followed() && it.is_whole(master));
-        // The latest start, so that the tap can move between these brokers.
+            .filter(|it| it.may_be_followed() && it.has_all_retained_messages(master));
+        // Use the highest start offset, so that the recorder can switch between any of these
+        // brokers.
         let Some(start) = whole.map(|it| it.log.start.max(master.log.start)).max() else {
             return;
         };
@@ -284,20 +309,21 @@ impl Session<'_> {
                 return;
             }
             locked(&group.tap.link).source = None;
-            start_over(state, number);
+            restart_log_copy(state, number);
         }
         let segment = state.head.segments;
         state.head.logs_mut()[number].marks = vec![(start, segment)];
         state.head.cursors[number].offset = start;
     }
 
-    /// Chooses the broker that a tap follows: a replica if one keeps up, and otherwise a master that may be followed.
-    fn offer(
+    /// Chooses the broker from which the commit log is read. Prefers a replica that keeps up, and
+    /// otherwise uses the master if it would not count the recorder as a replica.
+    fn choose_source(
         &self,
         number: usize,
-        group: &Group,
-        members: &[Result<Member>],
-        master: Option<&Member>,
+        group: &GroupState,
+        members: &[Result<BrokerStatus>],
+        master: Option<&BrokerStatus>,
     ) -> Result<()> {
         let state = self.writer.queue.state();
         let (cursor, has_started) = (
@@ -305,26 +331,28 @@ impl Session<'_> {
             !state.head.logs()[number].marks.is_empty(),
         );
         drop(state);
-        let from = Anchor(cursor.id).position().unwrap_or(cursor.offset);
+        let from = MessageAnchor(cursor.id).position().unwrap_or(cursor.offset);
         let earlier_end = locked(&group.sample)
             .as_ref()
             .map_or(0, |(_, sample)| sample.end);
         let mut link = locked(&group.tap.link);
-        let usable = members.iter().flatten().filter(|it| {
-            has_started && it.may_be_followed() && (it.log.start..it.log.end).contains(&from)
+        let usable = members.iter().flatten().filter(|member| {
+            has_started
+                && member.may_be_followed()
+                && (member.log.start..member.log.end).contains(&from)
         });
-        let best = usable.min_by_key(|it| {
-            let address = Some(it.ha_address());
+        let best = usable.min_by_key(|member| {
+            let address = Some(member.ha_address());
             let has_failed = link.failure.as_ref().map(|(address, _)| address) == address.as_ref();
             let is_current = link.source.as_ref().map(|source| &source.address) == address.as_ref();
             (
                 has_failed,
-                it.log.end < earlier_end,
-                it.is_master(),
+                member.log.end < earlier_end,
+                member.is_master(),
                 !is_current,
             )
         });
-        link.source = best.map(|it| Source {
+        link.source = best.map(|it| ReplicationSource {
             address: it.ha_address(),
             has_controllers: it.has_controllers(),
             awaits_confirmation: it.has_controllers() && members.len() > 2,
@@ -349,13 +377,14 @@ impl Session<'_> {
         }
     }
 
-    /// Appends what has changed in a master's tables. Returns `false` if it has restarted meanwhile.
+    /// Records a sample with the master's changed tables. Returns `false` if the master restarted
+    /// meanwhile, or the sample could not be appended.
     async fn sample(
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &Group,
-        master: &Member,
+        group: &GroupState,
+        master: &BrokerStatus,
     ) -> Result<bool> {
         let tables = brokers.tables(master).await?;
         let recorded = self.writer.queue.state().head.cursors[number].offset;
@@ -370,11 +399,11 @@ impl Session<'_> {
             Some(it)
                 if it.address == master.address && it.was_down && it.boot != master.log.boot =>
             {
-                Interval::Restart
+                SampleInterval::Restart
             }
-            _ if is_behind => Interval::Behind,
-            Some(it) if it.address != master.address => Interval::Failover,
-            _ => Interval::Ordinary,
+            _ if is_behind => SampleInterval::Behind,
+            Some(it) if it.address != master.address => SampleInterval::Failover,
+            _ => SampleInterval::Ordinary,
         };
         let mut sample = Sample {
             start: master.log.start,
@@ -385,8 +414,10 @@ impl Session<'_> {
             tables: changes,
             ..Sample::default()
         };
-        let read = async |ends: &mut Ends| brokers.read_ends(&master.address, ends).await;
-        let findings = Watch::probe(&group.tap.watch, interval, read, &tables, &mut sample).await?;
+        let read =
+            async |ends: &mut QueueEndsByTopic| brokers.read_ends(&master.address, ends).await;
+        let findings =
+            DeletionWatcher::probe(&group.tap.watch, interval, read, &tables, &mut sample).await?;
         let log = brokers
             .log(&master.address, master.version, Some(&master.log))
             .await?;
@@ -404,7 +435,7 @@ impl Session<'_> {
         sample.deleted.clear();
         sample.probes.clear();
         sample.coverage = Coverage::Unknown;
-        *locked(&group.sampled) = Some(Sampled {
+        *locked(&group.sampled) = Some(SampledMaster {
             address: master.address.clone(),
             boot: log.boot,
             was_down: false,

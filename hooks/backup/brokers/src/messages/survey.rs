@@ -1,4 +1,5 @@
-//! Asks the brokers for their roles and logs, and decides which of them a recorder may follow.
+//! Queries the brokers for their roles and commit logs, and decides from which of them the recorder
+//! may replicate.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -13,51 +14,54 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq::recording::is_recordable;
 use midships_operations_rocketmq::view::{BrokerSettings, ID_SETTING};
 
-use super::format::Ends;
+use super::format::QueueEndsByTopic;
 use super::tables::{RETENTION, Tables};
 
 /// How many queues are read concurrently.
 const AT_ONCE: usize = 16;
-/// The bytes per second that are spent on finding the start of a replica's log, which transfers its oldest message.
+/// The bandwidth budget, in bytes per second, for finding the start of a replica's commit log. Each
+/// lookup transfers the replica's oldest message.
 const START_BUDGET: u64 = 32 << 10;
 
-/// Where a recorder finds the brokers. It asks at each tick, so that it follows scaling and new credentials.
-pub trait Site: Sync {
-    /// The brokers.
+/// Provides the recorder with the brokers and accounts of a release. The recorder calls it at each
+/// tick, so that it picks up scaling and new credentials.
+pub trait BrokerDiscovery: Sync {
+    /// Returns the current broker addresses, and a client for them.
     ///
     /// # Errors
-    /// When their credentials are unreadable.
+    /// When the credentials cannot be read.
     fn brokers(&self) -> Result<Brokers>;
 
-    /// See [`crate::rocketmq::Rocketmq::export_accounts`]. `None` for brokers that belong to no release.
+    /// Returns the document of [`crate::rocketmq::Rocketmq::export_accounts`], or `None` for
+    /// brokers that belong to no release.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// When the accounts cannot be read.
     fn accounts(&self) -> Result<Option<String>>;
 }
 
-/// The brokers of a release.
+/// The addresses of a release's brokers, and a client to query them.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Brokers {
-    /// A client with their credentials and TLS settings.
+    /// A client with the brokers' credentials and TLS settings.
     pub client: Client,
-    /// The addresses of each group.
+    /// The broker addresses, indexed by group number.
     pub groups: Vec<Vec<String>>,
 }
 
-/// A broker that has responded.
+/// One broker of a group, with the version, settings and commit log extent that it reported.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Member {
-    /// Its address.
+pub struct BrokerStatus {
+    /// The `HOST:PORT` at which the broker was queried.
     pub address: String,
-    /// Its version.
+    /// The RocketMQ version that the broker runs.
     pub version: ProductVersion,
-    /// The extent of its commit log.
+    /// The first and last offsets of the broker's commit log.
     pub log: CommitLog,
     pub(super) settings: BTreeMap<String, String>,
-    /// Until when the start of its log is reused.
+    /// When the cached start offset of the commit log has to be queried again.
     start_expires: Option<Instant>,
 }
 
@@ -76,7 +80,7 @@ pub(super) fn hours(text: &str) -> Option<Duration> {
 }
 
 impl Brokers {
-    /// The brokers at these addresses.
+    /// Combines a client with the broker addresses of each group.
     #[must_use]
     pub fn new(client: Client, groups: Vec<Vec<String>>) -> Self {
         Self { client, groups }
@@ -89,7 +93,9 @@ impl Brokers {
             .map_err(|error| unavailable(address, &error))
     }
 
-    /// The start of a `recent` report may be reused. On 5.x, the runtime information walks the whole timer wheel, so it is avoided.
+    /// Queries the extent of a broker's commit log, possibly reusing the start offset in `recent`.
+    /// On RocketMQ 5 this avoids the runtime information request, which walks the whole timer
+    /// wheel.
     pub(super) async fn log(
         &self,
         address: &str,
@@ -113,23 +119,24 @@ impl Brokers {
         })
     }
 
-    async fn member(&self, address: &str, earlier: &[Member]) -> Result<Member> {
+    async fn member(&self, address: &str, earlier: &[BrokerStatus]) -> Result<BrokerStatus> {
         let Answer { version, reply } = self.call(address, Request::BrokerConfiguration).await?;
         let settings = match reply {
             Reply::Configuration(settings) => settings,
             _ => BTreeMap::new(),
         };
-        // The master's start decides which messages have expired, so it is always current.
+        // Never use a cached start offset for the master, because it determines which messages have
+        // expired.
         let is_master = settings.get(ID_SETTING).is_some_and(|id| id == "0");
-        let recent = earlier.iter().find(|it| {
-            !is_master && it.address == address && it.start_expires > Some(Instant::now())
+        let recent = earlier.iter().find(|member| {
+            !is_master && member.address == address && member.start_expires > Some(Instant::now())
         });
         let log = self.log(address, version, recent.map(|it| &it.log)).await?;
         let start_expires = match log.transferred {
             0 => recent.and_then(|it| it.start_expires),
             bytes => Some(Instant::now() + Duration::from_secs(bytes / START_BUDGET)),
         };
-        Ok(Member {
+        Ok(BrokerStatus {
             address: address.to_owned(),
             version,
             log,
@@ -138,17 +145,18 @@ impl Brokers {
         })
     }
 
-    /// Each broker of a group, or why it did not respond.
-    pub async fn members(&self, group: usize) -> Vec<Result<Member>> {
+    /// Queries every broker of a group. A broker that does not respond yields an error entry.
+    pub async fn members(&self, group: usize) -> Vec<Result<BrokerStatus>> {
         self.members_since(group, &[]).await
     }
 
-    /// The same, with less work for the brokers that have responded `earlier`.
+    /// Like [`Self::members`], but reuses recent log start offsets from `earlier` to reduce the
+    /// load on the brokers.
     pub(super) async fn members_since(
         &self,
         group: usize,
-        earlier: &[Member],
-    ) -> Vec<Result<Member>> {
+        earlier: &[BrokerStatus],
+    ) -> Vec<Result<BrokerStatus>> {
         join_all(
             self.groups[group]
                 .iter()
@@ -157,11 +165,11 @@ impl Brokers {
         .await
     }
 
-    /// The tables of a master.
+    /// Reads a master's topics, consumer groups, offsets and delivery progress.
     ///
     /// # Errors
-    /// When it does not respond.
-    pub async fn tables(&self, master: &Member) -> Result<Tables> {
+    /// When the master does not respond.
+    pub async fn tables(&self, master: &BrokerStatus) -> Result<Tables> {
         let tables = Tables::read(
             &self.client,
             &master.address,
@@ -184,8 +192,8 @@ impl Brokers {
         end.map_err(|error| unavailable(address, &error))
     }
 
-    /// Sets each entry to the end of its queue.
-    pub(super) async fn read_ends(&self, address: &str, ends: &mut Ends) -> Result<()> {
+    /// Overwrites each entry of `ends` with the end offset that the broker reports for that queue.
+    pub(super) async fn read_ends(&self, address: &str, ends: &mut QueueEndsByTopic) -> Result<()> {
         let queues = ends.iter_mut().flat_map(|(topic, queues)| {
             queues
                 .iter_mut()
@@ -200,11 +208,11 @@ impl Brokers {
     }
 }
 
-impl Member {
-    /// The only master among the members of a group.
+impl BrokerStatus {
+    /// Returns the master among the brokers of a group.
     ///
     /// # Errors
-    /// When none has responded, or an election is under way.
+    /// When no master has responded, or an election is in progress.
     pub fn master(members: &[Result<Self>], group: usize) -> Result<&Self> {
         let mut masters = members.iter().flatten().filter(|member| member.is_master());
         match (
@@ -234,7 +242,7 @@ impl Member {
         self.setting("enableControllerMode") == "true"
     }
 
-    /// The size of its commit log files.
+    /// Returns the size of the broker's commit log files in bytes, or 0 if it is unknown.
     #[must_use]
     pub fn file_size(&self) -> u64 {
         let size = |key| self.setting(key).parse().ok();
@@ -243,13 +251,14 @@ impl Member {
             .unwrap_or(0)
     }
 
-    /// How long it keeps a commit log file.
+    /// Returns how long the broker keeps a commit log file (`fileReservedTime`).
     #[must_use]
     pub fn retention(&self) -> Option<Duration> {
         hours(self.setting(RETENTION))
     }
 
-    /// A setting with which its commit log is not all of its messages and their progress, as `KEY=VALUE`.
+    /// Returns a broker setting, as `KEY=VALUE`, that keeps messages or delivery progress where the
+    /// recorder cannot read them.
     #[must_use]
     pub fn unsupported_setting(&self) -> Option<String> {
         let (key, value) = self
@@ -264,7 +273,8 @@ impl Member {
         format!("{host}:{}", self.setting("haListenPort"))
     }
 
-    /// Without controllers, a synchronous master takes any follower for a replica.
+    /// Whether the recorder may replicate from this broker. Without controllers, a synchronous
+    /// master would count the recorder as a replica.
     pub(super) fn may_be_followed(&self) -> bool {
         let settings = BrokerSettings {
             version: self.version,
@@ -273,8 +283,9 @@ impl Member {
         self.has_controllers() || !self.is_master() || !settings.waits_for_replicas()
     }
 
-    /// Whether it has every message of its master that has not expired. Brokers delete expired files independently of each other.
-    pub(super) fn is_whole(&self, master: &Self) -> bool {
+    /// Whether this broker has every unexpired message of `master`. Start offsets alone do not show
+    /// that, because brokers delete expired files independently.
+    pub(super) fn has_all_retained_messages(&self, master: &Self) -> bool {
         let retention = self.retention().unwrap_or(Duration::MAX);
         self.log
             .retained_start(retention, now().unsigned_abs() / 1_000)
@@ -299,11 +310,11 @@ mod tests {
                 ("brokerRole", role),
                 ("enableControllerMode", has_controllers),
             ];
-            let member = Member {
+            let member = BrokerStatus {
                 settings: settings
                     .map(|(key, value)| (key.to_owned(), value.to_owned()))
                     .into(),
-                ..Member::default()
+                ..BrokerStatus::default()
             };
             assert_eq!(member.may_be_followed(), expected, "{settings:?}");
         }

@@ -14,17 +14,20 @@ pub(super) const GROUPS: &str = "subscriptionGroup.json";
 pub(super) const OFFSETS: &str = "consumerOffset.json";
 const DELAYS: &str = "delayOffset.json";
 const MODES: &str = "messageRequestMode.json";
-/// Not a file: a [`TimerProgress`].
+/// The key of the [`TimerProgress`] table. Unlike the other tables, it is not a broker file.
 pub(super) const TIMERS: &str = "timers";
-/// Not a file: the values of [`MEANINGFUL`] and [`RETENTION`]. Recordings of 0.5.0 lack it.
+/// The key of the table with the [`SCHEDULING_SETTINGS`] and [`RETENTION`] settings, which is not a broker
+/// file. Recordings made by version 0.5.0 lack it.
 pub(super) const SETTINGS: &str = "settings";
-/// The settings without which a broker delivers a stored message at another time, or never.
-pub(super) const MEANINGFUL: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
+/// The broker settings that must match the recording. Otherwise scheduled messages are delivered at
+/// the wrong time, or never.
+pub(super) const SCHEDULING_SETTINGS: [&str; 2] = [DELAY_LEVELS, TIMER_WHEEL];
 pub(super) const DELAY_LEVELS: &str = "messageDelayLevel";
 pub(super) const TIMER_WHEEL: &str = "timerWheelEnable";
 pub(super) const RETENTION: &str = "fileReservedTime";
 
-/// The request code of each table. Topics come last, so that they include those that the offsets name.
+/// The request code of each table. Topics are read last, so that they include every topic that the
+/// offsets refer to.
 const REQUESTS: [(&str, i32); 6] = [
     (OFFSETS, 43),
     (DELAYS, 45),
@@ -35,15 +38,15 @@ const REQUESTS: [(&str, i32); 6] = [
 ];
 
 /// Consumer offsets by `TOPIC@GROUP` and queue ID.
-pub(super) type Offsets = BTreeMap<String, BTreeMap<u32, i64>>;
+pub(super) type ConsumerOffsets = BTreeMap<String, BTreeMap<u32, i64>>;
 
 /// How far a master has delivered timer messages.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct TimerProgress {
-    /// It has scheduled those before this offset of their queue.
+    /// The master has scheduled the timer messages before this offset of the timer queue.
     pub offset: u64,
-    /// Of those, it has delivered all that were due before this time.
+    /// The master has delivered all scheduled messages that were due before this time.
     pub time: i64,
 }
 
@@ -76,7 +79,7 @@ impl Tables {
         version: ProductVersion,
         settings: &BTreeMap<String, String>,
     ) -> std::result::Result<Self, CallError> {
-        let keys = MEANINGFUL.into_iter().chain([RETENTION]);
+        let keys = SCHEDULING_SETTINGS.into_iter().chain([RETENTION]);
         let recorded: BTreeMap<_, _> = keys.filter_map(|key| settings.get_key_value(key)).collect();
         let mut tables = BTreeMap::from([(SETTINGS.to_owned(), json!(recorded).to_string())]);
         for (name, code) in REQUESTS {
@@ -113,7 +116,7 @@ impl Tables {
         )
     }
 
-    /// A table as standard JSON; `null` if it is absent.
+    /// Parses a table into standard JSON. Returns `null` if the table is absent.
     pub(super) fn json(&self, name: &str) -> Result<Value> {
         let Some(text) = self.0.get(name) else {
             return Ok(Value::Null);
@@ -137,10 +140,10 @@ impl Tables {
         }
     }
 
-    pub(super) fn offsets(&self) -> Result<Offsets> {
+    pub(super) fn offsets(&self) -> Result<ConsumerOffsets> {
         match self.json(OFFSETS)?.get("offsetTable") {
-            Some(table) => Offsets::deserialize(table).map_err(|_| invalid(OFFSETS)),
-            None => Ok(Offsets::new()),
+            Some(table) => ConsumerOffsets::deserialize(table).map_err(|_| invalid(OFFSETS)),
+            None => Ok(ConsumerOffsets::new()),
         }
     }
 
@@ -149,7 +152,8 @@ impl Tables {
         Ok(progress.map_err(|_| invalid(TIMERS))?.unwrap_or_default())
     }
 
-    /// The recorded settings. Only a broker with a timer wheel reports its progress, which older recordings have too.
+    /// Returns the recorded broker settings. Older recordings have none, but recorded timer
+    /// progress implies that the timer wheel was enabled.
     pub(super) fn settings(&self) -> Result<BTreeMap<String, String>> {
         let settings = Option::<BTreeMap<_, _>>::deserialize(self.json(SETTINGS)?);
         let mut settings = settings.map_err(|_| invalid(SETTINGS))?.unwrap_or_default();
@@ -161,13 +165,13 @@ impl Tables {
         Ok(settings)
     }
 
-    /// The next offset to deliver of each delay level.
+    /// Returns the next offset to deliver, by delay level.
     pub(super) fn delay_progress(&self) -> Result<BTreeMap<u32, u64>> {
         let table = Option::deserialize(&self.json(DELAYS)?["offsetTable"]);
         Ok(table.map_err(|_| invalid(DELAYS))?.unwrap_or_default())
     }
 
-    /// The files that a restore does not change.
+    /// Returns the tables that a restore writes back exactly as recorded.
     pub(super) fn unchanged_files(&self) -> impl Iterator<Item = (&'static str, String)> {
         [DELAYS, MODES]
             .into_iter()
@@ -176,7 +180,7 @@ impl Tables {
 }
 
 /// The text of `consumerOffset.json`, with the unquoted queue IDs that brokers write.
-pub(super) fn offsets_file(offsets: &Offsets) -> String {
+pub(super) fn offsets_file(offsets: &ConsumerOffsets) -> String {
     let entry = |(id, offset): (&u32, &i64)| {
         (
             Key::Integer((*id).into()),

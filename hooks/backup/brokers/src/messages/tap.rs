@@ -1,4 +1,5 @@
-//! Reads one group's commit log from the broker that the session offers.
+//! Streams one broker group's commit log into the recording, from the broker that the `session`
+//! module has chosen.
 
 use std::io;
 use std::sync::Mutex;
@@ -11,51 +12,57 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::follower::Follower;
 
-use super::anchor::Anchor;
-use super::watch::Watch;
+use super::anchor::MessageAnchor;
+use super::watch::DeletionWatcher;
 
 const POLL: Duration = Duration::from_millis(50);
-/// Collects small messages into one frame.
+/// The pause between reads, so that small messages are batched into one frame.
 const BATCH: Duration = Duration::from_millis(20);
-/// How long a connection waits for room in the buffer. A broker cannot delete a file that it is sending.
+/// How long a connection waits for buffer space before it disconnects. A broker cannot delete a
+/// file while it is sending that file.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// The most bytes that wait for their confirmation by the other replicas.
+/// The maximum number of bytes that are held back until the other replicas confirm them.
 const MAX_UNCONFIRMED: u64 = 8 << 20;
-/// The distance between the marks of a log, and their number.
+/// The minimum distance in bytes between marks, which map commit log offsets to segments.
+/// `MAX_MARKS` limits the number of marks.
 const MARK_DISTANCE: u64 = 16 << 20;
 const MAX_MARKS: usize = 128;
 
-/// A broker to follow.
+/// The broker from which a commit log is replicated.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct Source {
-    /// Its HA port.
+pub(super) struct ReplicationSource {
+    /// The `HOST:PORT` of the broker's replication (HA) listener.
     pub address: String,
     pub has_controllers: bool,
-    /// Whether another replica could be elected, and lack bytes that this broker has.
+    /// Whether to record only confirmed bytes, because a replica that lacks the others could be
+    /// elected master.
     pub awaits_confirmation: bool,
 }
 
+/// The broker that a tap should read from, and the tap's last connection failure.
 #[derive(Default)]
-pub(super) struct Link {
-    pub source: Option<Source>,
-    /// The address of the last source that failed, and why.
+pub(super) struct ReplicationLink {
+    pub source: Option<ReplicationSource>,
+    /// The address of the last broker whose connection failed, and the error message.
     pub failure: Option<(String, String)>,
 }
 
-pub(super) struct Tap {
+/// Streams one broker group's commit log into the recording, using RocketMQ's replication protocol.
+pub(super) struct CommitLogTap {
     group: usize,
-    pub link: Mutex<Link>,
-    pub watch: Mutex<Watch>,
+    pub link: Mutex<ReplicationLink>,
+    pub watch: Mutex<DeletionWatcher>,
 }
 
-/// The place in the chain at which a connection appends.
+/// The position at which a connection appends: `since` identifies the copy of the commit log, and
+/// `offset` is its end.
 #[derive(Eq, PartialEq)]
-struct Place {
+struct AppendPosition {
     since: i64,
     offset: u64,
 }
 
-impl Tap {
+impl CommitLogTap {
     pub fn new(group: usize) -> Self {
         Self {
             group,
@@ -64,14 +71,14 @@ impl Tap {
         }
     }
 
-    fn place(&self, state: &State) -> Place {
-        Place {
+    fn place(&self, state: &State) -> AppendPosition {
+        AppendPosition {
             since: state.head.logs()[self.group].since,
             offset: state.head.cursors[self.group].offset,
         }
     }
 
-    /// Reads until the chain ends or is closed.
+    /// Streams the commit log until the recording chain ends or is closed.
     pub fn run(&self, writer: &Writer) {
         let mut last = None;
         while writer.queue.state().is_recording() {
@@ -95,9 +102,9 @@ impl Tap {
                     );
                     writer.queue.state().end(&why);
                 }
-                // The next tick chooses again, because the role may have changed.
+                // The next tick chooses a broker again, because the roles may have changed.
                 Err(error) => {
-                    *locked(&self.link) = Link {
+                    *locked(&self.link) = ReplicationLink {
                         source: None,
                         failure: Some((source.address, error.to_string())),
                     }
@@ -106,17 +113,17 @@ impl Tap {
         }
     }
 
-    fn read(&self, queue: &Queue, source: &Source) -> io::Result<()> {
+    fn read(&self, queue: &Queue, source: &ReplicationSource) -> io::Result<()> {
         let state = queue.state();
         let (mut place, recorded) = (
             self.place(&state),
-            Anchor(state.head.cursors[self.group].id.clone()),
+            MessageAnchor(state.head.cursors[self.group].id.clone()),
         );
         drop(state);
         let mut log = Splitter::new(recorded.position().unwrap_or(place.offset));
         let mut follower = Follower::connect(&source.address, source.has_controllers, &mut log)?;
         let (mut expected, mut batch) = (recorded.position().map(|_| recorded), Vec::new());
-        while locked(&self.link).source.as_ref() == Some(source) && await_room(queue) {
+        while locked(&self.link).source.as_ref() == Some(source) && await_buffer_space(queue) {
             let count = follower.receive(&mut log)?;
             let is_waiting =
                 source.awaits_confirmation && log.end() - log.position() < MAX_UNCONFIRMED;
@@ -131,7 +138,7 @@ impl Tap {
             {
                 if expected
                     .take()
-                    .is_some_and(|anchor| record.as_ref().map(Anchor::of) != Some(anchor))
+                    .is_some_and(|anchor| record.as_ref().map(MessageAnchor::of) != Some(anchor))
                 {
                     return Err(io::Error::other(
                         "its commit log differs from the recorded one",
@@ -151,7 +158,7 @@ impl Tap {
             }
             drop(watch);
             let anchor =
-                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(Anchor::of));
+                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(MessageAnchor::of));
             if !self.append(&mut queue.state(), &mut place, &batch, anchor) {
                 break;
             }
@@ -164,13 +171,14 @@ impl Tap {
         Ok(())
     }
 
-    /// Appends whole records. Returns `false` if the chain has ended, or the group's copy has started over.
+    /// Appends whole records to the recording. Returns `false` if the chain has ended, or a new
+    /// copy of the group's log has started.
     fn append(
         &self,
         state: &mut State,
-        place: &mut Place,
+        place: &mut AppendPosition,
         records: &[u8],
-        anchor: Option<Anchor>,
+        anchor: Option<MessageAnchor>,
     ) -> bool {
         if self.place(state) != *place || !state.is_recording() {
             return false;
@@ -184,7 +192,7 @@ impl Tap {
             marks.push((place.offset, segment));
         }
         if marks.len() > MAX_MARKS {
-            // The mark whose neighbors are closest goes, which keeps the others evenly spaced.
+            // Remove the mark whose neighbors are closest, which keeps the others evenly spaced.
             let densest =
                 (1..MAX_MARKS).min_by_key(|index| marks[index + 1].0 - marks[index - 1].0);
             marks.remove(densest.unwrap_or(1));
@@ -204,14 +212,14 @@ impl Tap {
         }
         let cursor = &mut state.head.cursors[self.group];
         cursor.offset = place.offset;
-        if let Some(Anchor(id)) = anchor {
+        if let Some(MessageAnchor(id)) = anchor {
             cursor.id = id;
         }
         true
     }
 }
 
-fn await_room(queue: &Queue) -> bool {
+fn await_buffer_space(queue: &Queue) -> bool {
     let began = Instant::now();
     while !queue.has_room() {
         if began.elapsed() > PATIENCE {

@@ -1,4 +1,5 @@
-//! Checks the brokers that receive a restore: that they have had no client, and afterwards that they serve what was restored.
+//! Checks the target brokers of a restore: beforehand, that they have no client messages, and
+//! afterwards, that they serve the restored messages.
 
 use std::collections::BTreeSet;
 
@@ -7,15 +8,19 @@ use midships_backup::continuous::recorder::MAX_TEST_BYTES;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::is_temporary;
 
-use super::anchor::Anchor;
-use super::format::Ends;
+use super::anchor::MessageAnchor;
+use super::format::QueueEndsByTopic;
 use super::group::GroupPlan;
-use super::log_copy::Ledger;
-use super::survey::{Brokers, Member, unavailable};
+use super::log_copy::MessageCounts;
+use super::survey::{BrokerStatus, Brokers, unavailable};
 
 impl Brokers {
-    /// The anchors of a broker's messages, unless a client has sent one.
-    pub(super) async fn test_messages(&self, member: &Member) -> Result<Option<BTreeSet<String>>> {
+    /// Returns the anchors of the broker's messages if all came from `helm test`, and otherwise
+    /// `None`.
+    pub(super) async fn test_messages(
+        &self,
+        member: &BrokerStatus,
+    ) -> Result<Option<BTreeSet<String>>> {
         if member.log.start > 0 || member.log.end > MAX_TEST_BYTES {
             return Ok(None);
         }
@@ -25,7 +30,7 @@ impl Brokers {
             let bytes = bytes.map_err(|error| unavailable(&member.address, &error))?;
             match Record::parse(&bytes) {
                 Some(record) if record.log_offset == position && is_temporary(&record.topic) => {
-                    anchors.insert(Anchor::of(&record).0)
+                    anchors.insert(MessageAnchor::of(&record).0)
                 }
                 _ => return Ok(None),
             };
@@ -37,13 +42,14 @@ impl Brokers {
     /// Whether a broker has had no messages other than those of `helm test`.
     ///
     /// # Errors
-    /// When it does not respond.
-    pub async fn is_unused(&self, member: &Member) -> Result<bool> {
+    /// When the broker does not respond.
+    pub async fn is_unused(&self, member: &BrokerStatus) -> Result<bool> {
         Ok(self.test_messages(member).await?.is_some())
     }
 
-    /// Describes a queue of a broker that differs from the plan. With the `ledger` of an idle broker, each queue must have exactly its
-    /// restored messages. Without one it may have more, because a master delivers scheduled messages.
+    /// Compares a restored broker with the plan, and describes the first queue that differs. Pass a
+    /// `ledger` for an idle broker: each queue must then have exactly its restored messages.
+    /// Without a ledger, a queue may have more, because a master delivers scheduled messages.
     ///
     /// # Errors
     /// When the broker does not respond.
@@ -51,9 +57,9 @@ impl Brokers {
         &self,
         address: &str,
         plan: &GroupPlan,
-        ledger: Option<&Ledger>,
+        ledger: Option<&MessageCounts>,
     ) -> Result<Option<String>> {
-        let mut ends = Ends::new();
+        let mut ends = QueueEndsByTopic::new();
         for (topic, id) in plan.ends.keys() {
             ends.entry(topic.clone()).or_default().insert(*id, 0);
         }

@@ -1,4 +1,5 @@
-//! Notices when the queues of a master no longer have the recorded messages, and reads their ends as evidence for a restore.
+//! Detects when a master's queues no longer have the recorded messages, and records their end
+//! offsets. A restore uses these to tell deleted topics from lost queues.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
@@ -8,69 +9,74 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
-use super::format::{Coverage, Ends, QueueEnds, Sample, has_messages};
+use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample, has_messages};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
-/// For how many ticks a short queue is read again. A master indexes no message that a hung replica has not confirmed.
+/// For how many ticks a queue that is shorter than expected is probed again. It may only be
+/// lagging, because a master does not index messages that a hung replica has not confirmed.
 const TICKS: u32 = 100;
 
+/// The recorder's expectations and recent observations for one topic.
 #[derive(Default)]
-struct Watched {
-    /// The ends of its queues, according to the recorded messages and the last base.
+struct WatchedTopic {
+    /// The expected end offset of each queue, according to the recorded messages and the last base.
     expected: QueueEnds,
     /// The commit log offset of each queue's last recorded message.
     positions: HashMap<u32, u64>,
-    /// At how many more ticks it is probed.
+    /// The number of remaining ticks in which the topic's queues are probed.
     ticks: u32,
-    /// The last probe in the recording.
+    /// The queue end offsets that were last written to the recording.
     reported: Option<QueueEnds>,
-    /// Whether the topic table lacked it at that probe.
+    /// Whether the topic was missing from the topic table at the last probe.
     was_unlisted: bool,
 }
 
-impl Watched {
+impl WatchedTopic {
     fn is_short(&self, ends: &QueueEnds) -> bool {
         ends.iter()
             .any(|(id, end)| self.expected.get(id).is_some_and(|it| end < it))
     }
 }
 
-/// The topics of one broker group that have had messages.
+/// Tracks the topics of one broker group that have had messages, to detect deletions and lost
+/// queues.
 #[derive(Default)]
-pub(super) struct Watch {
-    topics: HashMap<String, Watched>,
+pub(super) struct DeletionWatcher {
+    topics: HashMap<String, WatchedTopic>,
     /// The last recorded topic table.
     table: Option<Arc<TopicTable>>,
-    /// Whether it knows the topics of all messages, including those that an earlier process has recorded.
+    /// Whether `topics` is complete, including the topics whose messages an earlier recorder
+    /// process recorded.
     has_learned: bool,
 }
 
-/// What has happened since the previous sample.
+/// The state of a broker group between the previous sample and this one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Interval {
+pub(super) enum SampleInterval {
     Ordinary,
-    /// The tap has not reached the end of that sample.
+    /// The recording has not reached the commit log offset of the previous sample.
     Behind,
     Restart,
     Failover,
 }
 
-/// What one tick has read. It counts only once its sample is in the recording.
-pub(super) struct Findings {
+/// The topic table and queue end offsets read in one tick. They take effect only once the tick's
+/// sample is recorded.
+pub(super) struct ProbeResults {
     table: Arc<TopicTable>,
-    ends: Ends,
+    ends: QueueEndsByTopic,
 }
 
-impl Watch {
-    /// Takes a recorded message.
+impl DeletionWatcher {
+    /// Updates the expected end of a queue from a recorded message.
     pub fn note(&mut self, record: &Record) {
         if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
             return;
         }
         if !self.topics.contains_key(&*record.topic) {
             self.topics
-                .insert(record.topic.to_string(), Watched::default());
+                .insert(record.topic.to_string(), WatchedTopic::default());
         }
         if let Some(topic) = self.topics.get_mut(&*record.topic) {
             let end = record.offset.saturating_add(record.count());
@@ -81,8 +87,9 @@ impl Watch {
         }
     }
 
-    /// Takes the queue ends of a base, which cover the messages that an earlier process has recorded.
-    pub fn learn(&mut self, ends: &Ends) {
+    /// Adds the queue end offsets of a base, which cover the messages that an earlier recorder
+    /// process recorded.
+    pub fn learn(&mut self, ends: &QueueEndsByTopic) {
         self.has_learned = true;
         for (name, queues) in ends
             .iter()
@@ -92,7 +99,8 @@ impl Watch {
                 let topic = self.topics.entry(name.clone()).or_default();
                 topic.expected.entry(*id).or_insert(*end);
             }
-            // Later restores start from another base, so an empty queue needs a probe of its own.
+            // Later restores start from another base, so a queue that was emptied needs a probe in
+            // a sample too.
             if let Some(topic) = self.topics.get_mut(name)
                 && queues
                     .iter()
@@ -108,10 +116,12 @@ impl Watch {
         self.has_learned && self.topics.keys().all(|name| is_temporary(name))
     }
 
-    /// The queues that show what the `interval` has emptied. For a deletion, the one that was written least recently suffices: if that is
-    /// not empty, every old queue has started again, which its message shows.
-    fn witnesses(&self, interval: Interval) -> Ends {
-        let queues = |(name, topic): (&String, &Watched)| {
+    /// Selects the queues to read in order to detect emptied topics: all queues after a restart,
+    /// and otherwise each topic's least recently written queue. That suffices to detect a deletion:
+    /// if this queue is not empty, every old queue has restarted at offset 0, which the recorded
+    /// messages show.
+    fn witnesses(&self, interval: SampleInterval) -> QueueEndsByTopic {
+        let queues = |(name, topic): (&String, &WatchedTopic)| {
             let quietest = topic
                 .expected
                 .keys()
@@ -119,7 +129,7 @@ impl Watch {
             let all = topic
                 .expected
                 .keys()
-                .filter(|_| interval == Interval::Restart);
+                .filter(|_| interval == SampleInterval::Restart);
             (
                 name.clone(),
                 all.chain(quietest).map(|id| (*id, 0)).collect(),
@@ -128,9 +138,10 @@ impl Watch {
         self.topics.iter().map(queues).collect()
     }
 
-    /// All queues of the topics that have left the table, that it has never listed, or whose offsets went back.
-    fn suspects(&self, table: &TopicTable, witnesses: &Ends) -> Ends {
-        let is_suspect = |(name, topic): &(&String, &Watched)| {
+    /// Selects all queues of the topics that may have been deleted: those that are missing from the
+    /// topic table, and those whose offsets went back.
+    fn suspects(&self, table: &TopicTable, witnesses: &QueueEndsByTopic) -> QueueEndsByTopic {
+        let is_suspect = |(name, topic): &(&String, &WatchedTopic)| {
             topic.ticks > 0
                 || (!topic.was_unlisted && !table.queues.contains_key(*name))
                 || witnesses
@@ -143,7 +154,7 @@ impl Watch {
             .iter()
             .filter(is_suspect)
             .map(|(name, _)| name)
-            .chain(earlier.beyond(table))
+            .chain(earlier.topics_missing_from(table))
             .collect();
         let queues = |name: &String| {
             let count = table.queues.get(name).max(earlier.queues.get(name));
@@ -158,15 +169,15 @@ impl Watch {
         names.into_iter().map(queues).collect()
     }
 
-    /// Reads the queues that may have changed with the master's `tables`, and adds what is new to their `sample`. `read` sets each
-    /// entry to the end of its queue.
+    /// Reads the queues that may have changed along with the master's `tables`, and adds new
+    /// evidence to `sample`. `read` overwrites each entry with the end offset of its queue.
     pub async fn probe(
         watch: &Mutex<Self>,
-        interval: Interval,
-        read: impl AsyncFn(&mut Ends) -> Result<()>,
+        interval: SampleInterval,
+        read: impl AsyncFn(&mut QueueEndsByTopic) -> Result<()>,
         tables: &Tables,
         sample: &mut Sample,
-    ) -> Result<Findings> {
+    ) -> Result<ProbeResults> {
         let earlier = locked(watch).table.clone();
         let (table, is_changed) = match &earlier {
             Some(table) if !sample.tables.0.contains_key(TOPICS) => (table.clone(), false),
@@ -176,18 +187,22 @@ impl Watch {
             && earlier
                 .as_ref()
                 .is_some_and(|it| table.may_hide_deletion(it));
-        let mut witnesses = Ends::new();
-        // A new master has all queues of its predecessor, also deleted ones.
-        if interval == Interval::Restart || (may_hide_deletion && interval != Interval::Failover) {
+        let mut witnesses = QueueEndsByTopic::new();
+        // Skip this after a failover: a new master has all queues of its predecessor, including
+        // deleted ones.
+        if interval == SampleInterval::Restart
+            || (may_hide_deletion && interval != SampleInterval::Failover)
+        {
             witnesses = locked(watch).witnesses(interval);
             read(&mut witnesses).await?;
         }
         let mut ends = locked(watch).suspects(&table, &witnesses);
         read(&mut ends).await?;
         let own = locked(watch);
-        let is_informed = !may_hide_deletion || (own.has_learned && interval != Interval::Behind);
+        let is_informed =
+            !may_hide_deletion || (own.has_learned && interval != SampleInterval::Behind);
         sample.coverage = match interval {
-            Interval::Restart => Coverage::Restarted,
+            SampleInterval::Restart => Coverage::Restarted,
             _ if is_changed && is_informed && earlier.is_some() => Coverage::Probed,
             _ => Coverage::Unknown,
         };
@@ -198,25 +213,28 @@ impl Watch {
                     .as_ref()
                     .is_some_and(|it| it.queues.contains_key(name))
                     || watched.is_some_and(|it| it.was_unlisted));
-            // A new master may merely not know a topic yet, but it then still has its queues.
+            // A new master may lack a topic's entry only because it had not replicated it yet, but
+            // it then still has the queues. So only empty queues prove a deletion.
             if has_left && !has_messages(ends) {
                 sample.deleted.insert(name.clone(), sample.before);
             } else if is_changed || watched.and_then(|it| it.reported.as_ref()) != Some(ends) {
                 sample.probes.insert(name.clone(), ends.clone());
             }
         }
-        Ok(Findings { table, ends })
+        Ok(ProbeResults { table, ends })
     }
 
-    /// Takes the findings of a recorded sample.
-    pub fn accept(&mut self, Findings { table, ends }: Findings) {
+    /// Updates the expectations with the result of [`Self::probe`], once its sample has been
+    /// recorded.
+    pub fn accept(&mut self, ProbeResults { table, ends }: ProbeResults) {
         for (name, ends) in ends {
             let is_unlisted = !table.queues.contains_key(&name);
             if is_unlisted && !has_messages(&ends) {
                 self.topics.remove(&name);
             } else if let Some(topic) = self.topics.get_mut(&name) {
                 topic.ticks = match topic.ticks {
-                    // A deletion removes the entry before the queues.
+                    // A deletion removes the topic's table entry before its queues, so probe once
+                    // more.
                     _ if is_unlisted && !topic.was_unlisted => 1,
                     _ if !topic.is_short(&ends) => 0,
                     0 => TICKS,

@@ -1,7 +1,8 @@
 //! Moves the messages of a dead-letter queue to another queue of the same virtual host, with the migration's shovel and its checks.
 //!
-//! The plan fixes the number of messages, so consumers that reject them again cannot make the move loop. Each shovel deletes itself
-//! after one batch, also without the Job. The journal counts only the batches that the Job saw end, so an interrupted one is repeated.
+//! The plan fixes the number of messages, so consumers that reject them again cannot make the move
+//! loop. Each shovel deletes itself after one batch, even if the Job is gone. The journal counts
+//! only the batches that the Job saw finish, so an interrupted batch is repeated.
 
 mod tally;
 
@@ -18,67 +19,68 @@ use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::version::Version;
 use serde::{Deserialize, Serialize};
 
-use self::tally::{Tally, Verdict};
-use super::cluster::Cluster;
-use super::decision::{Decision, decide, estimate};
-use super::queues::{self, Key, Queue};
+use self::tally::{BatchOutcome, MovedMessageCounter};
+use super::cluster::ManagementApi;
+use super::decision::{MoveDecision, decide, estimate};
+use super::queues::{self, Queue, QueueKey};
 use super::{preflight, shovels};
 use crate::block_on;
 use crate::rabbitmq::Rabbitmq;
 
-/// It extends the migration's prefix, so that backups leave these shovels and exchanges out.
+/// The name prefix of redrive shovels and exchanges. It starts with the migration's prefix, so that
+/// backups omit these objects.
 const PREFIX: &str = "midships-migration-redrive-";
 const BATCH: u64 = 5_000;
 const POLL: Duration = Duration::from_secs(2);
-/// The polls after which the counts of a queue include the work of the last shovel.
+/// The number of polls until a queue's message counts reflect the last shovel's work.
 const SETTLE: u64 = shovels::SETTLE.as_secs() / POLL.as_secs();
-/// The polls for which errors or a lack of progress are tolerated.
+/// The number of polls for which errors or a lack of progress are tolerated.
 const PATIENCE: u64 = 60;
 const AGAIN: &str =
     "fix that and run the command again; the messages that have not moved are still in their queue";
 
-/// The input of the Job.
+/// A planned move of dead letters from one queue to another. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct Redrive {
     /// The virtual host of both queues.
     pub vhost: String,
-    /// The queue that has the messages.
+    /// The source queue, which holds the dead letters.
     pub queue: String,
-    /// The queue that gets them.
+    /// The target queue.
     pub to: String,
-    /// How many messages there were in the preview.
+    /// The number of messages to move, as counted for the preview.
     pub count: u64,
-    /// How many the target had room for, if it has a length limit.
+    /// How many messages the target queue had room for, if it has a length limit.
     pub room: Option<u64>,
-    /// Tells two moves of the same queue apart.
+    /// A unique ID that distinguishes two moves of the same queue.
     id: String,
 }
 
-/// What the journal keeps between the attempts of a Job.
+/// The progress that the journal keeps, so that a restarted Job can resume.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-struct Checkpoint {
+struct RedriveCheckpoint {
     id: String,
     moved: u64,
-    /// How many of those the source did not show to have left it.
+    /// How many of the `moved` messages could not be confirmed to have left the source queue.
     unconfirmed: u64,
 }
 
 /// Why messages cannot move.
-enum Obstacle {
+enum MoveError {
     Temporary(Problem),
     Lasting(Problem),
 }
 
-impl From<Problem> for Obstacle {
+impl From<Problem> for MoveError {
     fn from(problem: Problem) -> Self {
         Self::Temporary(problem)
     }
 }
 
-fn cluster(release: &Rabbitmq) -> Cluster {
-    Cluster::new(release.client.clone(), release.addresses.clone(), |error| {
+fn cluster(release: &Rabbitmq) -> ManagementApi {
+    ManagementApi::new(release.client.clone(), release.addresses.clone(), |error| {
         Problem::new("RabbitMQ", without_uris(&error.to_string()), AGAIN)
     })
 }
@@ -91,14 +93,16 @@ fn has_shovels(release: &Rabbitmq) -> bool {
         .any(|name| name.starts_with("rabbitmq_shovel"))
 }
 
-/// Deletes what any move left, and returns the number of shovels. They go first, because they publish to the exchanges.
-async fn remove(cluster: &Cluster) -> Result<usize> {
+/// Deletes the shovels and exchanges of all redrives, and returns the number of shovels. Shovels
+/// are deleted first, because they publish to the exchanges.
+async fn remove(cluster: &ManagementApi) -> Result<usize> {
     let count = shovels::remove(cluster, "parameters", PREFIX).await?;
     shovels::remove(cluster, "exchanges", PREFIX).await?;
     Ok(count)
 }
 
-/// Deletes what a Job that was killed for good has left, and returns the number of shovels.
+/// Deletes the shovels and exchanges left by a redrive Job that was killed and not retried. Returns
+/// the number of shovels.
 ///
 /// # Errors
 /// When a request fails.
@@ -113,7 +117,7 @@ impl Redrive {
     /// Plans the move of the messages that `queue` holds now.
     ///
     /// # Errors
-    /// When they cannot move, or the target could drop them.
+    /// When the messages cannot move, or the target queue could drop them.
     pub async fn plan(release: &Rabbitmq, vhost: &str, queue: &str, to: &str) -> Result<Self> {
         if queue == to {
             return Err(Problem::new(
@@ -143,17 +147,17 @@ impl Redrive {
         let cluster = cluster(release);
         let (source, room) = Box::pin(plan.check(&cluster))
             .await
-            .map_err(|(Obstacle::Temporary(problem) | Obstacle::Lasting(problem))| problem)?;
+            .map_err(|(MoveError::Temporary(problem) | MoveError::Lasting(problem))| problem)?;
         (plan.count, plan.room) = (source.messages.unwrap_or(0), room);
         Ok(plan)
     }
 
-    /// Runs it in a Job, and returns its summary.
+    /// Moves the messages from within a Job, and returns a summary.
     ///
     /// # Errors
     /// When the Job is cancelled, or messages stop moving.
     pub fn run(&self, control: &Control, release: &Rabbitmq, version: Version) -> Result<String> {
-        let run = Run {
+        let run = RedriveRun {
             plan: self,
             control,
             cluster: cluster(release),
@@ -163,7 +167,7 @@ impl Redrive {
         block_on(Box::pin(run.to_end()))
     }
 
-    fn summary(&self, checkpoint: &Checkpoint) -> String {
+    fn summary(&self, checkpoint: &RedriveCheckpoint) -> String {
         let Self {
             queue, to, count, ..
         } = self;
@@ -177,7 +181,7 @@ impl Redrive {
         }
     }
 
-    fn stopped_early(&self, checkpoint: &Checkpoint) -> Problem {
+    fn stopped_early(&self, checkpoint: &RedriveCheckpoint) -> Problem {
         let why = format!(
             "only {} of {} messages are known to have moved to {:?}; its shovel was deleted, or the target rejected messages",
             checkpoint.moved.saturating_sub(checkpoint.unconfirmed),
@@ -188,8 +192,8 @@ impl Redrive {
         Problem::new(self.key(&self.queue).to_string(), why, remedy)
     }
 
-    fn key(&self, name: &str) -> Key {
-        Key {
+    fn key(&self, name: &str) -> QueueKey {
+        QueueKey {
             vhost: self.vhost.clone(),
             name: name.to_owned(),
         }
@@ -201,8 +205,11 @@ impl Redrive {
         settings
     }
 
-    /// The source and the target.
-    async fn queues(&self, cluster: &Cluster) -> std::result::Result<(Queue, Queue), Obstacle> {
+    /// Reads the source queue and the target queue, in that order.
+    async fn queues(
+        &self,
+        cluster: &ManagementApi,
+    ) -> std::result::Result<(Queue, Queue), MoveError> {
         let mut queues = queues::read(cluster, &self.settings()).await?;
         let mut take = |flag: &str, name: &str| {
             let key = self.key(name);
@@ -211,16 +218,17 @@ impl Redrive {
                 format!("{key} does not exist"),
                 "pass names from `rabbitmq queues`",
             );
-            queues.remove(&key).ok_or(Obstacle::Lasting(absent))
+            queues.remove(&key).ok_or(MoveError::Lasting(absent))
         };
         Ok((take("--queue", &self.queue)?, take("--to", &self.to)?))
     }
 
-    /// The source, and the room in a target with a length limit.
+    /// Checks that the messages can move safely. Returns the source queue and, if the target has a
+    /// length limit, how many messages fit.
     async fn check(
         &self,
-        cluster: &Cluster,
-    ) -> std::result::Result<(Queue, Option<u64>), Obstacle> {
+        cluster: &ManagementApi,
+    ) -> std::result::Result<(Queue, Option<u64>), MoveError> {
         let (source, mut target) = self.queues(cluster).await?;
         if source.messages == Some(0) {
             return Ok((source, None));
@@ -233,15 +241,17 @@ impl Redrive {
             )
         };
         if source.has_low_delivery_limit() {
-            // A shovel returns the messages that it has prefetched beyond its batch.
+            // A shovel requeues the messages that it prefetched beyond its batch, which counts as a
+            // redelivery.
             let why = "the source has a delivery limit below 10, so it could drop the messages that a shovel returns";
-            return Err(Obstacle::Lasting(problem(
+            return Err(MoveError::Lasting(problem(
                 why,
                 "raise the limit in its policy, or declare a permanent shovel in topology.shovels",
             )));
         }
         if target.setting("dead-letter-exchange").is_some() {
-            // A message that expires there becomes a dead letter again, so it is not lost.
+            // Ignore the target's message TTL: an expired message becomes a dead letter again, so
+            // it is not lost.
             for (settings, key) in [
                 (&mut target.arguments, "x-message-ttl"),
                 (&mut target.policy, "message-ttl"),
@@ -261,8 +271,8 @@ impl Redrive {
             Some(&target),
         );
         let decision = match (decision, estimate(&source, &target)) {
-            (Decision::Full | Decision::Oversized, Some(0)) => Decision::Full,
-            (Decision::Full | Decision::Oversized, Some(room)) => Decision::Batch(room),
+            (MoveDecision::Full | MoveDecision::Oversized, Some(0)) => MoveDecision::Full,
+            (MoveDecision::Full | MoveDecision::Oversized, Some(room)) => MoveDecision::Batch(room),
             _ => decision,
         };
         let why = decision
@@ -270,13 +280,13 @@ impl Redrive {
             .unwrap_or_default()
             .replace(" here", " at the target");
         match decision {
-            Decision::Move => Ok((source, None)),
-            Decision::Batch(room) => Ok((source, Some(room))),
-            Decision::Never(_) => Err(Obstacle::Lasting(problem(
+            MoveDecision::Move => Ok((source, None)),
+            MoveDecision::Batch(room) => Ok((source, Some(room))),
+            MoveDecision::Never(_) => Err(MoveError::Lasting(problem(
                 &why,
                 "otherwise, choose other queues or let an application consume the messages",
             ))),
-            Decision::Oversized if !target.rejects_overflow() => Err(problem(
+            MoveDecision::Oversized if !target.rejects_overflow() => Err(problem(
                 &why,
                 "or set the target's overflow to reject-publish, so that they can move in parts; then run the command again",
             )
@@ -286,19 +296,20 @@ impl Redrive {
     }
 }
 
-struct Run<'a> {
+struct RedriveRun<'a> {
     plan: &'a Redrive,
     control: &'a Control,
-    cluster: Cluster,
+    cluster: ManagementApi,
     version: Version,
     poll: Duration,
 }
 
-impl Run<'_> {
+impl RedriveRun<'_> {
     async fn to_end(&self) -> Result<String> {
         let mut created = Vec::new();
         let mut result = self.move_all(&mut created).await;
-        // A cancelled Job cleans up too, but deletes only its own shovel: a successor may be using the exchange.
+        // A cancelled Job cleans up too, but deletes only its own shovel, because a later Job may
+        // be using the exchange.
         if self.control.permit().is_err() {
             created.retain(|id| matches!(id, Id::Shovel(..)));
         }
@@ -312,7 +323,8 @@ impl Run<'_> {
         result
     }
 
-    /// Adds each object to `created` before its request, which may take effect even if it fails.
+    /// Moves the messages in batches. Adds each shovel and exchange to `created` before declaring
+    /// it, because a failed request may still take effect.
     async fn move_all(&self, created: &mut Vec<Id>) -> Result<String> {
         let (
             Self {
@@ -328,12 +340,12 @@ impl Run<'_> {
             },
         ) = (self, self.plan);
         let saved = control
-            .checkpoint::<Checkpoint>()
+            .checkpoint::<RedriveCheckpoint>()
             .filter(|saved| saved.id == *id);
         let is_resumed = saved.is_some();
-        let mut checkpoint = saved.unwrap_or_else(|| Checkpoint {
+        let mut checkpoint = saved.unwrap_or_else(|| RedriveCheckpoint {
             id: id.clone(),
-            ..Checkpoint::default()
+            ..RedriveCheckpoint::default()
         });
         control.save(&checkpoint)?;
         control.permit()?;
@@ -343,7 +355,8 @@ impl Run<'_> {
             })
             .await?;
         if remove(cluster).await? > 0 || is_resumed {
-            // The tally must not start from counts that lack the work of an earlier shovel.
+            // Wait until the queue's counts reflect the work of earlier shovels, because they are
+            // the baseline for counting moved messages.
             for _ in 0..SETTLE {
                 control.pause(self.poll)?;
             }
@@ -379,17 +392,18 @@ impl Run<'_> {
             if !self.await_end(&shovel).await? {
                 return Ok(emptied);
             }
-            let counted = tally.get_or_insert_with(|| Tally::starting_at(&source));
+            let counted = tally.get_or_insert_with(|| MovedMessageCounter::starting_at(&source));
             counted.add(batch);
             match self.await_verdict(counted).await? {
                 None => return Ok(emptied),
-                Some(Verdict::Complete) => {}
-                Some(Verdict::Unconfirmed(missing)) => {
-                    // Repeating the batch could loop, so the summary reports the doubt.
+                Some(BatchOutcome::Complete) => {}
+                Some(BatchOutcome::Unconfirmed(missing)) => {
+                    // Repeating the batch could loop forever, so the summary reports these messages
+                    // as unconfirmed instead.
                     checkpoint.unconfirmed += missing.min(batch);
                     tally = None;
                 }
-                Some(Verdict::Short(missing)) => {
+                Some(BatchOutcome::Short(missing)) => {
                     checkpoint.moved += batch.saturating_sub(missing);
                     control.save(&checkpoint)?;
                     return Err(self.plan.stopped_early(&checkpoint));
@@ -401,21 +415,23 @@ impl Run<'_> {
         Ok(self.plan.summary(&checkpoint))
     }
 
-    /// What the source shows once its counts include the last batch, or nothing if it had too few messages and is empty.
-    async fn await_verdict(&self, tally: &Tally) -> Result<Option<Verdict>> {
+    /// Waits for the source queue's counts to reflect the last batch, and evaluates them. Returns
+    /// `None` if the queue is empty because it had fewer messages than planned.
+    async fn await_verdict(&self, tally: &MovedMessageCounter) -> Result<Option<BatchOutcome>> {
         let mut polls = 0;
         loop {
             match self.plan.queues(&self.cluster).await {
                 Ok((source, _)) => match tally.verdict(&source) {
-                    Verdict::Complete => return Ok(Some(Verdict::Complete)),
-                    // Statistics are first emitted and then collected, so they lag more than the counts.
+                    BatchOutcome::Complete => return Ok(Some(BatchOutcome::Complete)),
+                    // Statistics are first emitted and then collected, so allow them twice as long
+                    // as the message counts.
                     verdict if polls >= 2 * SETTLE => {
                         return Ok((source.messages != Some(0)).then_some(verdict));
                     }
                     _ => {}
                 },
-                Err(Obstacle::Temporary(_)) if polls < PATIENCE => {}
-                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                Err(MoveError::Temporary(_)) if polls < PATIENCE => {}
+                Err(MoveError::Temporary(problem) | MoveError::Lasting(problem)) => {
                     return Err(problem);
                 }
             }
@@ -424,7 +440,8 @@ impl Run<'_> {
         }
     }
 
-    /// The source and how many messages may move, or nothing if the source is empty.
+    /// Waits until messages can move. Returns the source queue and how many messages may move, or
+    /// `None` if the source is empty.
     async fn await_room(&self) -> Result<Option<(Queue, u64)>> {
         let mut polls = 0;
         loop {
@@ -432,13 +449,14 @@ impl Run<'_> {
                 Ok((source, None)) if source.messages > Some(0) => {
                     return Ok(Some((source, u64::MAX)));
                 }
-                // These results depend on counts, which lag.
+                // An empty source or a limited target is inferred from message counts, which lag,
+                // so let them settle first.
                 Ok((source, room)) if polls >= SETTLE => return Ok(room.map(|room| (source, room))),
                 Ok(_) => {}
-                Err(Obstacle::Temporary(problem)) if polls < PATIENCE => {
+                Err(MoveError::Temporary(problem)) if polls < PATIENCE => {
                     self.control.begin(&format!("waiting: {}", problem.why), 0);
                 }
-                Err(Obstacle::Temporary(problem) | Obstacle::Lasting(problem)) => {
+                Err(MoveError::Temporary(problem) | MoveError::Lasting(problem)) => {
                     return Err(problem);
                 }
             }
@@ -447,7 +465,9 @@ impl Run<'_> {
         }
     }
 
-    /// Whether the shovel is gone. Otherwise the source is empty, and the shovel would wait for new dead letters.
+    /// Waits for the shovel to finish its batch and delete itself, and returns `true`. Returns
+    /// `false` if the source becomes empty first, because the shovel would wait for new dead
+    /// letters.
     async fn await_end(&self, shovel: &Id) -> Result<bool> {
         let (mut lowest, mut polls) = (u64::MAX, 0);
         loop {
@@ -466,8 +486,8 @@ impl Run<'_> {
                 Ok((false, _)) => return Ok(true),
                 Ok((_, Some(left))) if left < lowest => (lowest, polls) = (left, 0),
                 Ok((_, Some(0))) if polls >= SETTLE => return Ok(false),
-                Err(Obstacle::Lasting(problem)) => return Err(problem),
-                Err(Obstacle::Temporary(problem)) if polls >= PATIENCE => return Err(problem),
+                Err(MoveError::Lasting(problem)) => return Err(problem),
+                Err(MoveError::Temporary(problem)) if polls >= PATIENCE => return Err(problem),
                 Ok(_) if polls >= PATIENCE => {
                     let why = "its shovel makes no progress; a consumer may hold its messages, or a node may have an alarm or log an error";
                     return Err(Problem::new(

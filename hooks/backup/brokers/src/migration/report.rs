@@ -1,4 +1,4 @@
-//! The text that tells the user what moved and what did not.
+//! The migration report, which lists the data that moved and the data that stayed on the source.
 
 use std::collections::BTreeSet;
 
@@ -15,18 +15,18 @@ pub(super) struct Report {
     pub changes: Vec<String>,
     /// Queues whose messages cannot move.
     pub remaining: Vec<String>,
-    /// The counts of the other queues.
+    /// One line of message counts for each queue that has moved or can move.
     pub counts: Vec<String>,
 }
 
-fn first(items: &[String], most: usize) -> Vec<String> {
+fn truncate_list(items: &[String], most: usize) -> Vec<String> {
     let rest = (items.len() > most).then(|| format!("and {} more", items.len() - most));
     items.iter().take(most).cloned().chain(rest).collect()
 }
 
-/// The first few items, on one line.
+/// Joins the first five items into one line, and appends the number of omitted items.
 pub(super) fn listed(items: &[String]) -> String {
-    first(items, 5).join("; ")
+    truncate_list(items, 5).join("; ")
 }
 
 impl Report {
@@ -46,7 +46,7 @@ impl Report {
             ("", &self.counts),
         ] {
             lines.extend(
-                first(part, MOST_LINES)
+                truncate_list(part, MOST_LINES)
                     .iter()
                     .map(|line| format!("{label}{line}")),
             );

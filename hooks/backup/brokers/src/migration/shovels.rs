@@ -9,23 +9,26 @@ use midships_engine::journal::hash;
 use midships_model::rabbitmq::version::Version;
 use serde_json::{Value, json};
 
-use super::cluster::{CURRENT, Cluster};
-use super::queues::{Key, Queue};
-use super::session::Session;
+use super::cluster::{CURRENT, ManagementApi};
+use super::queues::{Queue, QueueKey};
+use super::session::MigrationSession;
 use super::source::encode;
 use crate::rabbitmq::text;
 
-/// Longer than the interval at which queues update their counts.
+/// How long to wait for message counts to be current. This exceeds the interval at which queues
+/// update them.
 pub(super) const SETTLE: Duration = Duration::from_secs(12);
 const CONNECT: Duration = Duration::from_secs(30);
-/// Each attempt counts toward the delivery limit of the messages in flight, so shovels do not reconnect by themselves.
+/// How often a queue's shovel may fail. Each attempt counts toward the delivery limit of the
+/// messages in flight, so automatic reconnection is disabled.
 const ATTEMPTS: u32 = 3;
-/// A shovel that fails after this long has worked.
+/// A shovel that ran for this long was working, so its failure does not count as a failed attempt.
 const HEALTHY: Duration = Duration::from_mins(2);
-/// The message bodies that one shovel holds in memory.
+/// The memory budget for the message bodies that one shovel prefetches, in bytes.
 const PREFETCH_BYTES: u64 = 4 << 20;
-/// A channel holds back acknowledgements to a quorum queue while 32 are pending, and loses them when a shovel ends its batch. The
-/// queue then keeps messages that have already moved.
+/// The prefetch limit for a batch from a quorum queue. A channel holds back acknowledgements while
+/// 32 are pending, and loses them when a shovel ends its batch. The queue would then keep messages
+/// that have already moved.
 const QUORUM_BATCH_PREFETCH: u64 = 30;
 
 #[allow(clippy::struct_excessive_bools, reason = "the flags are independent")]
@@ -40,15 +43,16 @@ pub(super) struct Shovel {
 
 #[derive(Default)]
 pub(super) struct Shovels {
-    pub active: BTreeMap<Key, Shovel>,
-    ended: BTreeMap<Key, Instant>,
-    failures: BTreeMap<Key, (u32, String)>,
-    /// Whether new shovels expect a wildcard certificate. A failure to connect switches to the other kind.
+    pub active: BTreeMap<QueueKey, Shovel>,
+    ended: BTreeMap<QueueKey, Instant>,
+    failures: BTreeMap<QueueKey, (u32, String)>,
+    /// Whether new shovels expect the source to have a wildcard certificate. A connection failure
+    /// toggles this.
     names_wildcard: bool,
 }
 
-/// The objects in a list of the management API whose names start with `prefix`.
-pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result<Vec<Id>> {
+/// Lists the objects in a section of the management API whose names start with `prefix`.
+pub(super) async fn own(target: &ManagementApi, section: &str, prefix: &str) -> Result<Vec<Id>> {
     let mut ids = Vec::new();
     let mut visit = |fields: Value| {
         ids.extend(Id::of(section, &fields).filter(|_| text(&fields, "name").starts_with(prefix)));
@@ -57,13 +61,15 @@ pub(super) async fn own(target: &Cluster, section: &str, prefix: &str) -> Result
     Ok(ids)
 }
 
-/// Deletes the shovels of any run, and returns their number. The source requeues what they have not acknowledged.
-pub(super) async fn remove_all(target: &Cluster) -> Result<usize> {
+/// Deletes the shovels of all migration runs, and returns their number. The source requeues their
+/// unacknowledged messages.
+pub(super) async fn remove_all(target: &ManagementApi) -> Result<usize> {
     remove(target, "parameters", MIGRATION_PREFIX).await
 }
 
-/// Deletes the objects of a list whose names start with `prefix`, and returns their number.
-pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Result<usize> {
+/// Deletes the objects in a section of the management API whose names start with `prefix`, and
+/// returns their number.
+pub(super) async fn remove(target: &ManagementApi, section: &str, prefix: &str) -> Result<usize> {
     let ids = own(target, section, prefix).await?;
     let mut result = Ok(ids.len());
     for id in &ids {
@@ -72,7 +78,7 @@ pub(super) async fn remove(target: &Cluster, section: &str, prefix: &str) -> Res
     result
 }
 
-pub(super) async fn remove_exchanges(target: &Cluster) -> Result<()> {
+pub(super) async fn remove_exchanges(target: &ManagementApi) -> Result<()> {
     remove(target, "exchanges", MIGRATION_PREFIX)
         .await
         .map(drop)
@@ -82,8 +88,9 @@ pub(super) fn name(prefix: &str, seed: &str) -> String {
     format!("{prefix}{:.24}", hash(seed))
 }
 
-/// RabbitMQ 3.13 keeps the status of a deleted shovel, so no name is reused.
-pub(super) fn new_id(prefix: &str, key: &Key) -> Id {
+/// Returns a unique shovel ID. Names are never reused, because RabbitMQ 3.13 keeps the status of a
+/// deleted shovel.
+pub(super) fn new_id(prefix: &str, key: &QueueKey) -> Id {
     Id::Shovel(
         key.vhost.clone(),
         name(prefix, &format!("{key} {:?}", SystemTime::now())),
@@ -95,7 +102,7 @@ pub(super) fn local_uri(vhost: &str) -> String {
     format!("amqp:///{}", encode(vhost))
 }
 
-/// The most messages that a shovel takes from a queue before the first one is confirmed.
+/// Returns the maximum number of unconfirmed messages that a shovel may take from a queue.
 pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
     let most = if source.has_low_delivery_limit() {
         1
@@ -110,9 +117,10 @@ pub(super) fn prefetch(source: &Queue, is_batch: bool) -> u64 {
         .clamp(1, most)
 }
 
-/// A shovel from the queue `key` at `uri` to a local exchange. With `batch`, it deletes itself after that many messages.
+/// Builds the definition of a shovel from the queue `key` at `uri` to a local exchange. With
+/// `batch`, the shovel deletes itself after that many messages.
 pub(super) fn definition(
-    (uri, key, source): (&str, &Key, &Queue),
+    (uri, key, source): (&str, &QueueKey, &Queue),
     exchange: &str,
     batch: Option<u64>,
     version: Version,
@@ -136,7 +144,11 @@ pub(super) fn definition(
 
 /// Creates a fanout exchange for one queue. The default exchange would replace the routing key, and copy a message to the queues in
 /// its `CC` header. The exchange is deleted with the queue, which stops the shovel.
-pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Result<String> {
+pub(super) async fn destination(
+    target: &ManagementApi,
+    prefix: &str,
+    key: &QueueKey,
+) -> Result<String> {
     let exchange = name(prefix, &key.name);
     let fields = json!({"type": "fanout", "durable": true, "auto_delete": true});
     target
@@ -157,16 +169,17 @@ pub(super) async fn destination(target: &Cluster, prefix: &str, key: &Key) -> Re
 }
 
 impl Shovels {
-    /// Why a queue gets no further shovel.
-    pub fn failure(&self, key: &Key) -> Option<&str> {
+    /// Returns the last error, if a queue's shovel has failed too often to be retried.
+    pub fn failure(&self, key: &QueueKey) -> Option<&str> {
         self.failures
             .get(key)
             .filter(|(count, _)| *count >= ATTEMPTS)
             .map(|(_, why)| why.as_str())
     }
 
-    /// Whether a queue has no shovel, and its counts include the work of the last one.
-    pub fn may_start(&self, key: &Key) -> bool {
+    /// Whether a queue may get a new shovel: it has none, it has attempts left, and its counts
+    /// reflect the previous shovel's work.
+    pub fn may_start(&self, key: &QueueKey) -> bool {
         !self.active.contains_key(key)
             && self.failure(key).is_none()
             && self.ended.get(key).is_none_or(|end| end.elapsed() > SETTLE)
@@ -174,8 +187,8 @@ impl Shovels {
 
     pub async fn start(
         &mut self,
-        session: &Session<'_>,
-        key: &Key,
+        session: &MigrationSession<'_>,
+        key: &QueueKey,
         source: &Queue,
         batch: Option<u64>,
     ) -> Result<()> {
@@ -189,7 +202,7 @@ impl Shovels {
             session.values.version,
         );
         let id = new_id(MIGRATION_PREFIX, key);
-        // It is tracked first, because a request that fails may still take effect.
+        // Track the shovel before declaring it, because a failed request may still take effect.
         let shovel = Shovel {
             id: id.clone(),
             started: Instant::now(),
@@ -210,7 +223,7 @@ impl Shovels {
             })
     }
 
-    pub async fn stop(&mut self, target: &Cluster, key: &Key) -> Result<()> {
+    pub async fn stop(&mut self, target: &ManagementApi, key: &QueueKey) -> Result<()> {
         if let Some(shovel) = self.active.get(key) {
             target.delete(&shovel.id).await?;
             self.active.remove(key);
@@ -219,7 +232,13 @@ impl Shovels {
         Ok(())
     }
 
-    fn fail(&mut self, session: &Session<'_>, key: &Key, attempts: u32, reason: &str) {
+    fn fail(
+        &mut self,
+        session: &MigrationSession<'_>,
+        key: &QueueKey,
+        attempts: u32,
+        reason: &str,
+    ) {
         let reason = reason
             .split_whitespace()
             .take(30)
@@ -237,7 +256,7 @@ impl Shovels {
     }
 
     /// Forgets the shovels that have finished their batch, and deletes those that have failed.
-    pub async fn refresh(&mut self, session: &Session<'_>) -> Result<()> {
+    pub async fn refresh(&mut self, session: &MigrationSession<'_>) -> Result<()> {
         let statuses = session.target.list(&["shovels"]).await?;
         let declared = own(&session.target, "parameters", MIGRATION_PREFIX).await?;
         let mut ended = Vec::new();

@@ -1,4 +1,4 @@
-//! The source's addresses and credentials.
+//! The addresses and credentials of the RabbitMQ cluster that is migrated from.
 
 use std::fs;
 use std::path::PathBuf;
@@ -11,21 +11,22 @@ use midships_model::rabbitmq::migration::Migration;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use secrecy::{ExposeSecret, SecretString};
 
-use super::cluster::Cluster;
+use super::cluster::ManagementApi;
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 
-/// The directories of the source's Secrets.
+/// The directories at which the Secrets for the source cluster are mounted.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Mounts {
-    /// Holds `password`, and optionally `username`.
+pub struct SourceSecretMounts {
+    /// The directory with the file `password`, and optionally `username`.
     pub login: PathBuf,
-    /// Holds the TLS Secret, in the Job and on every node.
+    /// The directory with the TLS Secret. It has the same path in the Job and on every RabbitMQ
+    /// node.
     pub tls: PathBuf,
 }
 
-impl Default for Mounts {
+impl Default for SourceSecretMounts {
     fn default() -> Self {
         Self {
             login: "/etc/midships-source".into(),
@@ -34,8 +35,8 @@ impl Default for Mounts {
     }
 }
 
-pub(super) struct Source {
-    pub cluster: Cluster,
+pub(super) struct SourceCluster {
+    pub cluster: ManagementApi,
     pub username: String,
     password: SecretString,
     amqp_url: String,
@@ -77,8 +78,8 @@ fn amqp_url(settings: &Migration) -> String {
     format!("{}://{host}", scheme.replace("http", "amqp"))
 }
 
-impl Source {
-    pub fn new(settings: &Migration, mounts: &Mounts) -> Result<Self> {
+impl SourceCluster {
+    pub fn new(settings: &Migration, mounts: &SourceSecretMounts) -> Result<Self> {
         let missing = |field: &str, secret: &str, key: &str| {
             Problem::new(
                 field,
@@ -145,7 +146,7 @@ impl Source {
             .trim_end_matches("/api")
             .to_owned();
         Ok(Self {
-            cluster: Cluster::new(client, vec![address], explain),
+            cluster: ManagementApi::new(client, vec![address], explain),
             username,
             password,
             amqp_url,
@@ -157,8 +158,9 @@ impl Source {
         !self.tls_options.is_empty()
     }
 
-    /// The URI of a virtual host, with the password. Before RabbitMQ 4.3.6, a shovel compares the names of a certificate literally,
-    /// so `names_wildcard` makes it expect the wildcard that covers the host.
+    /// Returns the AMQP URI of a source virtual host, including the password. Before RabbitMQ
+    /// 4.3.6, a shovel compares certificate names literally, so `names_wildcard` makes it expect
+    /// the wildcard name that covers the host.
     pub fn uri(&self, vhost: &str, names_wildcard: bool) -> String {
         let domain = self
             .amqp_url

@@ -22,22 +22,22 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use tempfile::TempDir;
 
-use self::failures::Failures;
-use self::replica::{Replica, Shard, explained};
-use self::script::{Script, Writer};
+use self::failures::FailedCommands;
+use self::replica::{BaseShard, Replica, with_exit_reason};
+use self::script::{ReplayScript, ScriptWriter};
 use super::Recording;
-use super::commands::{self, Visitor};
+use super::commands::{self, CommandVisitor};
 use super::parser::Command;
 use super::point::Point;
 use crate::backup;
 use crate::drill::{self, Release};
-use crate::snapshot::Request;
-use crate::temporary::{Host, Temporary};
+use crate::snapshot::SnapshotRequest;
+use crate::temporary::{ServerHost, TemporaryServer};
 use crate::usage::{self, detail};
 
 /// The server program, scratch directory and server configuration for a replay.
 #[derive(Clone, Copy, Debug)]
-pub struct Workshop<'a> {
+pub struct ReplayEnvironment<'a> {
     /// The path of the Redis or Valkey server binary.
     pub program: &'a Path,
     /// A directory with room for the log after the base, and for the compressed result.
@@ -46,21 +46,27 @@ pub struct Workshop<'a> {
     pub release: Option<Release<'a>>,
 }
 
+// Keeps the released name available.
+pub use self::ReplayEnvironment as Workshop;
+
 /// Optional settings for a replay.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
-pub struct Choices<'a> {
+pub struct ReplayOptions<'a> {
     /// The socket of [`crate::sandbox::serve`]. If set, the sandbox starts the server instead of this process.
     pub sandbox: Option<&'a Path>,
     /// Accept a result that lacks the commands that the server rejected.
     pub skip_failed_commands: bool,
 }
 
+// Keeps the released name available.
+pub use self::ReplayOptions as Choices;
+
 /// The rebuilt data of a point, as a temporary backup. Dropping it deletes the files.
 pub struct Replayed {
     /// The backup to restore from.
     pub source: Source,
-    failures: Failures,
+    failures: FailedCommands,
     _directory: TempDir,
 }
 
@@ -80,10 +86,10 @@ fn no_room(error: io::Error) -> Problem {
     )
 }
 
-/// The scripts of all shards, up to a point.
-struct Scripts(Vec<Writer>, Point);
+/// Writes the replay script of each shard, up to the recovery point.
+struct ScriptWriters(Vec<ScriptWriter>, Point);
 
-impl Visitor for Scripts {
+impl CommandVisitor for ScriptWriters {
     fn bytes(&mut self, shard: usize, bytes: &[u8]) -> Result<()> {
         self.0[shard].bytes(bytes).map_err(no_room)
     }
@@ -105,8 +111,13 @@ impl Recording {
     ///
     /// # Errors
     /// When the chain is damaged, or the temporary server cannot load it or rejects a command.
-    pub fn replay(&self, control: &Control, point: Point, workshop: Workshop) -> Result<Replayed> {
-        self.replay_with(control, point, workshop, Choices::default())
+    pub fn replay(
+        &self,
+        control: &Control,
+        point: Point,
+        workshop: ReplayEnvironment,
+    ) -> Result<Replayed> {
+        self.replay_with(control, point, workshop, ReplayOptions::default())
     }
 
     /// Like [`Recording::replay`], with optional settings.
@@ -117,8 +128,8 @@ impl Recording {
         &self,
         control: &Control,
         point: Point,
-        workshop: Workshop,
-        choices: Choices,
+        workshop: ReplayEnvironment,
+        choices: ReplayOptions,
     ) -> Result<Replayed> {
         let (chain, base) = self.origin(point)?;
         let source = Source::backup(
@@ -129,8 +140,11 @@ impl Recording {
         let directory = tempfile::tempdir_in(workshop.scratch).map_err(no_room)?;
         let scripts = self.scripts(control, point, directory.path())?;
         let (host, working_directory) = match choices.sandbox {
-            Some(socket) => (Host::Sandbox(socket), None),
-            None => (Host::Program(workshop.program), Some(directory.path())),
+            Some(socket) => (ServerHost::Sandbox(socket), None),
+            None => (
+                ServerHost::Program(workshop.program),
+                Some(directory.path()),
+            ),
         };
         let destination = Destination {
             store: Store::directory(directory.path())?.child("result"),
@@ -138,12 +152,12 @@ impl Recording {
             installation: String::new(),
             trigger: usage::REPLAYED,
         };
-        let failures = std::cell::RefCell::new(Failures::default());
+        let failures = std::cell::RefCell::new(FailedCommands::default());
         let manifest = destination.create(control, &|draft| {
             let (mut objects, failures) = (Vec::new(), &mut *failures.borrow_mut());
             for (index, (object, script)) in source.objects.iter().zip(&scripts).enumerate() {
                 let settings = &settings(workshop, working_directory, object);
-                let shard = Shard {
+                let shard = BaseShard {
                     source: &source,
                     object,
                     script,
@@ -153,8 +167,9 @@ impl Recording {
                 let replica = Replica::replay(control, shard, failures)?;
                 script.file.set_len(0).map_err(no_room)?;
                 let saved = save(control, &replica.server, draft, index, object);
-                objects
-                    .push(saved.map_err(|problem| explained(control, &replica.server, problem))?);
+                objects.push(
+                    saved.map_err(|problem| with_exit_reason(control, &replica.server, problem))?,
+                );
             }
             match failures.refusal() {
                 Some(refusal) if !choices.skip_failed_commands => Err(refusal),
@@ -171,18 +186,24 @@ impl Recording {
         })
     }
 
-    fn scripts(&self, control: &Control, point: Point, directory: &Path) -> Result<Vec<Script>> {
+    fn scripts(
+        &self,
+        control: &Control,
+        point: Point,
+        directory: &Path,
+    ) -> Result<Vec<ReplayScript>> {
         let (chain, base) = self.origin(point)?;
         let version = &base.manifest.contents.version;
         let writer = |object| {
-            Writer::new(
+            ScriptWriter::new(
                 directory,
                 version,
                 detail(object, "streamDatabase").unwrap_or(0),
             )
         };
         let writers = base.manifest.contents.objects.iter().map(writer);
-        let mut scripts = Scripts(writers.collect::<io::Result<_>>().map_err(no_room)?, point);
+        let mut scripts =
+            ScriptWriters(writers.collect::<io::Result<_>>().map_err(no_room)?, point);
         control.begin(
             &format!(
                 "reading the log of window {} up to {}",
@@ -198,7 +219,7 @@ impl Recording {
             point.time,
             &mut scripts,
         )?;
-        let finished = scripts.0.into_iter().map(Writer::finish);
+        let finished = scripts.0.into_iter().map(ScriptWriter::finish);
         finished.collect::<io::Result<_>>().map_err(no_room)
     }
 }
@@ -206,7 +227,7 @@ impl Recording {
 /// Stores a snapshot of the temporary server, with the slots and memory limit of the shard in `base`.
 fn save(
     control: &Control,
-    server: &Temporary,
+    server: &TemporaryServer,
     draft: &Draft,
     index: usize,
     base: &Object,
@@ -219,14 +240,14 @@ fn save(
         .map(|slots| slots.parse())
         .transpose();
     shard.slots = slots.map_err(|error| damaged(&base.file, error))?;
-    let snapshot = Request::prepare(&server.servers, &shard.head)?.start(control)?;
+    let snapshot = SnapshotRequest::prepare(&server.servers, &shard.head)?.start(control)?;
     let mut object = backup::store(control, draft, index, &shard, snapshot)?;
     usage::inherit_limit(&mut object, base);
     Ok(object)
 }
 
 /// The temporary server's configuration. It lifts the release's current limits, which may be stricter than during the recording.
-fn settings(workshop: Workshop, directory: Option<&Path>, base: &Object) -> Vec<String> {
+fn settings(workshop: ReplayEnvironment, directory: Option<&Path>, base: &Object) -> Vec<String> {
     let mut lines = workshop
         .release
         .map_or_else(|| drill::bundled_modules().collect(), Release::settings);

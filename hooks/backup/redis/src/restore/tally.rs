@@ -7,19 +7,19 @@ use midships_rdb::{Key, Value, allocation};
 /// Allowance for the difference between this clock and the servers'.
 const CLOCK_SKEW_MILLISECONDS: i64 = 60_000;
 
-/// Unix milliseconds.
+/// The current time in Unix milliseconds.
 pub(super) fn now() -> i64 {
     jiff::Timestamp::now().as_millisecond()
 }
 
 /// The bytes that a server needs in addition to names and values.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Overhead {
+pub(crate) struct MemoryOverhead {
     key: u64,
     entry: u64,
 }
 
-impl Overhead {
+impl MemoryOverhead {
     pub fn of((product, version): (&str, &str)) -> Self {
         let mut numbers = version
             .split('.')
@@ -45,8 +45,8 @@ impl Overhead {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Share {
-    /// Estimated bytes.
+pub(super) struct MasterTotals {
+    /// The estimated memory of the keys, in bytes.
     pub memory: u64,
     /// The length of the largest value that is sent in one piece.
     pub buffered: u64,
@@ -54,7 +54,7 @@ pub(super) struct Share {
     counts: BTreeMap<(u64, i64), u64>,
 }
 
-impl Share {
+impl MasterTotals {
     /// The number of keys that each database must have now.
     pub fn expected(&self) -> BTreeMap<u64, u64> {
         let (mut expected, horizon) = (BTreeMap::new(), now() + CLOCK_SKEW_MILLISECONDS);
@@ -66,22 +66,22 @@ impl Share {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Tally {
+pub(super) struct RestoreTotals {
     /// Keys that expired before this time are skipped.
     pub began: i64,
     pub live: u64,
     pub expired: u64,
-    /// One per master.
-    pub shares: Vec<Share>,
+    /// The totals of each master of the target.
+    pub shares: Vec<MasterTotals>,
 }
 
-impl Tally {
+impl RestoreTotals {
     pub fn new(masters: usize) -> Self {
         Self {
             began: now(),
             live: 0,
             expired: 0,
-            shares: vec![Share::default(); masters],
+            shares: vec![MasterTotals::default(); masters],
         }
     }
 

@@ -13,14 +13,14 @@ use midships_questions_releases::long_stop;
 use serde_json::Value;
 
 use crate::families::rocketmq::store::queues::end_arguments;
-use crate::families::rocketmq::store::volume::{self, Place};
+use crate::families::rocketmq::store::volume::{self, StoreLocation};
 use crate::kubernetes::connection::{self, Runtime};
 
-/// The unit of the positions of the script's command `write`.
+/// The block size in which the `write` command of `store.sh` takes file positions.
 const BLOCK: u64 = 64 << 10;
-/// How much of all commit logs is held in memory.
+/// The buffer size in bytes for the commit logs of all groups together.
 const BUFFER: usize = 24 << 20;
-/// The most deleted topics of a group that the log names.
+/// The maximum number of deleted topics that are logged for a group.
 const MAX_NAMED: usize = 20;
 
 pub fn runtime() -> Result<Runtime, Problem> {
@@ -53,45 +53,48 @@ pub fn resolve(
     }
 }
 
-/// The room that the store of a group needs. The queues and the index take about a tenth of the log.
+/// The disk space in bytes that a group's store needs. The queues and the index add about a tenth
+/// to the commit log.
 pub fn room_for(group: &GroupPlan) -> u64 {
     (group.log.end - group.log.start) / 10 * 11
 }
 
-/// The copies of one group's store. A group without places is only verified.
-pub struct Target<'a> {
-    pub places: Vec<Place<'a>>,
-    /// What the group has now.
+/// The destinations of one group's store. A group without destinations is only verified.
+pub struct GroupTarget<'a> {
+    pub places: Vec<StoreLocation<'a>>,
+    /// The metadata tables that the group has before the restore.
     pub tables: Tables,
     /// How long its brokers keep a commit log file, if that is known.
     pub retention: Option<Duration>,
 }
 
 /// The part of a group's commit log that is not written yet.
-struct Pending {
+struct LogBuffer {
     position: u64,
     bytes: Vec<u8>,
-    /// For each place, where the log of an earlier attempt ends.
+    /// For each destination, the end of the commit log that an earlier attempt has staged.
     staged: Vec<u64>,
 }
 
-/// Writes a plan to its targets.
-pub struct Fill<'a> {
+/// Writes the broker stores of a restore plan to the staging directories of their targets.
+pub struct StoreWriter<'a> {
     pub control: &'a Control,
     pub runtime: &'a Runtime,
     pub plan: &'a Plan<'a>,
-    pub targets: &'a [Target<'a>],
+    pub targets: &'a [GroupTarget<'a>],
     pub point: Point,
 }
 
-impl Fill<'_> {
-    /// The directory on each volume. Its name identifies its content, so a later attempt continues in it.
+impl StoreWriter<'_> {
+    /// The staging directory on each volume. Its name is a hash of its content, so a retry resumes
+    /// in it.
     pub fn stage(&self) -> String {
         let logs: Vec<_> = self.plan.groups.iter().map(|group| &group.log).collect();
         format!("restore/{}", hash(&format!("{:?}{logs:?}", self.point)))
     }
 
-    /// Returns a summary, and what has become of each group's messages.
+    /// Stages all stores. Returns a summary and, for each group, the counts of restored, deleted
+    /// and expired messages.
     pub fn run(&self) -> Result<(String, Vec<Ledger>), Problem> {
         let (groups, stage) = (&self.plan.groups, self.stage());
         let pending: Result<Vec<_>, _> = (0..groups.len())
@@ -167,9 +170,11 @@ impl Fill<'_> {
         }
     }
 
-    /// Lets the brokers of a group replace a store whose log ends at `end`, and has only the messages of `helm test`.
+    /// Allows the brokers of a group to discard their current store, whose commit log ends at
+    /// `end`. That store holds only the messages of `helm test`.
     pub fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
-        // The second word is the end by which a broker recognizes a peer that has not loaded its store yet.
+        // The second number lets a broker recognize a peer that has not loaded its restored store
+        // yet.
         let note = if end == self.plan.groups[number].log.end {
             format!("{end}\n")
         } else {
@@ -183,7 +188,7 @@ impl Fill<'_> {
         )
     }
 
-    async fn open(&self, number: usize) -> Result<Pending, Problem> {
+    async fn open(&self, number: usize) -> Result<LogBuffer, Problem> {
         let (log, mut staged) = (&self.plan.groups[number].log, Vec::new());
         let digest = self.plan.groups[number].digest().to_string();
         for place in &self.targets[number].places {
@@ -197,7 +202,7 @@ impl Fill<'_> {
             let needed =
                 room_for(&self.plan.groups[number]).saturating_sub(end.saturating_sub(log.start));
             let room = volume::parse(&place.persist(&["volume"], &[]).await?).room;
-            if let Place::Pod(files) = place
+            if let StoreLocation::Pod(files) = place
                 && room < needed
             {
                 let why = format!(
@@ -219,15 +224,16 @@ impl Fill<'_> {
                 HumanBytes(done)
             ));
         }
-        Ok(Pending {
+        Ok(LogBuffer {
             position: log.start,
             bytes: Vec::new(),
             staged,
         })
     }
 
-    /// Writes whole blocks and the ends of files, and the rest too if it `is_last`.
-    fn flush(&self, number: usize, pending: &mut Pending, is_last: bool) -> Result<(), Problem> {
+    /// Writes the buffered whole blocks and file ends. If `is_last`, also writes the remaining
+    /// bytes.
+    fn flush(&self, number: usize, pending: &mut LogBuffer, is_last: bool) -> Result<(), Problem> {
         let GroupPlan { file_size, .. } = self.plan.groups[number];
         loop {
             let (within, available) = (pending.position % file_size, pending.bytes.len() as u64);
@@ -256,7 +262,7 @@ impl Fill<'_> {
 
     fn write<'p>(
         &self,
-        places: impl Iterator<Item = &'p Place<'p>>,
+        places: impl Iterator<Item = &'p StoreLocation<'p>>,
         path: &str,
         block: u64,
         bytes: &[u8],
@@ -272,7 +278,7 @@ impl Fill<'_> {
 
     fn run_on<'p>(
         &self,
-        places: impl Iterator<Item = &'p Place<'p>>,
+        places: impl Iterator<Item = &'p StoreLocation<'p>>,
         words: &[&str],
         input: &[u8],
     ) -> Result<(), Problem> {

@@ -3,10 +3,11 @@
 use midships_model::rabbitmq::MANAGEMENT_PORT;
 use serde_json::Value;
 
-use super::nodes::Nodes;
-use crate::families::counts::Count;
+use super::nodes::NodeClient;
+use crate::families::counts::DataCount;
 
-/// Whether only a request to delete it removes a queue. Any policy may let it expire.
+/// Whether a queue disappears only when it is explicitly deleted. If any policy sets `expires`,
+/// every queue with a policy is assumed to expire.
 fn is_lasting(queue: &Value, has_expiry_policy: bool) -> bool {
     queue["durable"] == true
         && queue["exclusive"] != true
@@ -16,7 +17,7 @@ fn is_lasting(queue: &Value, has_expiry_policy: bool) -> bool {
             && (queue["policy"].is_string() || queue["operator_policy"].is_string()))
 }
 
-async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
+async fn count_at(nodes: &NodeClient, ordinal: u32) -> Option<DataCount> {
     let (client, address) = (&nodes.reader, nodes.names.address(ordinal, MANAGEMENT_PORT));
     let list = async |path, columns| {
         let query = [("columns", columns)];
@@ -30,12 +31,12 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
         list("operator-policies", "definition").await?,
     ];
     let expires = (policies.iter().flatten()).any(|it| !it["definition"]["expires"].is_null());
-    let mut count = Count::exact("durable queues".to_owned(), 0);
+    let mut count = DataCount::exact("durable queues".to_owned(), 0);
     let columns = "durable,exclusive,auto_delete,arguments,policy,operator_policy";
     let query = [("columns", columns), ("disable_stats", "true")];
     let add = |queue| count.value += u64::from(is_lasting(&queue, expires));
     (client.for_each(&address, &["queues"], &query, add).await).ok()?;
-    // This comes last, so that it covers every deletion that the count has seen.
+    // Read the deletion counters last, so that they cover every deletion that affected the count.
     for node in list("nodes", "queue_deleted,uptime").await? {
         count.removals += node["queue_deleted"].as_u64().unwrap_or(0);
         let seconds = node["uptime"].as_u64().unwrap_or(0) / 1000;
@@ -45,8 +46,8 @@ async fn count_at(nodes: &Nodes, ordinal: u32) -> Option<Count> {
     Some(count)
 }
 
-/// The count of the first node that responds.
-pub async fn counts(nodes: &Nodes, replicas: u32) -> Vec<Count> {
+/// Counts the durable queues on the first node that responds.
+pub async fn counts(nodes: &NodeClient, replicas: u32) -> Vec<DataCount> {
     for ordinal in 0..replicas {
         if let Some(count) = count_at(nodes, ordinal).await {
             return vec![count];

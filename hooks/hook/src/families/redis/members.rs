@@ -14,7 +14,7 @@ use midships_model::redis::cluster_standby::Stream;
 use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
 use midships_operations_redis::{Desired, Server, standby};
 
-use crate::engine::members::{Servers, declined};
+use crate::engine::members::{MemberServers, declined};
 
 const PRIORITY: &str = "replica-priority";
 /// Sentinels promote the replica with the lowest priority above 0.
@@ -30,7 +30,7 @@ const FEEDER_BURST: u64 = 16 << 20;
 const DISCOVERY: Duration = Duration::from_secs(15);
 const DISCOVERY_POLL: Duration = Duration::from_millis(250);
 
-type Fields = BTreeMap<String, String>;
+type ReplyFields = BTreeMap<String, String>;
 
 /// The servers of a Redis release.
 pub struct RedisMembers {
@@ -57,7 +57,7 @@ impl RedisMembers {
 
     async fn setting(&self, server: &Server, name: &str) -> Result<String, String> {
         Ok(self
-            .ask::<Fields>(server, &["CONFIG", "GET", name])
+            .ask::<ReplyFields>(server, &["CONFIG", "GET", name])
             .await?
             .remove(name)
             .unwrap_or_default())
@@ -130,12 +130,13 @@ impl RedisMembers {
             .iter()
             .position(|member| member.role == Role::Master);
         if let Some(master) = master {
-            // It is queried again, so that no replica appears to be ahead of it.
+            // Query the master again, so that no replica appears to be ahead of it.
             reports[master] = self.describe(&mut members[master], kind).await;
         }
         let is_fed = self.desired.is_cluster_standby();
         for (member, report) in members.iter_mut().zip(&reports).filter(|_| is_fed) {
-            // Such a pod is ready before its first sync, but it is no copy until then.
+            // A standby's pod is ready before its first sync, but holds no copy of the data until
+            // then.
             let stream = report
                 .as_ref()
                 .and_then(|it| Stream::parse(it.text("master_replid")?));
@@ -179,8 +180,8 @@ impl RedisMembers {
         self.ask(server, &["CONFIG", "SET", name, value]).await
     }
 
-    /// What each responding Sentinel knows of the master and of the replicas.
-    async fn views(&self) -> Vec<(&Server, Fields, Vec<Fields>)> {
+    /// Returns each responding Sentinel with its view of the master and of the replicas.
+    async fn views(&self) -> Vec<(&Server, ReplyFields, Vec<ReplyFields>)> {
         let Some(watch) = self.desired.watch() else {
             return Vec::new();
         };
@@ -245,7 +246,9 @@ impl RedisMembers {
         Err("no master lists it as a replica".to_owned())
     }
 
-    /// A `SENTINEL FAILOVER` away from a working master would lose writes, so it is sent only while the named master is a replica.
+    /// Makes the Sentinels announce `target` as the master. `SENTINEL FAILOVER` away from a working
+    /// master would lose writes, so it is sent only if the master that they know is already a
+    /// replica.
     async fn announce(&self, target: &Server) -> Result<(), String> {
         let (views, watch) = (
             self.views().await,
@@ -274,11 +277,11 @@ impl RedisMembers {
     }
 }
 
-impl Servers for RedisMembers {
+impl MemberServers for RedisMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = match desired.watch() {
-            // Every server of a standby copies the other site.
+            // Every server of a standby replicates from the other site.
             _ if desired.is_standby() => Kind::Peers,
             _ if desired.is_cluster() => Kind::Coordinated,
             Some(_) if desired.version.number() >= (6, 2) => Kind::Monitored,
@@ -321,8 +324,8 @@ impl Servers for RedisMembers {
                 .zip(&ids)
                 .filter(|(_, id)| id.is_some() && !views.is_empty())
             {
-                let is_it = |fields: &Fields| fields.get("runid") == id.as_ref();
-                let is_eligible = |fields: &Fields| {
+                let is_it = |fields: &ReplyFields| fields.get("runid") == id.as_ref();
+                let is_eligible = |fields: &ReplyFields| {
                     fields
                         .get("slave-priority")
                         .is_some_and(|it| it == PREFERRED)

@@ -9,23 +9,26 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq;
 use midships_operations_rocketmq::{Broker, Desired};
 
-use super::wanted::Cluster;
+use super::wanted::ClusterValues;
 use super::{credentials, tls};
-use crate::backup::subject::Subject;
-use crate::input::arguments::Access;
+use crate::backup::subject::BackupSubject;
+use crate::input::arguments::SecretMounts;
 
-/// Longer than in a step, because calls are not retried.
+/// The timeouts are longer than in a step, because these calls are not retried.
 const TIMEOUTS: Timeouts = Timeouts {
     connect: Duration::from_secs(15),
     call: Duration::from_mins(1),
 };
 
-pub(super) fn subject(file: &Cluster, access: &Access) -> Result<Subject, Problem> {
-    Ok(Subject::Metadata(Box::new(metadata(file, access)?)))
+pub(super) fn subject(
+    file: &ClusterValues,
+    access: &SecretMounts,
+) -> Result<BackupSubject, Problem> {
+    Ok(BackupSubject::Metadata(Box::new(metadata(file, access)?)))
 }
 
-/// A release, for the export and the import of its metadata.
-pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
+/// Creates the client that exports and imports a release's metadata.
+pub fn metadata(file: &ClusterValues, access: &SecretMounts) -> Result<Rocketmq, Problem> {
     Ok(Rocketmq {
         client: client(Client::new(TIMEOUTS), file, access)?,
         credentials: credentials::read(access.credentials.as_deref())?,
@@ -33,8 +36,9 @@ pub fn metadata(file: &Cluster, access: &Access) -> Result<Rocketmq, Problem> {
     })
 }
 
-/// The brokers of a release, for the backup and the restore of messages. Their calls are repeated, so they end sooner.
-pub fn brokers(file: &Cluster, access: &Access) -> Result<Brokers, Problem> {
+/// Creates the broker clients for the backup and restore of messages. Their calls are retried, so
+/// they have shorter timeouts.
+pub fn brokers(file: &ClusterValues, access: &SecretMounts) -> Result<Brokers, Problem> {
     let desired = file.desired();
     let addresses =
         groups(&desired).map(|group| group.iter().map(|broker| broker.address.clone()).collect());
@@ -59,7 +63,7 @@ pub fn groups(desired: &Desired) -> impl Iterator<Item = &[Broker]> {
 pub(super) fn client(
     plain: Client,
     file: &rocketmq::Desired,
-    access: &Access,
+    access: &SecretMounts,
 ) -> Result<Client, Problem> {
     // Before an upgrade, the mounts follow the new values and `file` has the running ones.
     let tls = &file.values.tls;

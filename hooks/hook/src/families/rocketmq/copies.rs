@@ -14,21 +14,22 @@ use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
 use midships_questions_releases::commit_log::{self, CommitLog};
 use midships_questions_releases::long_stop;
 
-use super::adapter::Rocketmq;
+use super::adapter::RocketmqAdapter;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// The reports of a replica and of its master at a comparison, and its result.
 #[derive(Clone)]
-struct Comparison {
+struct LogComparison {
     replica: CommitLog,
     master: CommitLog,
     lineage: Lineage,
 }
 
-impl Comparison {
-    /// Logs diverge only when the master restarts, or writes at offsets that the replica has already.
+impl LogComparison {
+    /// The result for later reports. The logs can diverge only if the master restarts, or writes at
+    /// offsets that the replica already has.
     fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
         if (replica.boot, master.boot) != (self.replica.boot, self.master.boot) {
             Lineage::Unknown
@@ -40,16 +41,15 @@ impl Comparison {
     }
 }
 
-/// The comparisons of one Job, by the replica's pod.
-pub struct Copies {
-    servers: Rocketmq,
+/// The commit log comparisons of one Job, keyed by the replica's pod.
+pub struct LogComparisons {
+    servers: RocketmqAdapter,
     retention: Duration,
-    compared: RefCell<BTreeMap<String, Comparison>>,
+    compared: RefCell<BTreeMap<String, LogComparison>>,
 }
 
-impl Copies {
-    /// Nothing has been compared yet.
-    pub fn new(servers: Rocketmq, values: &Values) -> Self {
+impl LogComparisons {
+    pub fn new(servers: RocketmqAdapter, values: &Values) -> Self {
         Self {
             servers,
             retention: long_stop::retention(&serde_json::json!(values)),
@@ -65,7 +65,7 @@ impl Copies {
         )
     }
 
-    /// What the comparison of a replica says about these later reports.
+    /// Whether a replica's log is still known to match its master's, given these newer reports.
     pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> Lineage {
         self.compared
             .borrow()
@@ -75,7 +75,8 @@ impl Copies {
             })
     }
 
-    /// Compares all that both brokers hold, if both respond.
+    /// Compares the range of the commit log that both brokers hold. Returns `None` if one does not
+    /// respond.
     pub async fn compare(
         &self,
         client: &Client,
@@ -117,7 +118,7 @@ impl Copies {
         let checked = discard::check(self.extent(&copy), self.extent(&original), lineage);
         self.compared.borrow_mut().insert(
             replica.pod.clone(),
-            Comparison {
+            LogComparison {
                 replica: copy,
                 master: original,
                 lineage,
@@ -126,7 +127,8 @@ impl Copies {
         Some(checked)
     }
 
-    /// Describes what a replica has and its master lacks. The operation deals with brokers that do not respond.
+    /// Describes the data that a replica has and its master lacks. The operation handles brokers
+    /// that do not respond.
     async fn only_on(&self, client: &Client, replica: &Broker, master: &Broker) -> Option<String> {
         // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
         if master.is_master()
@@ -202,7 +204,7 @@ mod tests {
 
     #[test]
     fn a_comparison_holds_until_a_broker_restarts_or_the_master_overwrites_what_the_replica_has() {
-        let compared = |replica| Comparison {
+        let compared = |replica| LogComparison {
             replica: log(replica, 1),
             master: log(100, 1),
             lineage: Lineage::Shared,

@@ -14,23 +14,24 @@ use midships_model::rocketmq::access_control::{
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::transfer_topic::wish::{Selection, Wish};
 
-use super::wanted::Wanted;
+use super::wanted::DesiredRelease;
 
 /// The field that names the Secret, in every chart that has one.
 const FIELD: &str = "accessControl.secretName";
-/// What a broker's configuration has where it signs what it asks others.
+/// The broker setting that is present if the broker signs its requests to other brokers.
 const INNER_CREDENTIALS: &str = "innerClientAuthenticationCredentials";
 
-/// What a broker's configuration has where it started with the accounts of the Secret: a home with these.
+/// The broker setting that equals `ACCOUNTS_HOME` if the broker started with the Secret's accounts.
 const HOME: &str = "rocketmqHome";
-/// How version 4 refuses who does not sign or may not do what is asked, with the code of any failure
-/// (`NettyRemotingAbstract.processRequestCommand`).
+/// The text by which RocketMQ 4 reports an unsigned or unauthorized request. Its response code is
+/// the generic one (`NettyRemotingAbstract.processRequestCommand`).
 const ACL_EXCEPTION: &str = "AclException";
 
-/// The credentials in a directory into which a Secret is mounted; none where no directory is named.
+/// Reads the credentials from a mounted Secret. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When a key is missing or has other characters than are allowed.
+///
+/// Fails if a key is missing or contains invalid characters.
 pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     let Some(directory) = directory else {
         return Ok(None);
@@ -66,11 +67,14 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
     Ok(Some(Credentials::new(access_key, secret_key.into())))
 }
 
-/// Why brokers that read a file of accounts could not start with that of the Secret; they would say so only after they were stopped.
+/// Checks that brokers which read an accounts file can start with the Secret. Otherwise, they would
+/// fail only after they were stopped.
 ///
 /// # Errors
-/// When names or keys are too short for these versions, or the administrator cannot be put among the accounts as they are written.
-pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
+///
+/// Fails if a name or key is too short for these versions, or the administrator cannot be inserted
+/// into the accounts file.
+pub fn check_accounts(directory: Option<&Path>, values: &Values) -> Result<(), Problem> {
     let Some(directory) = directory.filter(|_| {
         values.brokers.enabled
             && values
@@ -104,14 +108,14 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
         return Ok(());
     }
     let name = text(ACCESS_KEY);
-    unfit(&accounts, name.trim_end()).map_or(Ok(()), |why| {
+    accounts_defect(&accounts, name.trim_end()).map_or(Ok(()), |why| {
         Err(problem(format!("key `{ACCOUNTS_KEY}` of the Secret {why}")))
     })
 }
 
-/// What is wrong with accounts among which the administrator shall be put. Not read as YAML, as the script that does so in the pod
-/// cannot either.
-fn unfit(accounts: &str, administrator: &str) -> Option<String> {
+/// Returns why the administrator cannot be inserted into the accounts file. The file is read line
+/// by line, because the pod's script has no YAML parser either.
+fn accounts_defect(accounts: &str, administrator: &str) -> Option<String> {
     let lines: Vec<_> = accounts.lines().map(str::trim_end).collect();
     let mut heads = lines
         .iter()
@@ -151,26 +155,28 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
     None
 }
 
-/// Why the brokers that something is wanted of cannot be asked, if one of them says so. Each keeps its users for itself, so that
-/// each is asked; those that do not answer say nothing.
+/// Returns a problem if a broker rejects the credentials. Each broker stores its own users, so all
+/// are queried. Brokers that do not respond are ignored.
 pub async fn refusal(
     client: &Client,
     credentials: Option<&Credentials>,
-    wanted: &Wanted,
+    wanted: &DesiredRelease,
     is_before: bool,
 ) -> Option<Problem> {
     let (brokers, must_sign) = match wanted {
-        Wanted::Rocketmq { file } => (
+        DesiredRelease::Rocketmq { file } => (
             file.desired().brokers,
             is_before && file.values.access_control.enforced,
         ),
-        Wanted::TopicTransfer(file) => (masters_of(client, &Wish::of(file, false)).await, false),
+        DesiredRelease::TopicTransfer(file) => {
+            (masters_of(client, &Wish::of(file, false)).await, false)
+        }
     };
     let asked = brokers.iter().map(|broker| async move {
         let answer = client
             .call(&broker.address, &Request::BrokerConfiguration)
             .await;
-        judged(
+        credentials_problem(
             broker,
             answer.map(|answer| answer.reply),
             credentials,
@@ -199,8 +205,8 @@ pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
     [of(&wish.source), of(&wish.target)].concat()
 }
 
-/// What a broker's answer says of the credentials.
-fn judged(
+/// Returns the credentials problem that a broker's response shows, if any.
+fn credentials_problem(
     broker: &Broker,
     answer: Result<Reply, CallError>,
     credentials: Option<&Credentials>,
@@ -310,7 +316,7 @@ mod tests {
     fn accounts_are_judged_as_the_pod_will_write_them() {
         let fit = "globalWhiteRemoteAddresses:\naccounts:\n\n# shop\n  - accessKey: shop-orders\n    \
              secretKey: \"s3cret!\" # new\n";
-        assert_eq!(unfit(fit, "administrator"), None);
+        assert_eq!(accounts_defect(fit, "administrator"), None);
         for (accounts, told) in [
             ("{\"accounts\": []}", "one line"),
             ("accounts: []\n", "one line"),
@@ -323,7 +329,7 @@ mod tests {
                 "line 3",
             ),
         ] {
-            let why = unfit(accounts, "administrator").unwrap();
+            let why = accounts_defect(accounts, "administrator").unwrap();
             assert!(
                 why.contains(told) && !why.contains("s3cret"),
                 "{accounts}: {why}"
@@ -343,14 +349,14 @@ mod tests {
         for (tag, is_fit) in [("5.4.0", true), ("4.9.7", false)] {
             tag.clone_into(&mut values.brokers.image.tag);
             assert_eq!(
-                judge_accounts(Some(secret.path()), &values).is_ok(),
+                check_accounts(Some(secret.path()), &values).is_ok(),
                 is_fit,
                 "{tag}"
             );
-            assert!(judge_accounts(None, &values).is_ok());
+            assert!(check_accounts(None, &values).is_ok());
         }
         let short = directory(&[(ACCESS_KEY, "admin\n"), (SECRET_KEY, "a-long-secret")]);
-        let problem = judge_accounts(Some(short.path()), &values).unwrap_err();
+        let problem = check_accounts(Some(short.path()), &values).unwrap_err();
         assert!(problem.why.contains("`accessKey`"), "{problem:?}");
     }
 
@@ -384,10 +390,11 @@ mod tests {
             }
         };
         let credentials = Credentials::new("admin".to_owned(), "s3cret".to_owned().into());
-        let signed = judged(&master, Err(declined()), Some(&credentials), false).unwrap();
+        let signed =
+            credentials_problem(&master, Err(declined()), Some(&credentials), false).unwrap();
         assert!(signed.why.contains("`admin`") && signed.why.contains("check signature failed."));
         assert!(!format!("{signed:?}").contains("s3cret"));
-        let unsigned = judged(&master, Err(declined()), None, false).unwrap();
+        let unsigned = credentials_problem(&master, Err(declined()), None, false).unwrap();
         assert!(
             unsigned.why.contains("requires authentication"),
             "{unsigned:?}"
@@ -398,10 +405,10 @@ mod tests {
             Reply::Configuration(pairs.collect::<BTreeMap<_, _>>())
         };
         let lacking = || configuration(&["brokerPermission"]);
-        let early = judged(&master, Ok(lacking()), Some(&credentials), true).unwrap();
+        let early = credentials_problem(&master, Ok(lacking()), Some(&credentials), true).unwrap();
         assert_eq!(early.object, "accessControl.enforced");
         assert_eq!(
-            judged(&master, Ok(lacking()), Some(&credentials), false),
+            credentials_problem(&master, Ok(lacking()), Some(&credentials), false),
             None
         );
         let pairs = [(HOME.to_owned(), ACCOUNTS_HOME.to_owned())];
@@ -410,7 +417,7 @@ mod tests {
             Reply::Configuration(BTreeMap::from(pairs)),
         ] {
             assert_eq!(
-                judged(&master, Ok(prepared), Some(&credentials), true),
+                credentials_problem(&master, Ok(prepared), Some(&credentials), true),
                 None
             );
         }

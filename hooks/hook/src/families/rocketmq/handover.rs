@@ -13,29 +13,30 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_questions_releases::replicas::Tables;
 
-use super::adapter::Rocketmq;
-use super::store::files::{Copied, fault};
+use super::adapter::RocketmqAdapter;
+use super::store::files::{CopyResult, fault};
 use super::store::queues;
 use crate::output::log;
 
 /// A replica fetches the tables every 63 seconds at most.
 const FETCH: Duration = Duration::from_secs(70);
-/// For how long progress that the replica has just received counts as current. A busy master's never stands still.
+/// How long a replica's newly fetched progress counts as current. A busy master's progress changes
+/// constantly, so the two are never equal.
 const CURRENT: Duration = Duration::from_secs(8);
 const POLL: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
 
-/// What has been seen of a replica since its master was fenced.
-struct Fenced {
+/// The observations of a replica since its master was fenced.
+struct ProgressSinceFence {
     since: Instant,
-    /// The master's timer progress at that time.
+    /// The master's timer message progress when it was fenced.
     timers: Option<[i64; 2]>,
     delays: BTreeMap<u32, i64>,
     delays_fetched: Option<Instant>,
     offsets_copied: Option<Instant>,
 }
 
-impl Fenced {
+impl ProgressSinceFence {
     /// Whether the replica would deliver scheduled messages again that the master has delivered.
     fn repeats(&mut self, master: &Tables, replica: &Tables, current: Duration) -> bool {
         if self.delays != replica.delays {
@@ -44,7 +45,7 @@ impl Fenced {
         let has_delays = master.delays.iter().all(|(level, next)| replica.delays.get(level).unwrap_or(&0) >= next)
             // Several replicas fetch at different times, so they may never be current together.
             || self.delays_fetched.is_some_and(|time| time.elapsed() < current || self.since.elapsed() > FETCH)
-            // A fence changes that version.
+            // A fence changes the master's version, so a match proves a fetch after the fence.
             || (master.fetched_version.is_some() && master.fetched_version == replica.fetched_version);
         let lacks_timers = self
             .timers
@@ -55,17 +56,18 @@ impl Fenced {
 }
 
 #[derive(Default)]
-struct Handover {
+struct SwitchoverState {
     /// The start times of both brokers at their comparison, and its result.
     compared: Option<([u64; 2], Result<Comparison, String>)>,
-    /// An obstacle that has appeared since.
+    /// A difference that was found after the comparison, and that prevents a switchover.
     obstacle: Option<String>,
-    fenced: Option<Fenced>,
+    fenced: Option<ProgressSinceFence>,
     waiting_since: Option<Instant>,
 }
 
-impl Handover {
-    /// What two fetches have not brought will not come, so the master must not stay closed for it.
+impl SwitchoverState {
+    /// Turns a backlog into an obstacle after two fetch intervals. The replica will not catch up
+    /// then, so the master must not stay read-only for it.
     fn limit_wait(&mut self, member: &mut Member) {
         if self
             .waiting_since
@@ -78,17 +80,16 @@ impl Handover {
     }
 }
 
-/// The pairs of one Job, by the pods of the replica and the master.
-pub struct Handovers {
-    servers: Rocketmq,
-    pairs: RefCell<BTreeMap<[String; 2], Handover>>,
+/// The switchover readiness of each pair of replica and master in one Job, keyed by their pods.
+pub struct SwitchoverTracker {
+    servers: RocketmqAdapter,
+    pairs: RefCell<BTreeMap<[String; 2], SwitchoverState>>,
     /// The pods whose volume or role depends on a comparison.
     examined: RefCell<BTreeSet<String>>,
 }
 
-impl Handovers {
-    /// Nothing has been compared yet.
-    pub fn new(servers: Rocketmq) -> Self {
+impl SwitchoverTracker {
+    pub fn new(servers: RocketmqAdapter) -> Self {
         Self {
             servers,
             pairs: RefCell::default(),
@@ -101,7 +102,8 @@ impl Handovers {
         self.examined.borrow_mut().insert(pod.to_owned());
     }
 
-    /// A switchover reverses a pair, but the earlier comparison still covers the former master.
+    /// Whether a pair needs a comparison and has none. A switchover reverses a pair, but the
+    /// earlier comparison still covers the former master.
     fn lacks_comparison(&self, [replica, master]: [&Broker; 2]) -> bool {
         let (pairs, examined) = (self.pairs.borrow(), self.examined.borrow());
         let is_compared = |pair: [&Broker; 2]| {
@@ -113,7 +115,7 @@ impl Handovers {
             && !is_compared([master, replica])
     }
 
-    fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut Handover) -> T) -> T {
+    fn with<T>(&self, pair: [&Broker; 2], work: impl FnOnce(&mut SwitchoverState) -> T) -> T {
         work(
             self.pairs
                 .borrow_mut()
@@ -163,15 +165,16 @@ impl Handovers {
                     .map_err(|it| it.why),
             ));
         }
-        self.with(pair, |it| {
-            *it = Handover {
+        self.with(pair, |state| {
+            *state = SwitchoverState {
                 compared,
-                ..Handover::default()
+                ..SwitchoverState::default()
             }
         });
     }
 
-    /// Describes a replica by the comparison, which holds for the start times `boots`. Returns what only the master can have.
+    /// Fills in a replica's member from the comparison, which is valid for the start times `boots`.
+    /// Returns a description of the data that is never replicated from the master.
     pub fn describe(
         &self,
         pair: [&Broker; 2],
@@ -210,7 +213,8 @@ impl Handovers {
         })
     }
 
-    /// Adds what a replica has not received of its master's metadata, if the master `is_fenced`.
+    /// If the master `is_fenced`, records in `member` which of its metadata the replica still
+    /// lacks.
     pub async fn follow(&self, pair: [&Broker; 2], is_fenced: bool, member: &mut Member) {
         if !is_fenced {
             return self.with(pair, |it| (it.fenced, it.waiting_since) = (None, None));
@@ -223,10 +227,10 @@ impl Handovers {
                 return self.with(pair, |it| it.limit_wait(member));
             }
         };
-        // The next command follows within a few readings.
+        // Allow for the few more table reads that precede the next command.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
         self.with(pair, |handover| {
-            let fenced = handover.fenced.get_or_insert_with(|| Fenced {
+            let fenced = handover.fenced.get_or_insert_with(|| ProgressSinceFence {
                 since: started,
                 timers: own.timers,
                 delays: copy.delays.clone(),
@@ -247,7 +251,7 @@ impl Handovers {
     }
 
     /// Commits the master's consumer offsets on a replica, which would otherwise fetch them up to a minute later.
-    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> Copied {
+    pub async fn copy_offsets(&self, pair @ [replica, _]: [&Broker; 2]) -> CopyResult {
         let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
         let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
         let commit = async |position: &Position| {
@@ -265,8 +269,9 @@ impl Handovers {
         if let Some(fault) = faults.into_iter().flatten().next() {
             return Err(fault);
         }
-        self.with(pair, |it| {
-            it.fenced
+        self.with(pair, |state| {
+            state
+                .fenced
                 .as_mut()
                 .map(|fenced| fenced.offsets_copied = Some(Instant::now()))
         });

@@ -15,22 +15,23 @@ use midships_operations_rocketmq::view::{
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::CommitLog;
 
-use super::adapter::Rocketmq;
-use super::copies::Copies;
-use super::handover::Handovers;
-use super::store::files::Files;
-use crate::engine::members::{Servers, declined};
+use super::adapter::RocketmqAdapter;
+use super::copies::LogComparisons;
+use super::handover::SwitchoverTracker;
+use super::store::files::BrokerFiles;
+use crate::engine::members::{MemberServers, declined};
 
 const FLUSH_SETTING: &str = "flushDiskType";
-/// Without controllers, a replica that lacks less than this counts as in sync. Nothing is discarded before it lacks nothing.
+/// Without controllers, a replica that lags by fewer bytes than this counts as in sync. A volume is
+/// still discarded only at zero lag.
 const SMALL_LAG: u64 = 16 << 20;
 
 /// The servers of a RocketMQ release.
 pub struct RocketmqMembers {
     pub desired: Desired,
-    pub servers: Rocketmq,
-    pub copies: Copies,
-    pub handovers: Handovers,
+    pub servers: RocketmqAdapter,
+    pub copies: LogComparisons,
+    pub handovers: SwitchoverTracker,
     /// The output of `intact-since` for each master, by its pod and its start time.
     pub intact_since: RefCell<BTreeMap<(String, u64), String>>,
     /// Whether a fence must end by itself, because no Job follows if the apply that stops the brokers never comes.
@@ -46,7 +47,7 @@ impl RocketmqMembers {
         self.desired.brokers.iter().find(|broker| broker.pod == pod)
     }
 
-    /// The leading controller, and what it knows of a broker's group.
+    /// The leading controller, and its election record for a broker's group.
     async fn election(&self, broker: &Broker) -> Option<(&String, Election)> {
         let (leader, election) = self
             .servers
@@ -63,9 +64,11 @@ impl RocketmqMembers {
     ) -> Option<CommitLog> {
         let broker = self.broker(&member.pod)?;
         member.is_mirrored = broker.is_master() && self.desired.synchronous;
-        // Controllers have no setting for that.
+        // Controllers have no setting that excludes a replica from elections, so there is nothing
+        // to wait for.
         member.is_excluded = true;
-        // The settings come first, so that an offset is never older than the fence that it is judged with.
+        // Read the settings first, so that the offset is never older than the fence state that it
+        // is evaluated with.
         let Reply::Configuration(settings) = self
             .servers
             .call(broker, Request::BrokerConfiguration)
@@ -204,7 +207,7 @@ impl RocketmqMembers {
     }
 }
 
-impl Servers for RocketmqMembers {
+impl MemberServers for RocketmqMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = if desired.is_elected() {
@@ -290,7 +293,8 @@ impl Servers for RocketmqMembers {
         pod: &'a str,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
-            // With controllers, a replica drops what its master lacks.
+            // With controllers no comparison is needed, because a replica truncates its log to its
+            // master's.
             if !self.desired.is_elected() {
                 for [replica, master] in self.pairs(pod).await {
                     self.copies.compare(client, replica, master).await;
@@ -325,7 +329,7 @@ impl Servers for RocketmqMembers {
             if !self.desired.is_elected()
                 && let Some([_, master]) = self.pairs(pod).await.pop()
                 && let Ok(log) = self.servers.commit_log(master).await
-                && let Ok(mut lines) = Files(client, master).run(&["intact-since"]).await
+                && let Ok(mut lines) = BrokerFiles(client, master).run(&["intact-since"]).await
             {
                 self.intact_since.borrow_mut().extend(
                     lines

@@ -11,14 +11,14 @@ use tokio::time::Instant;
 
 use super::credentials;
 use super::tls;
-use crate::input::arguments::{Access, address};
+use crate::input::arguments::{SecretMounts, address};
 use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
-use crate::output::log::{self, told};
+use crate::output::log::{self, format_problem};
 
 /// Whose brokers are looked at.
 #[derive(Args, Debug)]
-pub struct Encrypted {
+pub struct AwaitTlsArguments {
     /// The name servers that list the brokers
     #[arg(value_delimiter = ';', value_parser = address, required = true, value_name = "HOST:PORT[;HOST:PORT]")]
     pub name_servers: Vec<String>,
@@ -30,18 +30,18 @@ pub struct Encrypted {
     pub seconds: u64,
     /// How servers are asked
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
 }
 
 /// What a script sends.
 #[derive(Args, Debug)]
-pub struct Send {
+pub struct SendArguments {
     /// Server address
     #[arg(value_name = "HOST:PORT", value_parser = address)]
     pub address: String,
     /// Request code
     #[arg(value_enum, value_name = "CODE")]
-    pub command: Command,
+    pub command: RequestCode,
     /// Broker group, for requests to a controller
     #[arg(long, value_name = "NAME", required_if_eq_any = [("command", "1002"), ("command", "1006")])]
     pub group: Option<String>,
@@ -53,12 +53,12 @@ pub struct Send {
     pub only_tls: bool,
     /// How the server is asked
     #[command(flatten)]
-    pub access: Access,
+    pub access: SecretMounts,
 }
 
 /// A command that scripts send, by its code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum Command {
+pub enum RequestCode {
     /// Make a broker read-only
     #[value(name = "25")]
     Close,
@@ -90,19 +90,19 @@ pub enum Command {
     Elections,
 }
 
-/// How long a command may take: as long as a script's own way gives it.
+/// The timeout of a request. It matches that of the scripts' own plaintext client.
 const LIMIT: Duration = Duration::from_secs(5);
-/// How long brokers may take until a name server that was restarted lists them: they register every 10 s.
+/// How long a restarted name server may take to list all brokers. They register every 10 s.
 const REGISTRATION: Duration = Duration::from_secs(25);
-/// How long to pause between two looks at brokers.
+/// The interval between two polls of the brokers.
 const LOOK: Duration = Duration::from_secs(2);
-/// Where the header of an answer begins: after its length and that of the header.
+/// The offset of the header in a response frame, after the frame length and the header length.
 const HEADER: usize = 8;
 
-/// Sends a command and prints header and body of the answer, whatever its code is.
-pub fn send(arguments: &Send) -> Exit {
+/// Sends a request, and prints the header and body of the response regardless of its code.
+pub fn send(arguments: &SendArguments) -> Exit {
     let request = request(arguments);
-    within(
+    with_client(
         &arguments.access,
         arguments.only_tls,
         async |client| match client.ask(&arguments.address, &request).await {
@@ -119,9 +119,10 @@ pub fn send(arguments: &Send) -> Exit {
     )
 }
 
-/// Waits until all brokers that name servers list present certificates that are trusted; who cannot be reached is passed over.
-pub fn encrypted(arguments: &Encrypted) -> Exit {
-    within(&arguments.access, false, async |client| {
+/// Waits until all registered brokers present trusted certificates. Unreachable brokers are
+/// skipped.
+pub fn encrypted(arguments: &AwaitTlsArguments) -> Exit {
+    with_client(&arguments.access, false, async |client| {
         let end = Instant::now() + Duration::from_secs(arguments.seconds);
         let (mut known, mut said) = (BTreeSet::new(), None);
         let mut since = Instant::now();
@@ -153,7 +154,7 @@ pub fn encrypted(arguments: &Encrypted) -> Exit {
 }
 
 /// The brokers of the cluster that the name servers list.
-async fn listed(client: &Client, arguments: &Encrypted) -> BTreeSet<String> {
+async fn listed(client: &Client, arguments: &AwaitTlsArguments) -> BTreeSet<String> {
     let mut addresses = BTreeSet::new();
     for server in &arguments.name_servers {
         if let Ok(answer) = client.call(server, &Request::ClusterInfo).await
@@ -167,7 +168,7 @@ async fn listed(client: &Client, arguments: &Encrypted) -> BTreeSet<String> {
     addresses
 }
 
-/// Why brokers are not trusted, of those that can be reached.
+/// Returns the certificate errors of the reachable brokers that are not trusted.
 async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<String> {
     let mut lacking = BTreeSet::new();
     for address in addresses {
@@ -178,20 +179,24 @@ async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<St
     lacking
 }
 
-/// Does something with a client.
-fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Exit) -> Exit {
+/// Creates a client from the mounted Secrets, and runs `work` with it.
+fn with_client(
+    access: &SecretMounts,
+    only_tls: bool,
+    work: impl AsyncFnOnce(&Client) -> Exit,
+) -> Exit {
     let client = match client(access, only_tls) {
         Ok(client) => client,
         Err(problem) => {
-            log::complain(&told(&problem));
+            log::complain(&format_problem(&problem));
             return Exit::Usage;
         }
     };
     run_command(async { Ok(work(&client).await) })
 }
 
-/// The request of a command.
-fn request(arguments: &Send) -> Request {
+/// Builds the RocketMQ request that the arguments describe.
+fn request(arguments: &SendArguments) -> Request {
     let group = arguments.group.clone().unwrap_or_default();
     let mut entry = arguments.entry.as_deref().unwrap_or_default().split(' ');
     let mut word = || entry.next().unwrap_or_default().to_owned();
@@ -199,31 +204,31 @@ fn request(arguments: &Send) -> Request {
         properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
     };
     match arguments.command {
-        Command::Close => permit(READ_ONLY),
-        Command::Open => permit(OPEN),
-        Command::BrokerConfiguration => Request::BrokerConfiguration,
-        Command::RuntimeInformation => Request::RuntimeInformation,
-        Command::ReplicationStatus => Request::ReplicationStatus,
-        Command::ClusterInfo => Request::ClusterInfo,
-        Command::KeyValues => Request::KeyValues { namespace: word() },
-        Command::PutKeyValue => Request::PutKeyValue {
+        RequestCode::Close => permit(READ_ONLY),
+        RequestCode::Open => permit(OPEN),
+        RequestCode::BrokerConfiguration => Request::BrokerConfiguration,
+        RequestCode::RuntimeInformation => Request::RuntimeInformation,
+        RequestCode::ReplicationStatus => Request::ReplicationStatus,
+        RequestCode::ClusterInfo => Request::ClusterInfo,
+        RequestCode::KeyValues => Request::KeyValues { namespace: word() },
+        RequestCode::PutKeyValue => Request::PutKeyValue {
             namespace: word(),
             key: word(),
             value: word(),
         },
-        Command::Reelect => Request::ElectMaster {
+        RequestCode::Reelect => Request::ElectMaster {
             // Controllers look the group up by its name alone.
             cluster: String::new(),
             group,
             id: -1,
         },
-        Command::Elections => Request::Elections {
+        RequestCode::Elections => Request::Elections {
             groups: [group].into(),
         },
     }
 }
 
-fn client(access: &Access, only_tls: bool) -> Result<Client, Problem> {
+fn client(access: &SecretMounts, only_tls: bool) -> Result<Client, Problem> {
     let credentials = credentials::read(access.credentials.as_deref())?;
     let encryption = tls::encryption(access.tls.as_deref(), only_tls)?;
     let timeouts = Timeouts {

@@ -15,18 +15,19 @@ use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
 
 use super::credentials::masters_of;
-use super::wanted::Wanted;
+use super::wanted::DesiredRelease;
 use crate::input::certificates::{
-    FIELD, Presented, authorities, certificates, private_key, unusable,
+    FIELD, ServerCertificate, authorities, certificates, private_key, unusable,
 };
 
-/// The field that says whether plain text is refused.
+/// The values field that makes the servers reject plaintext.
 const ENFORCED: &str = "tls.enforced";
 
-/// How to speak to servers that present certificates of the authorities in a directory; nothing where no directory is named.
+/// Builds TLS settings that trust the CAs in a directory. Returns `None` if no directory is given.
 ///
 /// # Errors
-/// When the key of the authorities is missing or has no certificates.
+///
+/// Fails if `ca.crt` is missing or has no certificates.
 pub fn encryption(
     directory: Option<&Path>,
     is_required: bool,
@@ -41,12 +42,13 @@ pub fn encryption(
         .map_err(|error| unusable(AUTHORITIES_KEY, error))
 }
 
-/// Sees that servers can use what is in a directory: the certificate, and the private key that belongs to it.
+/// Checks that RocketMQ servers can use the certificate and the private key in a directory.
 ///
 /// # Errors
-/// When they cannot, with the key of the Secret that is to blame.
-pub fn judge(directory: &Path) -> Result<(), Problem> {
-    Presented::read(directory)?;
+///
+/// Fails with a problem that names the invalid key of the Secret.
+pub fn check_secret(directory: &Path) -> Result<(), Problem> {
+    ServerCertificate::read(directory)?;
     let key = private_key(directory)?;
     if !matches!(key, PrivateKeyDer::Pkcs8(_)) {
         return Err(unusable(
@@ -55,7 +57,7 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         ));
     }
     let key = any_supported_type(&key).map_err(|error| unusable(PRIVATE_KEY, error))?;
-    // Java 8 and the Netty of older versions have no others.
+    // Java 8 and the Netty in older RocketMQ versions support no other key types.
     if !matches!(
         key.algorithm(),
         SignatureAlgorithm::RSA | SignatureAlgorithm::ECDSA
@@ -78,28 +80,29 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         })
 }
 
-/// What is spoken with servers.
+/// Whether the connections to the servers use TLS.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Mode {
-    /// Plain text: no Secret is named.
+    /// Plaintext, because the values name no TLS Secret.
     Plain,
-    /// TLS, and plain text with whom it cannot be spoken.
+    /// TLS, with a fallback to plaintext for servers that do not support it.
     Permissive,
     /// TLS only.
     Enforcing,
 }
 
-/// Why the servers of a release cannot be talked to, or could not any more, if it is for TLS. Those that do not answer say nothing.
-pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Option<Problem> {
+/// Returns a problem if the TLS settings prevent, or would prevent, connections to a server.
+/// Servers that do not respond are ignored.
+pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) -> Option<Problem> {
     let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
         (false, _) => Mode::Plain,
         (true, false) => Mode::Permissive,
         (true, true) => Mode::Enforcing,
     };
     let servers = match wanted {
-        // What is new after an upgrade may not have begun yet.
-        Wanted::Rocketmq { .. } if !is_before => return None,
-        Wanted::Rocketmq { file } => {
+        // After the apply, the servers may not have restarted with the new settings yet.
+        DesiredRelease::Rocketmq { .. } if !is_before => return None,
+        DesiredRelease::Rocketmq { file } => {
             let desired = file.desired();
             let groups = desired.brokers.iter().map(|broker| broker.name.clone());
             let elections = Request::Elections {
@@ -112,7 +115,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
             ]
             .concat()
         }
-        Wanted::TopicTransfer(file) => {
+        DesiredRelease::TopicTransfer(file) => {
             let wish = Wish::of(file, false);
             let masters = masters_of(client, &wish).await;
             [
@@ -127,7 +130,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
         .map(|(address, request)| asked(client, mode, address, request));
     let why = join_all(asked).await.into_iter().flatten().next()?;
     Some(match wanted {
-        Wanted::Rocketmq { .. } => Problem {
+        DesiredRelease::Rocketmq { .. } => Problem {
             object: if mode == Mode::Enforcing {
                 ENFORCED
             } else {
@@ -145,7 +148,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
                 ),
             },
         },
-        Wanted::TopicTransfer(_) => Problem {
+        DesiredRelease::TopicTransfer(_) => Problem {
             object: FIELD.to_owned(),
             why,
             remedy: format!(
@@ -164,7 +167,7 @@ fn each(request: &Request, servers: impl IntoIterator<Item = String>) -> Vec<(St
     servers.map(|address| (address, request.clone())).collect()
 }
 
-/// Why a server cannot be talked to in this mode, if it can be in another.
+/// Returns why a server is unreachable in this TLS mode, if another mode would work.
 async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) -> Option<String> {
     if mode == Mode::Enforcing {
         return match client.certificate(address).await {
@@ -174,7 +177,7 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
             _ => None,
         };
     }
-    // A server that refuses plain text closes the connection without a word.
+    // A server that rejects plaintext closes the connection without a response.
     let answer = client.call(address, request).await;
     let is_closed = matches!(&answer, Err(CallError::NoAnswer { source, .. }) if source.kind() != ErrorKind::TimedOut);
     if !is_closed || !client.speaks_tls(address).await.unwrap_or_default() {
@@ -199,7 +202,7 @@ mod tests {
     #[test]
     fn a_secret_of_an_authority_its_certificate_and_key_is_taken() {
         let secret = directory(&secret());
-        judge(secret.path()).unwrap();
+        check_secret(secret.path()).unwrap();
         assert!(encryption(Some(secret.path()), true).unwrap().is_some());
         assert!(encryption(None, true).unwrap().is_none());
     }
@@ -220,7 +223,7 @@ mod tests {
             (secret_of(&PKCS_ED25519).to_vec(), "ED25519"),
         ] {
             let secret = directory(&keys);
-            let problem = judge(secret.path()).unwrap_err();
+            let problem = check_secret(secret.path()).unwrap_err();
             assert_eq!(problem.object, FIELD);
             assert!(problem.why.contains(told), "{told}: {problem:?}");
             assert!(!format!("{problem:?}").contains("BEGIN EC"), "{problem:?}");

@@ -9,31 +9,35 @@ use midships_engine::step::Planning;
 use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
 
 use super::checks::unfinished;
-use crate::engine::execution::Execution;
-use crate::engine::members::{InSync, Members, Servers, unbroken_since, was_seen};
-use crate::engine::tenure::Hold;
+use crate::engine::execution::PhaseExecution;
+use crate::engine::members::{
+    InSyncRecord, MemberAdapter, MemberServers, unbroken_since, was_seen,
+};
+use crate::engine::tenure::LeaseHold;
 use crate::input::arguments::Phase;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
-use crate::output::log::told;
-use crate::run::environment::{Environment, Examination};
+use crate::output::log::format_problem;
+use crate::run::environment::{DataInspection, Environment};
 use crate::run::job::Run;
 
-/// The lease key with the [`InSync`] record.
+/// The lease key with the [`InSyncRecord`] record.
 const IN_SYNC: &str = "inSync";
-/// The longest log that a Job with a short deadline reads for that record.
+/// The largest commit log, in bytes, that a Job with a short deadline compares for the [`InSyncRecord`]
+/// record.
 const QUICK_COMPARISON: u64 = 4 << 30;
 
-/// The members of one release, as a Job operates on them.
+/// Runs switchovers, rebuilds and write stops on the members of one release.
 pub struct MemberControl<'a, E> {
     run: &'a Run<'a, E>,
-    pub servers: Rc<dyn Servers>,
-    execution: Execution<'a>,
+    pub servers: Rc<dyn MemberServers>,
+    execution: PhaseExecution<'a>,
 }
 
-/// Reopens fenced masters. A failure is only logged: the next stage reports the same cause more precisely, and may be what removes it.
-pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
+/// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
+/// cause more precisely, and may fix it.
+pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
     let reopened = MemberControl::of(run).and_then(|members| {
         MemberControl {
             execution,
@@ -44,17 +48,18 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: Execution<'_>) {
     if let Some(problem) = reopened.as_ref().err().and_then(Failure::problem) {
         run.env.log(&format!(
             "WARNING: a master may still be read-only: {}",
-            told(problem)
+            format_problem(problem)
         ));
     }
 }
 
-/// A newer Job that is waiting does not prevent this, since it may fail before it gets that far.
+/// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
+/// because that Job may fail before it does the same.
 pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
-    if run.env.hold() == Some(Hold::Held) {
+    if run.env.hold() == Some(LeaseHold::Held) {
         reopen(
             run,
-            Execution {
+            PhaseExecution {
                 succession: None,
                 ends_on_stall: false,
                 ..run.execution()
@@ -63,7 +68,8 @@ pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// Without the record, a later rebuild only asks for consent, so a failure does not fail the run.
+/// Records the groups that are in sync. A failure does not fail the run, because without the record
+/// a later rebuild only requires consent.
 pub fn record_in_sync(run: &Run<'_, impl Environment>) {
     let is_thorough = run.requested.action.is_some();
     if MemberControl::of(run)
@@ -87,9 +93,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         })
     }
 
-    fn adapter(&self, request: &Request, is_preview: bool) -> Members {
+    fn adapter(&self, request: &Request, is_preview: bool) -> MemberAdapter {
         let claims = request.claims();
-        Members {
+        MemberAdapter {
             is_preview,
             // Before the apply, the StatefulSets do not have the templates of the replacements yet.
             checks_admission: self.execution.checks_admission
@@ -98,14 +104,15 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             servers: self.servers.clone(),
             evicted: claims.iter().map(|(pod, _)| (*pod).clone()).collect(),
             in_sync: if claims.is_empty() {
-                InSync::new()
+                InSyncRecord::new()
             } else {
                 self.in_sync()
             },
         }
     }
 
-    /// One Job replaces several volumes, and must not resume the plan for one as that for another.
+    /// Creates the operation for a request. The fingerprint of a discard includes the PVC, so that
+    /// a Job which replaces several volumes never resumes the plan of the wrong one.
     fn operation(&self, request: &Request) -> MemberOperation {
         let fingerprint = match request {
             Request::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),
@@ -114,11 +121,11 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         MemberOperation::new(request.clone(), self.servers.groups(), &fingerprint)
     }
 
-    fn examine(&self, all: &[Examination<'_>]) -> Result<(), Failure> {
+    fn examine(&self, all: &[DataInspection<'_>]) -> Result<(), Failure> {
         Ok(self.run.env.examine(&*self.servers, all)?)
     }
 
-    /// The pods of the masters whose place a request may give to a replica.
+    /// The pods of the masters that a request may replace with a replica.
     fn leaving(&self, request: &Request) -> Result<Vec<String>, Failure> {
         let is_claimed = |pod: &String| request.claims().iter().any(|(named, _)| *named == pod);
         let is_leaving = |group: &Group, master: &String| match (request, group.kind) {
@@ -126,7 +133,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             (Request::Switchover(Some(to)), Kind::Elected) => {
                 to != master && group.member(to).is_some()
             }
-            // In the other kinds, the log holds everything.
+            // In the other kinds of group, the replicated log holds all state, so no extra
+            // comparison is needed.
             (_, kind) => matches!(kind, Kind::Elected | Kind::Fixed) && is_claimed(master),
         };
         let find = |groups: Vec<Group>, role| -> Vec<String> {
@@ -169,9 +177,10 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             release.align_replicas(access, request, &leaving, &self.execution)?;
         }
         let discarded = || claims.iter().map(|(pod, _)| *pod);
-        let data = discarded().flat_map(|pod| [Examination::Log(pod), Examination::SoleData(pod)]);
+        let data =
+            discarded().flat_map(|pod| [DataInspection::Log(pod), DataInspection::SoleData(pod)]);
         let affected: BTreeSet<_> = discarded().chain(&leaving).collect();
-        let states = affected.into_iter().map(|pod| Examination::State {
+        let states = affected.into_iter().map(|pod| DataInspection::State {
             pod,
             is_leaving: leaving.contains(pod),
         });
@@ -180,10 +189,10 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         env.run_members(self.adapter(request, false), &operation, &self.execution)
     }
 
-    /// What a request would do now. It takes no lease and writes nothing.
+    /// Plans a request without taking the lease or changing anything.
     pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
-            self.examine(&[Examination::SoleData(pod)])?;
+            self.examine(&[DataInspection::SoleData(pod)])?;
         }
         let operation = self.operation(request);
         self.run
@@ -191,8 +200,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             .plan_members(self.adapter(request, true), &operation)
     }
 
-    /// Reopens the masters that a request has left fenced, and abandons the plan of an interrupted replacement of volumes, which a
-    /// later upgrade makes again. A release whose journal has no request needs no query.
+    /// Makes the masters that a request has left fenced writable again. It also abandons the plan
+    /// of an interrupted volume replacement, which a later upgrade plans again. If the action
+    /// journal is empty, no server is queried.
     fn reopen(&self) -> Result<(), Failure> {
         let stored = self.run.env.journal(ACTION_JOURNAL).ok();
         let Some(stored) = stored.filter(|stored| !stored.data.is_empty()) else {
@@ -213,8 +223,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     pub fn compare(&self, pod: &str) -> Result<(), Failure> {
         let is_leaving = false;
         self.examine(&[
-            Examination::Log(pod),
-            Examination::State { pod, is_leaving },
+            DataInspection::Log(pod),
+            DataInspection::State { pod, is_leaving },
         ])
     }
 
@@ -235,7 +245,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
     }
 
-    /// The groups with only what Kubernetes knows about their members.
+    /// Fills in the members of the groups from Kubernetes only, without querying the servers.
     fn objects(&self, mut groups: Vec<Group>) -> Result<Vec<Group>, Failure> {
         self.run.env.describe_members(&mut groups)?;
         Ok(groups)
@@ -253,8 +263,8 @@ impl<'a, E: Environment> MemberControl<'a, E> {
             .collect())
     }
 
-    /// A record that cannot be read is no evidence.
-    fn in_sync(&self) -> InSync {
+    /// Reads the in-sync record from the lease. An unreadable record counts as empty.
+    fn in_sync(&self) -> InSyncRecord {
         let stored = self.run.env.mark(IN_SYNC);
         stored
             .and_then(|text| serde_json::from_str(&text).ok())
@@ -265,7 +275,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     fn compare_after_restart(
         &self,
         group: &Group,
-        old: &InSync,
+        old: &InSyncRecord,
         is_thorough: bool,
     ) -> Result<(), Failure> {
         let Some(pod) = group
@@ -276,7 +286,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         else {
             return Ok(());
         };
-        self.examine(&[Examination::SoleData(pod)])?;
+        self.examine(&[DataInspection::SoleData(pod)])?;
         let mut group = group.clone();
         let is_whole = group.members.iter().all(|it| it.is_ready)
             && block_on(self.servers.observe(&mut group))?.is_ok();
@@ -287,13 +297,14 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         if let Some(master) = master
             .filter(|it| !was_seen(old, it) && (is_thorough || it.log_bytes <= QUICK_COMPARISON))
         {
-            self.examine(&[Examination::Log(&master.pod)])?;
+            self.examine(&[DataInspection::Log(&master.pod)])?;
         }
         Ok(())
     }
 
-    /// Records the groups that are in sync. If a replica is lost later, this proves that it had nothing which a restart has taken from
-    /// its master. Only groups with a server that has started since the last record are queried.
+    /// Records the groups that are in sync. If a replica is lost later, the record proves that it
+    /// held no data which its master lost in a restart. Only groups with a server that has started
+    /// since the last record are queried.
     fn record_in_sync(&self, is_thorough: bool) -> Result<(), Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| group.members.len() > 1 && group.kind != Kind::Voters);

@@ -1,4 +1,4 @@
-//! Performs stages. Each module has those of one subject.
+//! Runs the stages of a hook Job. Each submodule has the stages of one topic.
 
 mod blank_servers;
 mod checks;
@@ -30,9 +30,10 @@ use super::installation::Installation;
 use super::job::Run;
 use super::triggers::Stage;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 
-/// Performs the stages until one fails. If one that fences masters has begun by then, every group is reopened.
+/// Runs the stages until one fails. If a stage that fences masters has started by then, every group
+/// is made writable again.
 pub fn perform_all(
     run: &Run<'_, impl Environment>,
     stages: impl IntoIterator<Item = Stage>,
@@ -56,7 +57,7 @@ pub fn perform_all(
         // A failed Job would raise alerts, and yielding is routine for the schedule.
         Err(Failure::Ended(Outcome::Superseded, _)) if run.is_scheduled() => Ok(()),
         Err(Failure::Refused(problem)) => {
-            run.publish(Reason::OperationRefused, &[told(&problem)]);
+            run.publish(Reason::OperationRefused, &[format_problem(&problem)]);
             Err(Failure::Refused(problem))
         }
         result => result,

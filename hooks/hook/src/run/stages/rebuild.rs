@@ -16,17 +16,18 @@ use midships_operations_members::{MemberStep, Request};
 use super::checks::unfinished;
 use super::members::MemberControl;
 use super::{grown_claims, operations};
-use crate::engine::execution::Execution;
-use crate::families::registration::Scope;
+use crate::engine::execution::PhaseExecution;
+use crate::families::registration::OperationScope;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
 
-/// How long the repairs may take to refill the members.
+/// How long the repairs may take to copy the data to the new volumes.
 const LIMIT: Duration = Duration::from_mins(30);
-/// How many times the repairs may run before the copy has begun. After that it depends on the other pods that are down.
+/// How many times the repairs may run without the copy starting. After that, the copy is assumed to
+/// be blocked by the other pods that are down.
 const IDLE_ROUNDS: u32 = 12;
 /// How long a node may need to register again, with the labels of its CSI driver.
 const ABSENCE: SignedDuration = SignedDuration::from_mins(10);
@@ -104,7 +105,7 @@ fn dispensable(
                 Planning::Refused(problem)
                 | Planning::Wait {
                     otherwise: problem, ..
-                } => skip(&told(&problem)),
+                } => skip(&format_problem(&problem)),
                 _ => drop(claims.insert(pod.clone(), claim.clone())),
             }
         }
@@ -112,7 +113,7 @@ fn dispensable(
     Ok(claims)
 }
 
-/// Notes the pods whose volumes are discarded, and the sizes that their new PVCs need.
+/// Records the pods whose volumes are discarded, and the sizes that their new PVCs need.
 fn note_rebuilt<E: Environment>(
     run: &Run<'_, E>,
     it: &Installation,
@@ -165,7 +166,8 @@ pub fn discard_stranded(run: &Run<'_, impl Environment>, it: &Installation) -> R
 
 /// Waits until the pods have their data again. The family refills them as after any lost volume.
 ///
-/// Its operations wait for every member. While others are down, its repairs are repeated instead, which do what they can.
+/// The family's operations wait for every member. While other members are down, its repairs are
+/// repeated instead, because they can make partial progress.
 pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
@@ -193,7 +195,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
             );
             // Some repairs, such as new queue replicas, are possible only once the pod is ready.
             run.require_lease()?;
-            operations::connect(run, run.phase, Scope::Refill)?.run(&Execution {
+            operations::connect(run, run.phase, OperationScope::Refill)?.run(&PhaseExecution {
                 is_scheduled: true,
                 ..run.execution()
             })?;
@@ -201,7 +203,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
                 break;
             }
             if round >= IDLE_ROUNDS && !others.is_empty() && !members.is_replica(pod)? {
-                // The lease must be free for their rebuild.
+                // Fail instead of waiting, because the rebuild of the other pods needs the lease.
                 return Err(Problem::new(
                     format!("pod {pod}"),
                     format!("it has a new volume, but cannot get its data while other pods are down: {}", others.join(", ")),

@@ -3,7 +3,7 @@
 use crate::input::arguments::Phase;
 use crate::input::late_secrets;
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
@@ -19,7 +19,7 @@ pub fn wait(run: &Run<'_, impl Environment>) {
     }
 }
 
-/// Refuses the changes that cannot be applied before such a Secret exists, or is corrected.
+/// Refuses the changes that cannot be applied until the Job's Secret is created or corrected.
 pub fn check_deferrable(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let obstacle = run.release.missing_secret(run.access).map_or_else(
         || "a Secret is unusable, or the running servers reject it".to_owned(),
@@ -36,7 +36,12 @@ pub fn check_credentials(
     it: &Installation,
 ) -> Result<(), Failure> {
     if let Some(mount) = &run.access.credentials {
-        run.warn(it.check_secret(mount)?.as_ref().map(told).as_slice());
+        run.warn(
+            it.check_secret(mount)?
+                .as_ref()
+                .map(format_problem)
+                .as_slice(),
+        );
     }
     run.env.await_network(&run.release.addresses());
     Ok(())

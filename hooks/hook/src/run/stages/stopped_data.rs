@@ -13,42 +13,47 @@ use midships_operations_guards::objects::Object;
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP};
 use serde::{Deserialize, Serialize};
 
-use crate::families::counts::Count;
+use crate::families::counts::DataCount;
 use crate::families::registration::Release;
-use crate::input::arguments::{Access, Action};
+use crate::input::arguments::{Action, SecretMounts};
 use crate::output::failure::Failure;
-use crate::output::log::told;
+use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::{Run, applied_file};
 
-/// The lease key with the [`Record`], from a stop until the next start.
+/// The lease key with the [`StopCounts`], from a stop until the next start.
 const COUNTS: &str = "countsAtStop";
 /// The time between the two readings that show how fast clients remove data.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// How often a start reads again before it believes a shortfall. A server's statistics lag by several seconds.
+/// How many times a start counts the data before it reports a shortfall. A server's statistics lag
+/// by several seconds.
 const READINGS: u32 = 8;
-/// After this, an administrator or a server's restart may hide why data is gone.
+/// The maximum pod age for a comparison. Later, an administrator or a restart may hide why data is
+/// gone.
 const LATEST_COMPARISON: SignedDuration = SignedDuration::from_hours(1);
 
-/// The least that a start must find.
+/// The minimum counts that the next start must find, and the time at which they were taken.
 #[derive(Deserialize, Serialize)]
-struct Record {
+struct StopCounts {
     seconds: i64,
     floors: BTreeMap<String, u64>,
 }
 
-/// The servers with the applied values. The stop may change TLS, which they do not have yet.
-fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, Access), Failure> {
+/// Returns the release with the applied values, and the matching access. The stop may change TLS
+/// settings that the running servers do not have yet.
+fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, SecretMounts), Failure> {
     let applied = applied_file(run.env, &run.file.desired.full_name)?;
     let (file, mut access) = (applied.as_ref().unwrap_or(&run.file), run.access.clone());
     access.tls.take_if(|_| !file.has_tls());
     Ok((run.env.release(file)?, access))
 }
 
-/// Refuses a stop that would lose what only a running server has. A server that is down may be the reason for the stop.
+/// Refuses a stop that would lose data that only a running server has. A server that is down is
+/// skipped, because it may be the reason for the stop.
 ///
-/// It also precedes a change of TLS, after which the Job can no longer ask the servers that it restarts.
+/// This check also precedes a TLS change, after which the Job can no longer query the servers that
+/// it restarts.
 pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let changes = it.changes().unwrap_or_default();
     if !run.file.rendering.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
@@ -80,7 +85,8 @@ pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result
     Ok(())
 }
 
-/// Records what the start must find. Servers that do not respond are left out.
+/// Records the minimum counts that the next start must find. Servers that do not respond are
+/// skipped.
 pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let (env, (release, access)) = (run.env, running(run)?);
     let mut floors = BTreeMap::new();
@@ -100,12 +106,13 @@ pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Resu
     }
     floors.retain(|_, floor| *floor > 0);
     let seconds = env.time().as_second();
-    let record = serde_json::json!(Record { seconds, floors });
+    let record = serde_json::json!(StopCounts { seconds, floors });
     env.set_mark(COUNTS, &record.to_string());
     Ok(())
 }
 
-/// Whether a server's statistics cover all that clients have done since the start. `earlier` is its pod when this run began.
+/// Whether a server's statistics cover all client activity since the release started. `earlier` is
+/// its pod when this run began.
 fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
     let created = earlier.metadata.creation_timestamp.as_ref();
     let has_restarted = |pod: &Pod| {
@@ -118,14 +125,15 @@ fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
         && (!has_condition(earlier, "Ready") || now.iter().any(is_unbroken))
 }
 
-/// The floors of the stop that this run ends, unless that stop never happened, or clients may have removed data unseen.
+/// Returns the minimum counts of the last stop. Returns none if that stop never happened, or
+/// clients may have removed data unnoticed.
 fn floors(
     run: &Run<'_, impl Environment>,
     it: &Installation,
 ) -> Result<BTreeMap<String, u64>, Failure> {
     let env = run.env;
-    let record = (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<Record>(&text).ok());
-    let Some(Record { seconds, floors }) = record else {
+    let record = (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<StopCounts>(&text).ok());
+    let Some(StopCounts { seconds, floors }) = record else {
         return Ok(BTreeMap::new());
     };
     let stopped = (env.mark(LAST_STOP)).and_then(|text| text.parse::<Timestamp>().ok());
@@ -154,10 +162,12 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
         found = (run.release.counts(run.access).into_iter())
             .map(|count| (count.name.clone(), count))
             .collect();
-        floors.retain(|name, floor| (found.get(name)).is_none_or(|it: &Count| it.is_below(*floor)));
+        floors.retain(|name, floor| {
+            (found.get(name)).is_none_or(|it: &DataCount| it.is_below(*floor))
+        });
     }
     let describe = |(name, floor)| {
-        let Some(Count { value, .. }) = found.get(&name) else {
+        let Some(DataCount { value, .. }) = found.get(&name) else {
             run.warn(&[format!("cannot compare the {name} with the stop")]);
             return None;
         };
@@ -166,7 +176,8 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
     floors.into_iter().filter_map(describe).collect()
 }
 
-/// Fails the start that finds less than the stop. Later runs only warn, because they may be the repair.
+/// Fails a start that finds less data than the stop recorded. Later runs only warn, because they
+/// may be the repair.
 pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let env = run.env;
     if run.requested.action == Some(Action::Reconcile) && run.requested.accept_data_loss {
@@ -187,7 +198,11 @@ pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Res
         return Err(Problem::new("the start", why, format!("{first} {remedy}")).into());
     }
     if !all.is_empty() {
-        run.warn(&[told(&Problem::new("an earlier start", why, remedy))]);
+        run.warn(&[format_problem(&Problem::new(
+            "an earlier start",
+            why,
+            remedy,
+        ))]);
     }
     Ok(())
 }

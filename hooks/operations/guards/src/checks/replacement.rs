@@ -1,6 +1,7 @@
 //! Selects the pods whose replacements are checked before a healthy server stops.
 //!
-//! A Job may not read nodes or admission policies, so it asks Kubernetes with a short-lived probe pod. Only a definite no is a refusal.
+//! The hook Job may not read nodes or admission policies, so it tests a replacement with a
+//! short-lived probe pod. Only a definite failure refuses the upgrade.
 
 pub mod evidence;
 mod pods;
@@ -17,7 +18,8 @@ use crate::objects::{DIGEST, Object, controller, is_ready, pod_of, spec, templat
 use crate::rollout::Rollout;
 use crate::snapshot::{Snapshot, next_revision};
 
-/// The pods that the revision replaces, one for each component and node. With `checks_install`, also those of a first install.
+/// Returns the pods that the revision replaces, one per component and node. With `checks_install`,
+/// also returns the pods of a first install.
 ///
 /// # Errors
 /// When the values have given a pod template a field of the wrong type.
@@ -72,7 +74,8 @@ pub fn replacements<'a>(
                     }),
                 });
         if changes || next_revision(set, pod).is_some() {
-            // A refusal would block the repair. Unhealthy pods are replaced first, so they test the template anyway.
+            // Skip the check if a pod is unhealthy, because a refusal would block its repair.
+            // Unhealthy pods are replaced first, so they test the new template anyway.
             if !is_ready(pod) {
                 return Ok(Vec::new());
             }
@@ -104,7 +107,8 @@ pub fn replacements<'a>(
     Ok(found.collect())
 }
 
-/// The pod that a start would create from the live template, for each component with a ready pod.
+/// Returns the pod that the live template would create when a stopped release starts again, for
+/// each component with a ready pod.
 #[doc(hidden)]
 #[must_use]
 pub fn unchanged<'a>(rollout: &Rollout, live: &'a Snapshot) -> Vec<Replacement<'a>> {
@@ -130,7 +134,8 @@ fn parse_pod(template: &Value) -> serde_json::Result<Pod> {
     PodTemplateSpec::deserialize(template).map(pod_of)
 }
 
-/// Whether a probe pod, as admitted, could preempt a server. It has the priority of the cluster's default `PriorityClass`.
+/// Whether an admitted probe pod could preempt a server pod. A probe gets the priority of the
+/// cluster's default `PriorityClass`.
 #[must_use]
 pub fn may_preempt(probe: &Pod, live: &Snapshot) -> bool {
     let priority = |pod| spec(pod).priority.unwrap_or(0);
@@ -145,7 +150,7 @@ mod tests {
 
     use super::*;
     use crate::objects::{REVISION, parse};
-    use crate::rollout::Applied;
+    use crate::rollout::AppliedRevision;
     use crate::rollout::tests::example;
 
     fn running(digest: &str, ready: [&str; 3]) -> Snapshot {
@@ -167,8 +172,10 @@ mod tests {
     #[test]
     fn only_healthy_pods_that_restart_are_checked() {
         let mut rollout = example(2, &Value::Null);
-        (rollout.applied, rollout.rendering.pods) =
-            (Some(Applied::default()), parse(json!({"server": {}})));
+        (rollout.applied, rollout.rendering.pods) = (
+            Some(AppliedRevision::default()),
+            parse(json!({"server": {}})),
+        );
         let checked = |live: &Snapshot, checks_install| {
             let found = replacements(&rollout, live, checks_install).unwrap();
             found
@@ -215,7 +222,7 @@ mod tests {
     fn an_image_that_a_post_renderer_rewrites_is_not_pulled_before_the_apply() {
         let mut rollout = example(1, &Value::Null);
         rollout.rendering.pods = parse(json!({"server": server("origin:2")}));
-        let applied = rollout.applied.insert(Applied::default());
+        let applied = rollout.applied.insert(AppliedRevision::default());
         applied.rendering.chart_pods = parse(json!({"server": server("origin:1")}));
         for (running, applied, expected) in [
             ("origin:1", "origin:1", "origin:2"),

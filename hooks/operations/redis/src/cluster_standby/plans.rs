@@ -3,7 +3,7 @@
 use midships_client_kubernetes::growth;
 use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
-use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Verdict};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Verdict};
 use midships_model::redis::cluster_standby::{
     ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP,
 };
@@ -20,7 +20,7 @@ use crate::layout;
 use crate::query::{Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 use crate::view::{View, ask_config_map, ask_stateful_sets};
 
 const ROLE: &str = "replication.role";
@@ -44,24 +44,28 @@ pub(super) struct SiteOperation {
 }
 
 /// The reason why planning cannot produce steps.
-enum Obstacle {
+enum PlanningObstacle {
     Waiting(String),
     Refused(Problem),
 }
 
-impl From<Pending> for Obstacle {
-    fn from(Pending(why): Pending) -> Self {
+impl From<PendingReason> for PlanningObstacle {
+    fn from(PendingReason(why): PendingReason) -> Self {
         Self::Waiting(why)
     }
 }
 
-type Steps = Result<Vec<SiteStep>, Obstacle>;
+type Steps = Result<Vec<SiteStep>, PlanningObstacle>;
 
-fn refuse<T>(object: &str, why: &str, remedy: impl std::fmt::Display) -> Result<T, Obstacle> {
-    Err(Obstacle::Refused(Problem::new(object, why, remedy)))
+fn refuse<T>(
+    object: &str,
+    why: &str,
+    remedy: impl std::fmt::Display,
+) -> Result<T, PlanningObstacle> {
+    Err(PlanningObstacle::Refused(Problem::new(object, why, remedy)))
 }
 
-fn recorded(site: &Site, entries: super::command::Entries, why: &str) -> SiteStep {
+fn recorded(site: &Site, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
     Goal::StateRecorded {
         entries,
         why: why.to_owned(),
@@ -76,7 +80,7 @@ fn attempt(seen: &Observation) -> u64 {
 
 impl SiteOperation {
     /// The site. In the pre-upgrade phase, it has the existing servers instead of the desired ones.
-    fn standing(&self, seen: &Observation) -> Result<Site, Pending> {
+    fn standing(&self, seen: &Observation) -> Result<Site, PendingReason> {
         let mut site = self.site.clone();
         if self.phase == Phase::Before {
             let shards = self
@@ -94,7 +98,7 @@ impl SiteOperation {
     }
 
     /// A rollback must not repeat a confirmation that an old revision contains.
-    fn is_rollback(&self, seen: &Observation) -> Result<bool, Pending> {
+    fn is_rollback(&self, seen: &Observation) -> Result<bool, PendingReason> {
         Ok(self.phase == Phase::Before
             && growth::is_rollback(
                 self.desired.revision,
@@ -103,7 +107,7 @@ impl SiteOperation {
     }
 
     /// The site to store in the steps. Refuses a role change that also adds or removes servers.
-    fn unscaled(&self, seen: &Observation) -> Result<Site, Obstacle> {
+    fn unscaled(&self, seen: &Observation) -> Result<Site, PlanningObstacle> {
         if self.standing(seen)?.shards != self.site.shards {
             return refuse(
                 "shards",
@@ -244,7 +248,7 @@ impl SiteOperation {
         standing: &Site,
         record: &Record,
         seen: &Observation,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), PlanningObstacle> {
         let removed = standing.only(|server| self.desired.servers().all(|it| it != server));
         let is_empty = removed.all_respond(seen).is_ok()
             && !removed
@@ -304,7 +308,7 @@ impl SiteOperation {
                 vec![Goal::DemotionReversed { id }.at(&site), restart]
             }
             _ => {
-                // Such nodes have a new volume, or were not a complete cluster.
+                // Servers that still run as cluster nodes have a new volume or never formed a complete cluster, so demote them first.
                 let demoted = (!site.nodes(seen).is_empty())
                     .then(|| Goal::ServersDemoted { fence: None }.at(&site.responding(seen)));
                 let chosen = Goal::CopyChosen {
@@ -361,7 +365,7 @@ impl SiteOperation {
         let pods: Vec<_> = left_over.map(|one| one.server.pod.clone()).collect();
         let mut steps = forming.map(|copy| form(site, copy)).unwrap_or_default();
         if !pods.is_empty() && (forming.is_some() || others_serve(site, &pods, seen)) {
-            // After the apply, the usual operations attach them to their masters.
+            // After the apply, the usual operations attach the reset servers to their masters.
             steps.push(Goal::ServersReset { pods }.at(&site.responding(seen)));
         } else if !pods.is_empty() {
             return Ok(steps);
@@ -462,7 +466,7 @@ impl Operation for SiteOperation {
         seen.unasked(queries)
     }
 
-    fn plan(&self, seen: &Observation) -> Planning<SiteStep> {
+    fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         let steps = match self.plan {
             Plan::RefuseStandby => self.refuse_standby(seen),
             Plan::Demote => self.demote(seen),
@@ -471,12 +475,12 @@ impl Operation for SiteOperation {
             Plan::Join => self.join(seen),
         };
         match steps {
-            Ok(steps) if steps.is_empty() => Planning::Nothing {
+            Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {
                 why: "the servers have the site's role".to_owned(),
             },
-            Ok(steps) => Planning::Steps(steps),
-            Err(Obstacle::Refused(problem)) => Planning::Refused(problem),
-            Err(Obstacle::Waiting(why)) => Planning::Wait {
+            Ok(steps) => PlanningOutcome::Steps(steps),
+            Err(PlanningObstacle::Refused(problem)) => PlanningOutcome::Refused(problem),
+            Err(PlanningObstacle::Waiting(why)) => PlanningOutcome::Wait {
                 otherwise: Problem::new(
                     ROLE,
                     format!("the role cannot change: {why}"),

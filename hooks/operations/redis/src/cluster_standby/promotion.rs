@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::Order;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, Stopped,
+    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, StopResponse,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
 use super::site::{Assessment, BACK_OFF_SECONDS, Member, Site, failure, now, wait_up_to};
 use crate::query::Observation;
-use crate::steps::condition::Pending;
-use crate::view::{Standing, View};
+use crate::steps::condition::PendingReason;
+use crate::view::{ServerClusterView, View};
 
 /// How long the feeder may take to acknowledge a request. `SERVER_SECONDS` is how long a server may
 /// be unresponsive before another one replaces it.
@@ -28,7 +28,7 @@ fn holder(one: Member, slots: String) -> Holder {
     let mut holder = Holder::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
     holder.keys = one.permanent_keys();
-    // An offset means nothing outside a chain.
+    // An offset is a position in a recording chain, so a server that has replicated no chain gets 0.
     holder.offset = one.stream().map_or(0, |_| one.offset());
     holder
 }
@@ -70,7 +70,7 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
         .unwrap_or_default()
 }
 
-/// Whether a standby server has the data of a holder, in `chain` or else by its number of keys.
+/// Whether a standby server has all the data recorded in `holder`, judging by its offset in `chain` or else by its key count.
 fn has_data(one: Member, chain: &str, holder: &Holder) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
@@ -152,7 +152,7 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     };
     let is_usable = |one: &Member| {
         if one.has_keys() {
-            // After a demotion, such keys may be much older than those of the other shards.
+            // After a demotion, keys that came from no chain may be much older than those of the other shards.
             one.is_standby()
                 && one.stream().is_none()
                 && (record.handover.is_none() || site.discards_lost_slots)
@@ -236,11 +236,11 @@ pub(super) fn copy_chosen(
         .and_then(|it| it.stop.as_ref())
         .filter(|it| it.id == id && (it.is_final || is_running));
     match stopped {
-        Some(Stopped {
+        Some(StopResponse {
             refusal: Some(refusal),
             ..
         }) if !skips_feeder => Ok(failure(refusal)),
-        Some(Stopped {
+        Some(StopResponse {
             is_final: false, ..
         }) if !skips_feeder => Ok(wait("the shards are applying the rest of the recording")),
         Some(stopped) => Ok(choose(site, id, &record, stopped, may_guess, seen)),
@@ -253,7 +253,9 @@ pub(super) fn copy_chosen(
             Ok(
                 match wait_up_to(seconds, "the feeder has not responded yet", seen) {
                     Some(waiting) => waiting,
-                    None if may_guess => choose(site, id, &record, &Stopped::default(), true, seen),
+                    None if may_guess => {
+                        choose(site, id, &record, &StopResponse::default(), true, seen)
+                    }
                     None => Verdict::Fail(Problem::new(
                         format!("Deployment {}-standby", site.cluster),
                         "the feeder is not running, so the other site cannot be checked",
@@ -271,7 +273,7 @@ fn choose(
     site: &Site,
     id: u64,
     record: &Record,
-    stopped: &Stopped,
+    stopped: &StopResponse,
     may_guess: bool,
     seen: &Observation,
 ) -> Verdict<SiteCommand> {
@@ -372,7 +374,7 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
             return Ok(wait(format!("pod {} is loading its data", one.server.pod)));
         }
         let nodes = View::new(seen).nodes(one.server)?;
-        if !(Standing {
+        if !(ServerClusterView {
             server: one.server,
             nodes,
         })
@@ -385,7 +387,7 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
         }
     }
     if orders.is_empty()
-        && let Err(Pending(why)) = holders.all_respond(seen)
+        && let Err(PendingReason(why)) = holders.all_respond(seen)
         && let Some(waiting) = wait_up_to(LAST_SERVER_SECONDS, why, seen)
     {
         return Ok(waiting);

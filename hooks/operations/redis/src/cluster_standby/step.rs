@@ -4,14 +4,14 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::verdict::{self, wait};
 use serde::{Deserialize, Serialize};
 
-use super::command::{Entries, SiteCommand};
-use super::saving::{self, Baselines};
+use super::command::{ConfigMapEntries, SiteCommand};
+use super::saving::{self, SaveBaselines};
 use super::site::{Assessment, BACK_OFF_SECONDS, Site};
 use super::{demotion, following, joining, promotion};
 use crate::query::{Answer, Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
-use crate::steps::condition::Pending;
+use crate::steps::condition::PendingReason;
 
 /// How long writes may stay stopped while the recorder stores the last ones.
 const DRAIN_SECONDS: u64 = 30;
@@ -25,12 +25,12 @@ pub enum SiteStep {
     /// A regular step. These also form the cluster after a promotion.
     Usual(RedisStep),
     /// A step of a role change.
-    Own(OwnStep),
+    Own(RoleChangeStep),
 }
 
 /// A step of a role change: a goal, and the site that must reach it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct OwnStep {
+pub struct RoleChangeStep {
     site: Site,
     #[serde(flatten)]
     goal: Goal,
@@ -40,7 +40,7 @@ pub struct OwnStep {
 #[serde(tag = "condition", rename_all = "snake_case")]
 pub(super) enum Goal {
     DataSaved {
-        before: Baselines,
+        before: SaveBaselines,
         is_required: bool,
     },
     WritesStopped {
@@ -74,21 +74,21 @@ pub(super) enum Goal {
     },
     StandbyFollowing,
     StateRecorded {
-        entries: Entries,
+        entries: ConfigMapEntries,
         why: String,
     },
 }
 
 impl Goal {
     pub(super) fn at(self, site: &Site) -> SiteStep {
-        SiteStep::Own(OwnStep {
+        SiteStep::Own(RoleChangeStep {
             site: site.clone(),
             goal: self,
         })
     }
 }
 
-impl OwnStep {
+impl RoleChangeStep {
     fn name(&self) -> String {
         match &self.goal {
             Goal::DataSaved { .. } => "data_saved",
@@ -176,7 +176,7 @@ impl Step for SiteStep {
     }
 
     fn limits(&self) -> Limits {
-        let OwnStep { site, goal } = match self {
+        let RoleChangeStep { site, goal } = match self {
             Self::Usual(step) => return step.limits(),
             Self::Own(step) => step,
         };
@@ -207,7 +207,7 @@ impl Step for SiteStep {
             Self::Usual(step) => verdict::map(step.assess(direction, seen), SiteCommand::Usual),
             Self::Own(step) => step
                 .assess(direction, seen)
-                .unwrap_or_else(|Pending(why)| wait(why)),
+                .unwrap_or_else(|PendingReason(why)| wait(why)),
         }
     }
 

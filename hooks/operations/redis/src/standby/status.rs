@@ -2,7 +2,7 @@
 
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
 use midships_client_redis::{self as redis, Information, Request};
-use midships_operations_workloads::discard::{self, Extent, Lineage};
+use midships_operations_workloads::discard::{self, Lineage, LogRange};
 
 use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
@@ -85,7 +85,7 @@ impl<'a> Status<'a> {
         (keys, keys.saturating_sub(expiring))
     }
 
-    /// Whether it has answered a replicated command with an error.
+    /// Whether this replica has failed to run a replicated command, so that its data may differ from its master's.
     pub fn has_diverged(self) -> bool {
         self.0.value::<u64>("unexpected_error_replies") > Some(0)
     }
@@ -98,7 +98,7 @@ impl<'a> Status<'a> {
     pub fn includes(self, other: Self) -> bool {
         // A server that has loaded its data from disk may have keys at offset 0.
         let extent =
-            |status: Self| Extent::new(0, status.offset().unsigned_abs().saturating_add(1));
+            |status: Self| LogRange::new(0, status.offset().unsigned_abs().saturating_add(1));
         discard::check(extent(other), extent(self), lineage(other.0, self.0)).is_ok()
     }
 }

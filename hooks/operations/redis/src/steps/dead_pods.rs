@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition, repair_limits};
 use crate::desired::{Desired, Server};
 use crate::guard;
 use crate::query::Observation;
-use crate::view::{Standing, View, ask_pods, ask_replication, ask_stateful_sets};
+use crate::view::{ServerClusterView, View, ask_pods, ask_replication, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// The section of `INFO` that reports whether a server is loading its data.
@@ -19,7 +19,7 @@ const PERSISTENCE: &str = "persistence";
 
 /// The pods of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Fleet {
+pub struct ReleasePods {
     cluster: String,
     servers: Vec<Server>,
     sentinels: Vec<Server>,
@@ -28,13 +28,13 @@ pub struct Fleet {
 }
 
 /// A pod on an outdated template.
-struct Outdated<'a> {
+struct OutdatedPod<'a> {
     server: &'a Server,
     pod: &'a Pod,
     set: &'a StatefulSet,
 }
 
-impl Fleet {
+impl ReleasePods {
     pub(crate) fn of(desired: &Desired, is_scheduled: bool) -> Self {
         Self {
             cluster: desired.full_name.clone(),
@@ -52,7 +52,7 @@ impl Fleet {
         &self,
         servers: &'a [Server],
         view: View<'a>,
-    ) -> Result<Vec<Outdated<'a>>, Unanswered> {
+    ) -> Result<Vec<OutdatedPod<'a>>, Unanswered> {
         let (sets, pods) = (
             view.stateful_sets(&self.cluster)?,
             view.pods(&self.cluster)?,
@@ -72,7 +72,7 @@ impl Fleet {
                 why: why.to_owned(),
             };
             if set.is_newer_than(pod).map_err(unknown)? {
-                outdated.push(Outdated { server, pod, set });
+                outdated.push(OutdatedPod { server, pod, set });
             }
         }
         Ok(outdated)
@@ -80,7 +80,7 @@ impl Fleet {
 
     /// Whether the server of an unready pod serves no clients. Otherwise it is left to the rolling
     /// restart.
-    fn is_dead(&self, &Outdated { server, pod, set }: &Outdated<'_>, view: View<'_>) -> bool {
+    fn is_dead(&self, &OutdatedPod { server, pod, set }: &OutdatedPod<'_>, view: View<'_>) -> bool {
         let loses_files = set.data == DataVolume::EmptyDir && pod.has_run;
         let is_failing = pod.phase != "Running" || pod.restarts > 0;
         let state = view.section(server, PERSISTENCE);
@@ -102,7 +102,7 @@ impl Fleet {
             Ok(state) if state.truth("loading") == Some(true) => is_failing && !loses_files,
             Ok(_) if self.is_cluster => view
                 .nodes(server)
-                .is_ok_and(|nodes| Standing { server, nodes }.is_alone()),
+                .is_ok_and(|nodes| ServerClusterView { server, nodes }.is_alone()),
             Ok(_) => {
                 !loses_files
                     && view
@@ -113,7 +113,7 @@ impl Fleet {
     }
 }
 
-impl Condition for Fleet {
+impl Condition for ReleasePods {
     fn limits(&self) -> Limits {
         repair_limits()
     }
@@ -121,7 +121,9 @@ impl Condition for Fleet {
     fn queries(&self, seen: &Observation) -> Vec<Query> {
         let view = View::new(seen);
         let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
-        for Outdated { server, pod, .. } in self.outdated(&self.servers, view).unwrap_or_default() {
+        for OutdatedPod { server, pod, .. } in
+            self.outdated(&self.servers, view).unwrap_or_default()
+        {
             if pod.ready {
                 continue;
             }

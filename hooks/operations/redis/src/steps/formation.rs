@@ -9,7 +9,7 @@ use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{Landscape, View, ask_health, ask_nodes, members, without_master};
+use crate::view::{ClusterTopology, View, ask_health, ask_nodes, members, without_master};
 use crate::vocabulary::{Command, Query};
 use crate::waits::SINCE;
 
@@ -71,7 +71,7 @@ impl Condition for NodesMet<'_> {
     }
 }
 
-pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Command> {
+pub(crate) fn met(landscape: &ClusterTopology<'_>, seen: &Observation) -> Verdict<Command> {
     let servers: Vec<_> = landscape.servers().collect();
     let pairs = servers.len() * servers.len().saturating_sub(1);
     let lacks = |one: usize| {
@@ -164,7 +164,7 @@ impl Condition for ReplicasAttached<'_> {
 /// Attaches each server to its shard's master. A replica of a node outside `landscape` may hold the
 /// last copy of that node's keys, so it is reattached only if `known` accepts the node.
 pub(crate) fn attached(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     known: impl Fn(&NodeId) -> bool,
 ) -> Verdict<Command> {
     let mut commands = Vec::new();
@@ -263,7 +263,7 @@ impl Condition for NodesForgotten<'_> {
             // A replica has no keys of its own, so removing it loses nothing.
             let is_master = one.myself().is_master();
             let keys = if is_master { view.keys(one.server)? } else { 0 };
-            if let Some(problem) = kept(one.server, &one.myself().slots, keys) {
+            if let Some(problem) = check_removable(one.server, &one.myself().slots, keys) {
                 return Ok(Verdict::Fail(problem));
             }
         }
@@ -294,7 +294,7 @@ impl Condition for NodesForgotten<'_> {
 }
 
 /// Refuses to remove a server that still has slots or keys, because they would be lost.
-fn kept(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
+fn check_removable(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
     let why = if !slots.is_empty() {
         format!("it cannot be removed, because it still owns slots {slots}")
     } else if keys > 0 {
@@ -335,7 +335,7 @@ impl Condition for ClusterServing<'_> {
     }
 }
 
-pub(crate) fn serving(landscape: &Landscape<'_>, view: View<'_>) -> Verdict<Command> {
+pub(crate) fn serving(landscape: &ClusterTopology<'_>, view: View<'_>) -> Verdict<Command> {
     let mut missing = Vec::new();
     let mut first_owners = None;
     for one in landscape.servers() {

@@ -6,9 +6,9 @@ use midships_operations_workloads::verdict::{remembering, wait};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
-use crate::desired::{Server, Shown, Watch};
+use crate::desired::{ProvidedPasswords, Server, Watch};
 use crate::query::Observation;
-use crate::view::{View, ask_passwords, told};
+use crate::view::{View, ask_passwords, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// How long HAProxy may take to read a changed Secret, in milliseconds. The kubelet updates the
@@ -20,7 +20,7 @@ pub(crate) const TAKEN: &str = "taken";
 
 /// The servers and Sentinels whose passwords are rotated.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Told {
+pub struct RotationTargets {
     /// The running servers.
     pub servers: Vec<Server>,
     /// The Sentinels, if the release has any.
@@ -31,7 +31,7 @@ pub struct Told {
     pub has_haproxy: bool,
 }
 
-impl Told {
+impl RotationTargets {
     /// Each server and Sentinel, with its kind.
     fn holders(&self) -> impl Iterator<Item = (&Server, Holder)> {
         let servers = self.servers.iter().map(|server| (server, Holder::Server));
@@ -51,8 +51,8 @@ impl Told {
             .map(|(server, holder)| ask_passwords(server, holder))
     }
 
-    /// Returns the next action toward all of them accepting exactly the passwords in the Secret.
-    pub(crate) fn assess(&self, shown: Shown, seen: &Observation) -> Verdict<Command> {
+    /// Returns the next action toward all servers and Sentinels accepting exactly the passwords in the Secret.
+    pub(crate) fn assess(&self, shown: ProvidedPasswords, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
         let (mut found, mut silent) = (Vec::new(), Vec::new());
         for (server, holder) in self.holders() {
@@ -61,7 +61,7 @@ impl Told {
                 Err(unanswered) => silent.push(unanswered),
             }
         }
-        let keeps_previous = shown == Shown::WithPrevious;
+        let keeps_previous = shown == ProvidedPasswords::WithPrevious;
         let takes = |one: &Passwords, password| one.taken.contains(&password);
         let lacks = |one: &Passwords| {
             !takes(one, Password::Current) || (keeps_previous && !takes(one, Password::Previous))
@@ -86,13 +86,13 @@ impl Told {
         }
         // The following changes could lock out a server that lacks the new password.
         if !silent.is_empty() {
-            return wait(told(&silent));
+            return wait(describe_failures(&silent));
         }
         // Servers switch to the new password only after HAProxy has read it. Their switch is thus
         // the evidence that the previous password can be removed.
         let mut servers = found.iter().filter(|(_, one, _)| *one == Holder::Server);
         if servers.any(|(_, _, passwords)| shows_another(passwords))
-            && let Some(wait) = self.unread(seen)
+            && let Some(wait) = self.wait_for_haproxy(seen)
         {
             return wait;
         }
@@ -112,7 +112,7 @@ impl Told {
     }
 
     /// Waits while HAProxy may not have read the Secret yet.
-    fn unread(&self, seen: &Observation) -> Option<Verdict<Command>> {
+    fn wait_for_haproxy(&self, seen: &Observation) -> Option<Verdict<Command>> {
         let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
         let since = seen.memory.get(TAKEN).copied().unwrap_or(now);
         (self.has_haproxy && now - since < READ).then(|| {
@@ -125,10 +125,10 @@ impl Told {
     }
 }
 
-/// Rotates the passwords.
+/// Makes running servers and Sentinels accept exactly the passwords in the Secret.
 pub(crate) struct PasswordsRotated<'a> {
-    pub everybody: &'a Told,
-    pub shown: Shown,
+    pub everybody: &'a RotationTargets,
+    pub shown: ProvidedPasswords,
 }
 
 impl Condition for PasswordsRotated<'_> {

@@ -11,11 +11,11 @@ use super::condition::{Assessment, Condition, limits};
 use super::definitions;
 use super::formation::{attached, met};
 use crate::desired::{Server, Shard};
-use crate::guard::{self, Clearance};
+use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{
-    Landscape, Standing, View, ask_health, ask_pods, ask_stateful_sets, members, told,
-    without_master,
+    ClusterTopology, ServerClusterView, View, ask_health, ask_pods, ask_stateful_sets,
+    describe_failures, members, without_master,
 };
 use crate::vocabulary::{Command, Query};
 
@@ -50,7 +50,7 @@ impl Renewal {
     }
 }
 /// The progress of a restart, according to Kubernetes.
-pub(crate) enum Stage<'a> {
+pub(crate) enum RestartStage<'a> {
     /// The pod is being replaced, or must be observed once more.
     Waiting(Verdict<Command>),
     /// The pod is on an outdated revision.
@@ -67,7 +67,10 @@ pub(crate) enum Stage<'a> {
 ///
 /// # Errors
 /// Fails if the Kubernetes API did not respond, or the StatefulSet's status is not current.
-pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stage<'a>, Unanswered> {
+pub(crate) fn stage<'a>(
+    renewal: &Renewal,
+    seen: &'a Observation,
+) -> Result<RestartStage<'a>, Unanswered> {
     let view = View::new(seen);
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
@@ -75,13 +78,13 @@ pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stag
     Ok(
         match restart::stage(name, &renewal.stateful_set, pods, sets)? {
             restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
-                Stage::Outdated { pod, pods }
+                RestartStage::Outdated { pod, pods }
             }
-            restart::Stage::Outdated(_) => {
-                Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
-            }
-            restart::Stage::Replacing(why) => Stage::Waiting(wait(why)),
-            restart::Stage::Ready => Stage::Newest,
+            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
+                format!("pod {name} is on an outdated revision"),
+            )),
+            restart::Stage::Replacing(why) => RestartStage::Waiting(wait(why)),
+            restart::Stage::Ready => RestartStage::Newest,
         },
     )
 }
@@ -137,35 +140,35 @@ impl Condition for NodeRestarted<'_> {
         let (renewal, view) = (self.renewal, View::new(seen));
         let landscape = view.landscape(self.shards);
         Ok(match stage(renewal, seen)? {
-            Stage::Waiting(verdict) => verdict,
-            Stage::Outdated { pod, pods } => {
+            RestartStage::Waiting(verdict) => verdict,
+            RestartStage::Outdated { pod, pods } => {
                 let answers = view.nodes(&renewal.server).is_ok();
                 match (guard::clear_silent(pod, answers), landscape) {
                     (Some(clearance), _) => evicting(clearance, &pod.name),
                     (None, Ok(landscape)) => outdated(&landscape, renewal, pod, pods, view),
-                    (None, Err(silent)) => once_more(told(&silent)),
+                    (None, Err(silent)) => wait_for_confirmation(describe_failures(&silent)),
                 }
             }
-            Stage::Newest => renewed(&landscape?, renewal, view, seen),
+            RestartStage::Newest => renewed(&landscape?, renewal, view, seen),
         })
     }
 }
 
 /// Waits, and records that the pod was seen as outdated. Acting takes two observations, because one
 /// may predate the last change.
-pub(crate) fn once_more(why: String) -> Verdict<Command> {
+pub(crate) fn wait_for_confirmation(why: String) -> Verdict<Command> {
     remembering(why, OUTDATED, 1)
 }
 
 /// The verdict that evicts a cleared pod.
-pub(crate) fn evicting(clearance: Clearance, pod: &str) -> Verdict<Command> {
+pub(crate) fn evicting(clearance: EvictionPermit, pod: &str) -> Verdict<Command> {
     let why = format!("restarting pod {pod}, which is on an outdated revision");
     act([Command::Restart(clearance)], why)
 }
 
 /// Evicts an outdated server. A master with replicas switches over first.
 fn outdated(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     renewal: &Renewal,
     pod: &Pod,
     pods: &[Pod],
@@ -185,7 +188,7 @@ fn outdated(
     // A switchover also requires that no other server is down.
     let clearance = match guard::clear(server, pod, pods, landscape, view) {
         Ok(clearance) => clearance,
-        Err(why) => return once_more(why),
+        Err(why) => return wait_for_confirmation(why),
     };
     if master.server != server || shard.servers.len() == 1 {
         return evicting(clearance, &pod.name);
@@ -195,13 +198,13 @@ fn outdated(
             commands: vec![Command::switchover(&heir.address)],
             why: format!("switching over to pod {} from pod {}", heir.pod, server.pod),
         },
-        Err(why) => once_more(why),
+        Err(why) => wait_for_confirmation(why),
     }
 }
 
 /// Waits until a restarted server has rejoined the cluster and is connected to its master.
 fn renewed(
-    landscape: &Landscape<'_>,
+    landscape: &ClusterTopology<'_>,
     renewal: &Renewal,
     view: View<'_>,
     seen: &Observation,
@@ -212,7 +215,7 @@ fn renewed(
             return verdict;
         }
     }
-    let gone = gone(landscape);
+    let gone = forget_failed_nodes(landscape);
     if !gone.is_empty() {
         let why = "removing failed nodes that no longer exist (CLUSTER FORGET)";
         return act(gone, why);
@@ -220,13 +223,13 @@ fn renewed(
     let name = &renewal.server.pod;
     let state = match view.cluster(&renewal.server) {
         Ok(state) => state.text("cluster_state"),
-        Err(unanswered) => return wait(told(&[unanswered])),
+        Err(unanswered) => return wait(describe_failures(&[unanswered])),
     };
     if state != Some("ok") {
         return wait(format!("pod {name} reports cluster_state:fail"));
     }
     let is_replica =
-        |one: &Standing<'_>| one.server == &renewal.server && !one.myself().is_master();
+        |one: &ServerClusterView<'_>| one.server == &renewal.server && !one.myself().is_master();
     if landscape.servers().any(|one| is_replica(&one))
         && let Err(why) = guard::copied(&renewal.server, view)
     {
@@ -236,7 +239,7 @@ fn renewed(
 }
 
 /// The commands that forget failed nodes that match no server of the release.
-fn gone(landscape: &Landscape<'_>) -> Vec<Command> {
+fn forget_failed_nodes(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let strangers = landscape.strangers();
     let failed = strangers.filter(|(_, node)| node.health == Health::Failed);
     failed

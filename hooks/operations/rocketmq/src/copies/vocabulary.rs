@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Election;
-use midships_engine::step::{Seen, Unanswered, Verdict};
-use midships_operations_workloads::discard::{Extent, Lineage};
+use midships_engine::step::{Responses, Unanswered, Verdict};
+use midships_operations_workloads::discard::{Lineage, LogRange};
 
 use super::comparison::Comparison;
 use super::queue_ends::Position;
@@ -25,8 +25,8 @@ pub struct Log {
 }
 
 impl Log {
-    pub(super) fn extent(&self) -> Extent {
-        Extent::new(self.retained_start, self.end)
+    pub(super) fn extent(&self) -> LogRange {
+        LogRange::new(self.retained_start, self.end)
     }
 }
 
@@ -42,13 +42,13 @@ pub struct Volume {
     pub has_scripts: bool,
     /// Whether they also load a master's metadata and drop leftover queues, as since chart 0.6.0.
     pub can_align: bool,
-    /// Whether it is new, and has a message from before its first start.
+    /// Whether the replica is new, and has a message that is older than its first start.
     pub has_joined_late: bool,
     /// Whether a replica started on it empty, and has not been found complete since.
     pub is_new: bool,
     /// Whether the restore of its master has extended queues that this replica also has.
     pub has_stale_queues: bool,
-    /// Whether it has staged files.
+    /// Whether files of a seed are staged on the volume.
     pub has_stage: bool,
     /// Whether it has a complete seed, which the next start merges into the store.
     pub has_seed: bool,
@@ -62,7 +62,7 @@ pub struct Volume {
     pub held: Option<Log>,
     /// Whether its broker is named by role, and has not been converted for controllers.
     pub has_fixed_role: bool,
-    /// Whether it has no store.
+    /// Whether the volume has no message store.
     pub is_empty: bool,
     /// Whether the pod has the scripts and the settings for the conversion for controllers.
     pub can_convert: bool,
@@ -74,7 +74,7 @@ pub struct Volume {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Pod {
-    /// Whether it is ready.
+    /// Whether Kubernetes reports the pod as ready.
     pub is_ready: bool,
     /// Whether its PVC is being deleted.
     pub is_claim_deleted: bool,
@@ -189,17 +189,17 @@ pub enum Command {
     Close(Broker),
 }
 
-pub(super) type Observation = Seen<Query, Answer>;
+pub(super) type Observation = Responses<Query, Answer>;
 
 /// Why an evaluation cannot continue.
-pub(super) enum Gap {
+pub(super) enum MissingInput {
     /// It needs this query next. Queries are therefore sent in the order in which an evaluation reads them.
     Unasked(Box<Query>),
     /// A server does not respond, or has not reached the required state.
     Pending(Unanswered),
 }
 
-impl Gap {
+impl MissingInput {
     pub fn pending(broker: &Broker, why: impl Into<String>) -> Self {
         Self::Pending(Unanswered {
             object: format!("pod {}", broker.pod),
@@ -225,58 +225,58 @@ impl Gap {
     }
 }
 
-pub(super) type Assessment = Result<Verdict<Command>, Gap>;
+pub(super) type Assessment = Result<Verdict<Command>, MissingInput>;
 
-/// Converts [`Gap::Pending`] into `None`.
-pub(super) fn available<T>(read: Result<T, Gap>) -> Result<Option<T>, Gap> {
+/// Converts [`MissingInput::Pending`] into `None`.
+pub(super) fn available<T>(read: Result<T, MissingInput>) -> Result<Option<T>, MissingInput> {
     match read {
-        Err(Gap::Pending(_)) => Ok(None),
+        Err(MissingInput::Pending(_)) => Ok(None),
         read => read.map(Some),
     }
 }
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
-pub(super) struct Facts<'a>(pub &'a Observation);
+pub(super) struct CopyView<'a>(pub &'a Observation);
 
 macro_rules! read {
     ($facts:expr, $query:expr, $variant:ident) => {{
         let query = $query;
         match $facts.0.answer(&query) {
             Some(Ok(Answer::$variant(payload))) => Ok(payload),
-            Some(Err(unanswered)) => Err(Gap::Pending(unanswered.clone())),
-            _ => Err(Gap::Unasked(Box::new(query))),
+            Some(Err(unanswered)) => Err(MissingInput::Pending(unanswered.clone())),
+            _ => Err(MissingInput::Unasked(Box::new(query))),
         }
     }};
 }
 
-impl<'a> Facts<'a> {
-    pub fn log(self, broker: &Broker) -> Result<Log, Gap> {
+impl<'a> CopyView<'a> {
+    pub fn log(self, broker: &Broker) -> Result<Log, MissingInput> {
         read!(self, Query::Log(broker.clone()), Log).copied()
     }
 
-    pub fn is_master(self, broker: &Broker) -> Result<bool, Gap> {
+    pub fn is_master(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsMaster(broker.clone()), IsMaster).copied()
     }
 
-    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, Gap> {
+    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, MissingInput> {
         read!(self, Query::Volume(broker.clone()), Volume)
     }
 
     /// Waits until a restart of the broker would run the scripts of this version.
-    pub fn require_scripts(self, broker: &Broker) -> Result<(), Gap> {
+    pub fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let why = "it does not have the start scripts of chart 0.5.0 yet";
         let has_scripts = self.volume(broker)?.has_scripts;
         has_scripts
             .then_some(())
-            .ok_or_else(|| Gap::pending(broker, why))
+            .ok_or_else(|| MissingInput::pending(broker, why))
     }
 
     /// Waits until a broker with a fixed role could restart with controllers.
-    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), Gap> {
+    pub fn require_conversion_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let volume = self.volume(broker)?;
         if volume.has_fixed_role && !volume.can_convert {
-            return Err(Gap::pending(
+            return Err(MissingInput::pending(
                 broker,
                 "the kubelet has not updated its scripts and settings yet",
             ));
@@ -284,28 +284,32 @@ impl<'a> Facts<'a> {
         Ok(())
     }
 
-    pub fn is_open(self, broker: &Broker) -> Result<bool, Gap> {
+    pub fn is_open(self, broker: &Broker) -> Result<bool, MissingInput> {
         read!(self, Query::IsOpen(broker.clone()), IsOpen).copied()
     }
 
-    pub fn pod(self, broker: &Broker) -> Result<Pod, Gap> {
+    pub fn pod(self, broker: &Broker) -> Result<Pod, MissingInput> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
-    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, Gap> {
+    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, MissingInput> {
         let logs = logs.map(|(broker, log)| (broker.clone(), log));
         read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
     }
 
-    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, Gap> {
+    pub fn paths(self, query: Query) -> Result<&'a BTreeSet<String>, MissingInput> {
         read!(self, query, Paths)
     }
 
-    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, Gap> {
+    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, MissingInput> {
         read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
     }
 
-    pub fn comparison(self, replica: &Broker, master: &Broker) -> Result<&'a Comparison, Gap> {
+    pub fn comparison(
+        self,
+        replica: &Broker,
+        master: &Broker,
+    ) -> Result<&'a Comparison, MissingInput> {
         let pair = [
             (replica.clone(), self.log(replica)?.boot),
             (master.clone(), self.log(master)?.boot),
@@ -313,16 +317,16 @@ impl<'a> Facts<'a> {
         read!(self, Query::Comparison(Box::new(pair)), Comparison)?
             .as_ref()
             .ok_or_else(|| {
-                Gap::pending(
+                MissingInput::pending(
                     replica,
                     "comparing its queues and metadata with its master's",
                 )
             })
     }
 
-    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], Gap> {
+    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], MissingInput> {
         read!(self, Query::Positions(broker.clone()), Positions)?
             .as_deref()
-            .ok_or_else(|| Gap::pending(broker, "reading its consumer offsets"))
+            .ok_or_else(|| MissingInput::pending(broker, "reading its consumer offsets"))
     }
 }

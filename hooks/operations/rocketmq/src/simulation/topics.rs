@@ -23,7 +23,7 @@ use super::{SECOND, over_the_wire};
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::steps::transfer::MAKES_GROUPS_SETTING;
-use crate::transfer_topic::wish::Wish;
+use crate::transfer_topic::wish::TransferRequest;
 use crate::view::{ID_SETTING, NAME_SERVER_SETTING, OPEN, PERMISSION_SETTING};
 use crate::vocabulary::{Answer, Command, Query};
 
@@ -44,8 +44,8 @@ pub fn values() -> Values {
 
 /// The transfer that a release `move` with these values requests, or the rollback at its uninstall.
 #[must_use]
-pub fn wish(values: Values, takes_back: bool) -> Wish {
-    Wish::of(&file(values), takes_back)
+pub fn wish(values: Values, takes_back: bool) -> TransferRequest {
+    TransferRequest::of(&file(values), takes_back)
 }
 
 /// The `desired.json` of that release.
@@ -110,7 +110,7 @@ struct Master {
 
 /// A client's cached routes.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct CachedRoutes {
     routes: BTreeMap<String, BTreeMap<String, QueueRange>>,
 }
 
@@ -120,7 +120,7 @@ struct Consumer {
     topics: Vec<String>,
     comes: Moment,
     broadcasts: bool,
-    known: Known,
+    known: CachedRoutes,
 }
 
 /// The simulated brokers, name servers and clients of a topic transfer.
@@ -130,7 +130,7 @@ pub struct Topics {
     version: ProductVersion,
     servers: BTreeMap<String, Server>,
     masters: Vec<Master>,
-    producer: Known,
+    producer: CachedRoutes,
     sent: usize,
     /// Whether the producer is sending.
     sends: bool,
@@ -178,7 +178,7 @@ impl Topics {
             version,
             servers: [server("n0"), server("n1")].into(),
             masters: masters.iter().map(master).collect(),
-            producer: Known::default(),
+            producer: CachedRoutes::default(),
             sent: 0,
             sends: false,
             consumers: Vec::new(),
@@ -246,7 +246,7 @@ impl Topics {
             topics: topics.iter().map(|topic| (*topic).to_owned()).collect(),
             comes: BEGINNING + seconds * SECOND,
             broadcasts: false,
-            known: Known::default(),
+            known: CachedRoutes::default(),
         });
         self
     }
@@ -366,7 +366,7 @@ impl Topics {
         let Some(server) = self.servers.values().next() else {
             return;
         };
-        let look = |known: &mut Known, topic: &str| {
+        let look = |known: &mut CachedRoutes, topic: &str| {
             if let Some(route) = server.routes.get(topic) {
                 known.routes.insert(topic.to_owned(), route.clone());
             }

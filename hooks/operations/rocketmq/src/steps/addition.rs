@@ -22,7 +22,7 @@ use crate::vocabulary::{Command, Query, tell};
 
 /// The source and the targets of a scale-out copy.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Addition {
+pub struct ScaleOutCopy {
     /// The master to copy from.
     pub source: Broker,
     /// The masters of the new groups.
@@ -71,18 +71,23 @@ impl AdditionPart {
     }
 
     /// The stages of the copy that this part covers.
-    fn stages(&self) -> &'static [Stage] {
+    fn stages(&self) -> &'static [CopyStage] {
         match self {
-            Self::SubscriptionGroupsCopied(_) => &[Stage::Groups],
-            Self::TopicsCopied(_) => &[Stage::Topics],
-            Self::OffsetsBegun(_) => &[Stage::Offsets],
-            Self::TopicsEqual => &[Stage::Groups, Stage::Topics, Stage::Offsets, Stage::Opening],
+            Self::SubscriptionGroupsCopied(_) => &[CopyStage::Groups],
+            Self::TopicsCopied(_) => &[CopyStage::Topics],
+            Self::OffsetsBegun(_) => &[CopyStage::Offsets],
+            Self::TopicsEqual => &[
+                CopyStage::Groups,
+                CopyStage::Topics,
+                CopyStage::Offsets,
+                CopyStage::Opening,
+            ],
             Self::GroupsMarked(_) | Self::OrderConfigurationExtended | Self::MarksRemoved => &[],
         }
     }
 
     /// The new masters that this part covers.
-    fn targets<'a>(&self, addition: &'a Addition) -> Vec<&'a Broker> {
+    fn targets<'a>(&self, addition: &'a ScaleOutCopy) -> Vec<&'a Broker> {
         let only = match self {
             Self::SubscriptionGroupsCopied(group)
             | Self::TopicsCopied(group)
@@ -100,14 +105,14 @@ impl AdditionPart {
 /// The stages of the copy, in order. A topic becomes writable only after its consumers have
 /// offsets.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Stage {
+enum CopyStage {
     Groups,
     Topics,
     Offsets,
     Opening,
 }
 
-impl Stage {
+impl CopyStage {
     fn unit(self) -> &'static str {
         match self {
             Self::Groups => "subscription groups",
@@ -120,7 +125,7 @@ impl Stage {
 
 /// Performs one part of an addition.
 pub(crate) struct GroupsAdded<'a> {
-    pub addition: &'a Addition,
+    pub addition: &'a ScaleOutCopy,
     pub part: &'a AdditionPart,
 }
 
@@ -153,17 +158,17 @@ impl Condition for GroupsAdded<'_> {
         let mut wanted = Vec::new();
         for broker in targets.into_iter().chain([&addition.source]) {
             wanted.push(settings_query(broker));
-            if stages != [Stage::Groups] {
+            if stages != [CopyStage::Groups] {
                 wanted.push(ask(broker, Request::TopicConfigurations));
             }
-            if stages.contains(&Stage::Groups) || stages.contains(&Stage::Offsets) {
+            if stages.contains(&CopyStage::Groups) || stages.contains(&CopyStage::Offsets) {
                 wanted.push(ask(broker, Request::SubscriptionGroups));
             }
-            if stages.contains(&Stage::Offsets) {
+            if stages.contains(&CopyStage::Offsets) {
                 wanted.push(ask(broker, Request::ConsumerOffsets));
             }
         }
-        if stages != [Stage::Groups] {
+        if stages != [CopyStage::Groups] {
             wanted.extend(order_queries(&addition.name_servers));
         }
         wanted
@@ -213,9 +218,14 @@ fn objects(command: &Command) -> usize {
     }
 }
 
-type Judged = Result<(Vec<Command>, &'static str), Unanswered>;
+type PendingCommands = Result<(Vec<Command>, &'static str), Unanswered>;
 
-fn marks(addition: &Addition, part: &AdditionPart, wanted: bool, view: View<'_>) -> Judged {
+fn marks(
+    addition: &ScaleOutCopy,
+    part: &AdditionPart,
+    wanted: bool,
+    view: View<'_>,
+) -> PendingCommands {
     let mut commands = Vec::new();
     for target in part.targets(addition) {
         let groups = view.subscription_groups(&target.address)?;
@@ -230,7 +240,7 @@ fn marks(addition: &Addition, part: &AdditionPart, wanted: bool, view: View<'_>)
 }
 
 /// The commands of each new master's first unfinished stage.
-fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> Judged {
+fn copied(addition: &ScaleOutCopy, part: &AdditionPart, view: View<'_>) -> PendingCommands {
     let mut commands = Vec::new();
     let mut unit = "";
     for target in part.targets(addition) {
@@ -247,28 +257,28 @@ fn copied(addition: &Addition, part: &AdditionPart, view: View<'_>) -> Judged {
 }
 
 fn missing(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     target: &Broker,
-    stage: Stage,
+    stage: CopyStage,
     view: View<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let source = &addition.source;
     let (from, to) = (version(source, view)?, version(target, view)?);
     let requests: Vec<Request> = match stage {
-        Stage::Groups => {
+        CopyStage::Groups => {
             let found = view.subscription_groups(&target.address)?;
             user_groups(source, view)?
                 .values()
                 .filter_map(|group| metadata::group_like(group, found.get(&group.name), to < from))
                 .collect()
         }
-        Stage::Topics | Stage::Opening => {
+        CopyStage::Topics | CopyStage::Opening => {
             let found = view.topic_configurations(&target.address)?;
             let topics = copied_topics(addition, view)?;
             let likened = topics.into_iter().filter_map(|topic| {
                 let there = found.get(&topic.name);
                 let permission = match stage {
-                    Stage::Topics
+                    CopyStage::Topics
                         if there.is_none_or(|there| there.permission != topic.permission) =>
                     {
                         topic.permission & !TopicConfiguration::WRITE
@@ -279,7 +289,7 @@ fn missing(
             });
             topic_list::gathered(likened.collect(), to)
         }
-        Stage::Offsets => offsets_to_begin(addition, target, view)?,
+        CopyStage::Offsets => offsets_to_begin(addition, target, view)?,
     };
     Ok(requests
         .into_iter()
@@ -300,7 +310,7 @@ pub(crate) fn version(broker: &Broker, view: View<'_>) -> Result<ProductVersion,
 /// Without an offset, a group that is offline when the queue is created would start at its end and
 /// skip the earlier messages.
 fn offsets_to_begin(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     target: &Broker,
     view: View<'_>,
 ) -> Result<Vec<Request>, Unanswered> {
@@ -340,7 +350,7 @@ fn offsets_to_begin(
 /// The topics to copy. Excludes dead-letter topics, which brokers create on demand, and static
 /// topics, whose queues are mapped to brokers. Ordered topics are copied only with `spread`.
 pub(crate) fn copied_topics<'a>(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
     let ordered = names_in_order(addition, view)?;
@@ -358,7 +368,7 @@ pub(crate) fn copied_topics<'a>(
 
 /// The topics that the order configuration of any name server names.
 fn names_in_order<'a>(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     let mut names = BTreeSet::new();
@@ -372,7 +382,7 @@ fn names_in_order<'a>(
 /// The commands that add the new groups to every order entry that lists the source, or the problem
 /// if the name servers disagree.
 fn extended_order(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'_>,
 ) -> Result<Result<Vec<Command>, Problem>, Unanswered> {
     let agreed = match agreed_order(addition, view)? {
@@ -394,7 +404,7 @@ fn extended_order(
         for server in &addition.name_servers {
             let held = view.key_values(server, ORDER_CONFIGURATION)?;
             if held.get(topic) != Some(&wanted) {
-                commands.push(key_values::putting(
+                commands.push(key_values::put_command(
                     server,
                     ORDER_CONFIGURATION,
                     topic,
@@ -409,7 +419,7 @@ fn extended_order(
 /// The order configuration that the name servers agree on. Entries are compared without the new
 /// groups, because an interrupted run may have added them on only some name servers.
 pub(crate) fn agreed_order(
-    addition: &Addition,
+    addition: &ScaleOutCopy,
     view: View<'_>,
 ) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
     let mut agreed: BTreeMap<String, (String, &String)> = BTreeMap::new();
@@ -443,7 +453,7 @@ fn group_of(place: &str) -> &str {
     place.split(':').next().unwrap_or(place)
 }
 
-fn without_groups(entry: &str, addition: &Addition) -> String {
+fn without_groups(entry: &str, addition: &ScaleOutCopy) -> String {
     let places = entry.split(';').filter(|place| {
         let is_new = |target: &Broker| target.name == group_of(place);
         !place.is_empty() && !addition.targets.iter().any(is_new)
@@ -452,7 +462,7 @@ fn without_groups(entry: &str, addition: &Addition) -> String {
 }
 
 /// An entry with the new groups at its end; none if it does not name the source.
-fn with_groups(entry: &str, queues: u32, addition: &Addition) -> Option<String> {
+fn with_groups(entry: &str, queues: u32, addition: &ScaleOutCopy) -> Option<String> {
     let mut places = entry.split(';');
     places
         .any(|place| group_of(place) == addition.source.name)

@@ -11,12 +11,12 @@ use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition};
-use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
-use super::verdicts::{OUTDATED, countdown, evicting, is_believed, since, wait_again};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
+use super::verdicts::{OUTDATED, countdown, evicting, since, wait_again, was_seen_outdated};
 use crate::desired::{Broker, without_one_master};
 use crate::guard;
 use crate::query::Observation;
-use crate::scene::Scene;
+use crate::scene::PlanContext;
 use crate::view::{
     ALL_IN_SYNC_SETTING, BrokerSettings, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
     View, ask_elections, ask_log_end, ask_pods, ask_stateful_sets, settings_query,
@@ -49,7 +49,7 @@ pub enum Reason {
 
 /// Restarts a broker, or only switches over from it if it is being removed.
 pub(crate) struct BrokerRestarted<'a> {
-    pub scene: &'a Scene,
+    pub scene: &'a PlanContext,
     pub pod: &'a str,
     pub reason: Reason,
 }
@@ -79,7 +79,7 @@ impl Condition for BrokerRestarted<'_> {
                 "this is a midships bug; report it and attach the journal",
             )));
         };
-        let look = Look {
+        let look = BrokerObservation {
             scene,
             broker,
             reason: self.reason,
@@ -118,8 +118,8 @@ impl Condition for BrokerRestarted<'_> {
 }
 
 /// One observation of the broker being restarted.
-struct Look<'a> {
-    scene: &'a Scene,
+struct BrokerObservation<'a> {
+    scene: &'a PlanContext,
     broker: &'a Broker,
     reason: Reason,
     view: View<'a>,
@@ -131,7 +131,7 @@ struct Look<'a> {
 /// That is the broker itself if it is a master. For a replica, it is the group's master if
 /// replication is synchronous and roles are fixed: an elected master stops waiting for a replica
 /// that is down.
-fn affected<'a>(scene: &'a Scene, broker: &'a Broker) -> Option<&'a Broker> {
+fn affected<'a>(scene: &'a PlanContext, broker: &'a Broker) -> Option<&'a Broker> {
     if broker.is_master() {
         Some(broker)
     } else if scene.synchronous && !scene.is_elected() {
@@ -143,7 +143,7 @@ fn affected<'a>(scene: &'a Scene, broker: &'a Broker) -> Option<&'a Broker> {
 
 /// The queries for the broker, its group and the other masters. While the broker is outdated and
 /// its master is writable, they include each master's topics.
-fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
+fn queries(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&scene.cluster)];
     if reason == Reason::Template {
         wanted.push(ask_stateful_sets(&scene.cluster));
@@ -197,7 +197,7 @@ fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Ve
 }
 
 /// Whether the step is only waiting for the pod, so that no broker needs to be queried.
-fn is_awaited(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> bool {
+fn is_awaited(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> bool {
     let Ok(pods) = view.pods(&scene.cluster) else {
         return true;
     };
@@ -212,7 +212,7 @@ fn is_awaited(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) ->
     pod.terminating || (!pod.ready && !goes)
 }
 
-impl Look<'_> {
+impl BrokerObservation<'_> {
     fn renewed(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let pods = view.pods(&scene.cluster)?;
@@ -224,13 +224,13 @@ impl Look<'_> {
         }
         let by_template = self.reason == Reason::Template && scene.is_outdated(broker, view)?;
         if self.reason == Reason::Leaves && !broker.is_master() {
-            return self.handed_over();
+            return self.finish_switchover();
         }
         if !pod.ready && !by_template {
             return Ok(wait(view.describe_pod(&scene.cluster, &broker.pod)));
         }
         if !pod.ready {
-            if !is_believed(self.seen) {
+            if !was_seen_outdated(self.seen) {
                 return Ok(wait_again(view.describe_pod(&scene.cluster, &broker.pod)));
             }
             let why = format!(
@@ -258,7 +258,7 @@ impl Look<'_> {
         self.returned(settings)
     }
 
-    fn clearance(&self, pod: &Pod) -> Result<guard::Clearance, String> {
+    fn clearance(&self, pod: &Pod) -> Result<guard::EvictionPermit, String> {
         let scene = self.scene;
         if scene.is_elected()
             && let Some(group) = without_one_master(&scene.brokers.iter())
@@ -281,7 +281,7 @@ impl Look<'_> {
     /// Drains and stops the broker. Producers are moved away only while no other broker is down or
     /// read-only, so that waiting for another broker never leaves this master read-only.
     fn leaving(&self, pod: &Pod, settings: BrokerSettings<'_>, why: &str) -> Assessment {
-        if !is_believed(self.seen) {
+        if !was_seen_outdated(self.seen) {
             return Ok(wait_again(why.to_owned()));
         }
         let (scene, broker, view) = (self.scene, self.broker, self.view);
@@ -339,7 +339,7 @@ impl Look<'_> {
             return Ok(verdict);
         }
         if broker.is_master() && scene.is_elected() {
-            return self.handing_over();
+            return self.switch_over();
         }
         Ok(act([Command::Restart(clearance)], why))
     }
@@ -408,7 +408,7 @@ impl Look<'_> {
     ///
     /// A message stored while the master becomes a replica would be acknowledged and then truncated
     /// from its log.
-    fn handing_over(&self) -> Assessment {
+    fn switch_over(&self) -> Assessment {
         let (broker, view, now) = (self.broker, self.view, self.seen.now);
         let Some((leader, successor, id)) = self.successor()? else {
             return Ok(wait_again(format!(
@@ -458,7 +458,7 @@ impl Look<'_> {
 
     /// Finishes the step for a broker being removed: another broker must be master, and clients
     /// must have found it.
-    fn handed_over(&self) -> Assessment {
+    fn finish_switchover(&self) -> Assessment {
         let (scene, broker) = (self.scene, self.broker);
         if scene.master_of(broker).is_none() {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -467,7 +467,7 @@ impl Look<'_> {
         if is_lowered(scene, self.view.settings(&broker.address)?) {
             return Ok(opening(scene, broker));
         }
-        Ok(self.clients_learning().unwrap_or(Verdict::Done))
+        Ok(self.wait_for_route_refresh().unwrap_or(Verdict::Done))
     }
 
     /// The topics that are writable only on this master. A read-only master has already passed this
@@ -508,7 +508,7 @@ impl Look<'_> {
             return Ok(Some(act([close(self.scene, master)], why)));
         }
         let stored = self.view.log_end(&master.address)?;
-        let turning = turning(self.seen, self.scene.route_refresh_seconds, stored);
+        let turning = producer_switch_progress(self.seen, self.scene.route_refresh_seconds, stored);
         Ok(turning.map(|(progress, mut memory)| {
             memory.insert(OUTDATED.to_owned(), 1);
             Verdict::Wait {
@@ -587,7 +587,7 @@ impl Look<'_> {
             }
         }
         if scene.is_elected() {
-            return self.returned_to_others();
+            return self.wait_for_group_sync();
         }
         if !broker.is_master() {
             if let Some(master) = scene.master_of(broker)
@@ -606,7 +606,7 @@ impl Look<'_> {
                 _ => Ok(Verdict::Done),
             };
         }
-        if let Some(wait) = self.clients_learning() {
+        if let Some(wait) = self.wait_for_route_refresh() {
             return Ok(wait);
         }
         Ok(self.replicas_behind()?.unwrap_or(Verdict::Done))
@@ -614,7 +614,7 @@ impl Look<'_> {
 
     /// With controllers, waits until the whole group is in sync and clients know the current
     /// master.
-    fn returned_to_others(&self) -> Assessment {
+    fn wait_for_group_sync(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let Some(master) = scene.master_of(broker) else {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -630,12 +630,12 @@ impl Look<'_> {
                 other.pod, master.pod
             )));
         }
-        Ok(self.clients_learning().unwrap_or(Verdict::Done))
+        Ok(self.wait_for_route_refresh().unwrap_or(Verdict::Done))
     }
 
     /// Waits for one route refresh. The next master may be drained only after producers use this
     /// group again.
-    fn clients_learning(&self) -> Option<Verdict<Command>> {
+    fn wait_for_route_refresh(&self) -> Option<Verdict<Command>> {
         let (scene, broker) = (self.scene, self.broker);
         let (passed, started) = since(&self.seen.memory, "serving", self.seen.now);
         (passed < scene.route_refresh_seconds).then(|| {
@@ -654,19 +654,19 @@ impl Look<'_> {
 
 /// Makes a master read-only. It still stores some messages, such as retries, so with controllers it
 /// must then wait for every electable replica before it acknowledges.
-fn close(scene: &Scene, master: &Broker) -> Command {
+fn close(scene: &PlanContext, master: &Broker) -> Command {
     update(master, permission(scene, READ_ONLY, true))
 }
 
 /// Whether a broker is read-only, or still has the acknowledgement setting of a drain.
-fn is_lowered(scene: &Scene, settings: BrokerSettings<'_>) -> bool {
+fn is_lowered(scene: &PlanContext, settings: BrokerSettings<'_>) -> bool {
     let waits = settings.properties.get(ALL_IN_SYNC_SETTING);
     let waits_for_all = waits.map(String::as_str) == Some("true");
     !settings.is_open() || (scene.is_elected() && waits_for_all != scene.synchronous)
 }
 
 /// Makes a master writable, and restores its acknowledgement setting.
-fn reopen(scene: &Scene, master: &Broker) -> Command {
+fn reopen(scene: &PlanContext, master: &Broker) -> Command {
     let mut properties = permission(scene, OPEN, scene.synchronous);
     if scene.is_elected() {
         properties.push((REFUSE_UNTIL_SETTING, 0.to_string()));
@@ -676,7 +676,11 @@ fn reopen(scene: &Scene, master: &Broker) -> Command {
 
 /// The broker properties that set a master's permission and, with controllers, its acknowledgement
 /// mode.
-fn permission(scene: &Scene, permission: &str, waits_for_all: bool) -> Vec<(&'static str, String)> {
+fn permission(
+    scene: &PlanContext,
+    permission: &str,
+    waits_for_all: bool,
+) -> Vec<(&'static str, String)> {
     let mut properties = vec![(PERMISSION_SETTING, permission.to_owned())];
     if scene.is_elected() {
         properties.push((ALL_IN_SYNC_SETTING, waits_for_all.to_string()));
@@ -697,7 +701,7 @@ fn update(
     Command::rocketmq(&broker.address, request)
 }
 
-fn opening(scene: &Scene, broker: &Broker) -> Verdict<Command> {
+fn opening(scene: &PlanContext, broker: &Broker) -> Verdict<Command> {
     let why = format!("broker {} is read-only", broker.pod);
     act([reopen(scene, broker)], why)
 }

@@ -15,7 +15,7 @@ use crate::vocabulary::{Command, Query, set};
 
 /// A broker and the name server list that it used before the change.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ToldBroker {
+pub struct BrokerNameServers {
     /// The broker to update.
     pub broker: Broker,
     /// Its list when the plan was created, for a rollback.
@@ -23,12 +23,12 @@ pub struct ToldBroker {
 }
 
 /// Sets the name server list of running brokers.
-pub(crate) struct BrokersTold<'a> {
+pub(crate) struct NameServerListSet<'a> {
     pub list: &'a str,
-    pub brokers: &'a [ToldBroker],
+    pub brokers: &'a [BrokerNameServers],
 }
 
-impl Condition for BrokersTold<'_> {
+impl Condition for NameServerListSet<'_> {
     fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
         let brokers = self.brokers.iter().map(|told| &told.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());
@@ -48,12 +48,12 @@ impl Condition for BrokersTold<'_> {
     }
 }
 
-impl BrokersTold<'_> {
+impl NameServerListSet<'_> {
     fn evaluate(&self, undoing: bool, view: View<'_>) -> Verdict<Command> {
         let mut commands = Vec::new();
         let mut silent = Vec::new();
         let mut total = 0;
-        for ToldBroker { broker, previous } in self.brokers {
+        for BrokerNameServers { broker, previous } in self.brokers {
             if undoing && view.is_down(broker) {
                 continue;
             }
@@ -73,13 +73,13 @@ impl BrokersTold<'_> {
 }
 
 /// Waits until every broker has had time to reload its list.
-pub(crate) struct BrokersReleased<'a> {
+pub(crate) struct NameServerListReloaded<'a> {
     pub list: &'a str,
     pub brokers: &'a [Broker],
     pub seconds: u64,
 }
 
-impl Condition for BrokersReleased<'_> {
+impl Condition for NameServerListReloaded<'_> {
     fn seconds(&self) -> u64 {
         self.seconds + 120
     }

@@ -5,15 +5,15 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use midships_operations_workloads::verdict::act;
 
 use super::condition::{Assessment, Condition};
-use super::verdicts::{is_believed, wait_again};
+use super::verdicts::{wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
-use crate::restart_targets::Silent;
+use crate::restart_targets::UnresponsivePod;
 use crate::view::{View, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// Replaces a pod that did not serve when the plan was made. One that serves by now is left to the operations that drain.
-pub(crate) struct PodRenewed<'a>(pub &'a Silent);
+pub(crate) struct PodRenewed<'a>(pub &'a UnresponsivePod);
 
 impl Condition for PodRenewed<'_> {
     /// Includes the termination grace period.
@@ -42,7 +42,7 @@ impl Condition for PodRenewed<'_> {
             return Ok(Verdict::Done);
         };
         let why = format!("pod {} is unhealthy and on an outdated revision", pod.name);
-        if !is_believed(seen) {
+        if !was_seen_outdated(seen) {
             return Ok(wait_again(why));
         }
         Ok(act([Command::Restart(clearance)], why))

@@ -10,8 +10,8 @@ use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, limits};
-use super::key_values::{order_queries, putting};
-use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
+use super::key_values::{order_queries, put_command};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{acting, since};
 use crate::desired::Broker;
 use crate::lag::{self, Lag, Remainder};
@@ -47,8 +47,8 @@ pub struct ShortenedEntry {
 
 /// The broker groups that a scale-in removes, and the settings of their drain.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Removal {
-    /// Their masters.
+pub struct BrokerRemoval {
+    /// The masters of the groups being removed.
     pub masters: Vec<Broker>,
     /// With controllers, the replicas that could be elected in their place. These must be read-only
     /// too.
@@ -94,7 +94,7 @@ impl RemovalPart {
     }
 
     /// How long it may take, in seconds.
-    fn seconds(self, removal: &Removal) -> u64 {
+    fn seconds(self, removal: &BrokerRemoval) -> u64 {
         match self {
             Self::OrderConfigurationShortened | Self::MastersClosed => 120,
             Self::ClientsTurned => {
@@ -107,7 +107,7 @@ impl RemovalPart {
 
 /// Performs one part of a removal.
 pub(crate) struct GroupsRemoved<'a> {
-    pub removal: &'a Removal,
+    pub removal: &'a BrokerRemoval,
     pub part: RemovalPart,
 }
 
@@ -153,7 +153,7 @@ impl Condition for GroupsRemoved<'_> {
         match self.part {
             RemovalPart::OrderConfigurationShortened => shortened(self.removal, false, view),
             RemovalPart::MastersClosed => Ok(with_heirs(self.removal, true, view)),
-            RemovalPart::ClientsTurned => turned(self.removal, seen),
+            RemovalPart::ClientsTurned => wait_for_producers(self.removal, seen),
             RemovalPart::GroupsDrained => drained(self.removal, seen),
         }
     }
@@ -191,7 +191,7 @@ pub(super) fn marked_queries(masters: &[Broker]) -> Vec<Query> {
     masters.iter().flat_map(ask).collect()
 }
 
-fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
+fn shortened(removal: &BrokerRemoval, undoing: bool, view: View<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &removal.name_servers {
         let held = view.key_values(server, ORDER_CONFIGURATION)?;
@@ -202,7 +202,7 @@ fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
                 &entry.wanted
             };
             if held.get(topic) != Some(value) {
-                commands.push(putting(server, ORDER_CONFIGURATION, topic, value));
+                commands.push(put_command(server, ORDER_CONFIGURATION, topic, value));
             }
         }
     }
@@ -213,7 +213,7 @@ fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
 }
 
 /// Like [`closed`], and also covers the replicas that could be elected in place of the masters.
-fn with_heirs(removal: &Removal, wanted: bool, view: View<'_>) -> Verdict<Command> {
+fn with_heirs(removal: &BrokerRemoval, wanted: bool, view: View<'_>) -> Verdict<Command> {
     let permission = if wanted { READ_ONLY } else { OPEN };
     let heirs = removal.heirs.iter().filter(|heir| {
         let settings = view.settings(&heir.address);
@@ -244,7 +244,7 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
             if wanted {
                 stays.clone()?;
             } else if stays.is_err() && !settings.is_open() {
-                // It is no longer the master. The marks are now the new master's, but this broker
+                // This broker is no longer the master. The marks are now the new master's, but this broker
                 // must not stay read-only.
                 commands.push(set(&master.address, PERMISSION_SETTING, OPEN));
             }
@@ -253,7 +253,7 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
         });
         let (is_open, is_master, groups) = match found {
             Ok(found) => found,
-            // It starts writable, and the next run removes its marks.
+            // A master that is down is writable when it restarts, and the next run removes its marks.
             Err(_) if !wanted && view.is_down(master) => continue,
             Err(unanswered) => {
                 silent.push(format!("broker {}: {}", master.pod, unanswered.why));
@@ -300,7 +300,7 @@ fn unmarking(master: &Broker, mark: &str) -> Command {
 
 /// Why the removal must stop, if so: a master changed or became writable, or a safeguard no longer
 /// holds.
-fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+fn obstacle(removal: &BrokerRemoval, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
     for master in &removal.masters {
         let settings = view.settings(&master.address)?;
         if let Err(unanswered) = settings.check_master(master) {
@@ -323,7 +323,7 @@ fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unansw
 }
 
 /// Waits until producers have switched to the remaining groups.
-fn turned(removal: &Removal, seen: &Observation) -> Assessment {
+fn wait_for_producers(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
@@ -332,7 +332,7 @@ fn turned(removal: &Removal, seen: &Observation) -> Assessment {
     for master in &removal.masters {
         stored += view.log_end(&master.address)?;
     }
-    let turning = turning(seen, removal.route_refresh_seconds, stored);
+    let turning = producer_switch_progress(seen, removal.route_refresh_seconds, stored);
     Ok(
         turning.map_or(Verdict::Done, |(progress, memory)| Verdict::Wait {
             why: "producers are switching to the remaining groups".to_owned(),
@@ -344,7 +344,7 @@ fn turned(removal: &Removal, seen: &Observation) -> Assessment {
 
 /// Waits until the backlog is empty. Reports its recipients, the consumption rate and the estimated
 /// time left.
-fn drained(removal: &Removal, seen: &Observation) -> Assessment {
+fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
@@ -396,7 +396,7 @@ fn drained(removal: &Removal, seen: &Observation) -> Assessment {
              count as acknowledgements"
         )
     } else {
-        told_of(&[left, noted].concat(), first, total, passed, &found)
+        describe_backlog(&[left, noted].concat(), first, total, passed, &found)
     };
     let number = |count: i64| u64::try_from(count).unwrap_or_default();
     let mut remembered = Memory::from([
@@ -421,7 +421,13 @@ fn drained(removal: &Removal, seen: &Observation) -> Assessment {
 
 /// Describes the backlog: the totals by recipient, the rate since the first poll, and the largest
 /// queues.
-fn told_of(left: &[&Remainder], first: i64, total: i64, seconds: u64, found: &[Lag]) -> String {
+fn describe_backlog(
+    left: &[&Remainder],
+    first: i64,
+    total: i64,
+    seconds: u64,
+    found: &[Lag],
+) -> String {
     let mut groups: BTreeMap<&str, i64> = BTreeMap::new();
     for remainder in left {
         *groups.entry(&remainder.who).or_default() += remainder.count;

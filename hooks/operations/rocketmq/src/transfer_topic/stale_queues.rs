@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_engine::step::Unanswered;
 
-use super::wish::Wish;
+use super::wish::TransferRequest;
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::steps::transfer::{consuming, replicas};
@@ -31,7 +31,7 @@ pub(super) struct TargetQueue<'a> {
 }
 
 impl TargetQueue<'_> {
-    /// Asks for its end on this broker and on the master.
+    /// The queries for the queue's end offset on this broker and on its master.
     pub(super) fn queries(&self) -> [Query; 2] {
         [self.address, &self.master.address]
             .map(|address| Query::queue_end(address, &self.topic, self.id))
@@ -40,7 +40,7 @@ impl TargetQueue<'_> {
 
 /// The queues of the topic and of its groups' retry topics, on every listed broker of the target.
 pub(super) fn target_queues<'a>(
-    wish: &Wish,
+    wish: &TransferRequest,
     source: &[&Broker],
     target: &'a [Broker],
     view: View<'a>,

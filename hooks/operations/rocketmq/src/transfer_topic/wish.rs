@@ -14,14 +14,14 @@ use crate::desired::Broker;
 
 /// A requested topic transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Wish {
+pub struct TransferRequest {
     /// The namespace and full name of the requesting release.
     pub owner: String,
     /// The name of the topic to transfer.
     pub topic: String,
-    /// The groups that it leaves.
+    /// The broker groups that the topic is moved from.
     pub source: Selection,
-    /// The groups that it goes to.
+    /// The broker groups that the topic is moved to.
     pub target: Selection,
     /// The configured name servers, from which the others are discovered.
     pub name_servers: Vec<String>,
@@ -45,6 +45,9 @@ pub struct Wish {
     /// interrupt a running transfer.
     pub digest: String,
 }
+
+/// The former name of [`TransferRequest`].
+pub use self::TransferRequest as Wish;
 
 /// A filter that selects the broker groups of one side of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -130,7 +133,7 @@ pub fn masters(lists: &[&ClusterInfo]) -> Vec<Broker> {
 
 /// The values that go into a transfer's digest.
 #[derive(Serialize)]
-struct Essence<'a> {
+struct DigestInput<'a> {
     release: &'a str,
     namespace: &'a str,
     action: Action,
@@ -146,7 +149,7 @@ struct Essence<'a> {
     discard_unread: bool,
 }
 
-impl Wish {
+impl TransferRequest {
     /// One transfer per topic. Each digest covers only its own topic, so editing the list does not roll back a running transfer.
     #[must_use]
     pub fn each(file: &Desired, takes_back: bool) -> Vec<Self> {
@@ -169,7 +172,7 @@ impl Wish {
         } else {
             values.action
         };
-        let essence = Essence {
+        let essence = DigestInput {
             release: &file.release,
             namespace: &file.namespace,
             action,

@@ -4,13 +4,13 @@ use midships_client_redis::Slots;
 use serde::Serialize;
 
 use crate::figures;
-use crate::landscape::{Found, Landscape};
+use crate::landscape::{DiscoveredServer, Discovery};
 
 /// The replication role of a server.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Part {
-    /// It accepts writes.
+pub enum ReplicationRole {
+    /// The server is a master, and accepts writes.
     Master,
     /// It replicates from a master.
     Replica,
@@ -47,10 +47,10 @@ pub struct Server {
     /// The name under which Sentinels monitor its master.
     pub set: Option<String>,
     /// Its replication role.
-    pub part: Part,
+    pub part: ReplicationRole,
     /// The address of its master, if it is a replica.
     pub master: Option<String>,
-    /// Its health.
+    /// Whether the server responds, and whether its peers report it as failing.
     pub state: State,
     /// Whether a replica is connected to its master.
     pub is_linked: Option<bool>,
@@ -74,7 +74,7 @@ pub struct Server {
     pub product: Option<String>,
     /// Its version, such as `7.0.15`.
     pub version: Option<String>,
-    /// Its uptime.
+    /// The time since the server process started.
     pub uptime_seconds: Option<u64>,
     /// How much memory it uses.
     pub used_memory_bytes: Option<u64>,
@@ -88,7 +88,7 @@ pub struct Server {
     pub operations_per_second: Option<u64>,
 }
 
-impl Part {
+impl ReplicationRole {
     pub(super) fn word(self) -> &'static str {
         match self {
             Self::Master => "master",
@@ -125,9 +125,12 @@ impl Server {
 }
 
 /// The responses of a server, if it responded.
-pub(super) fn behind<'a>(landscape: &'a Landscape, server: &Server) -> Option<&'a Found> {
+pub(super) fn find_discovered<'a>(
+    landscape: &'a Discovery,
+    server: &Server,
+) -> Option<&'a DiscoveredServer> {
     match &server.id {
-        Some(id) => landscape.of_id(id),
+        Some(id) => landscape.by_node_id(id),
         None => landscape.at(&server.address),
     }
 }

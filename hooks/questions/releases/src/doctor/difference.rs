@@ -23,12 +23,12 @@ const BOOKKEEPING: [&str; 3] = ["argocd.argoproj.io/", "helm.sh/", "app.kubernet
 /// The longest value that is shown.
 const MAX_SHOWN: usize = 80;
 
-/// A field that is not as it was rendered.
+/// A field whose live value differs from the rendered manifest.
 #[derive(Debug)]
 pub(super) struct Difference {
     /// The field as a JSON pointer into the live object.
     pub pointer: String,
-    /// The field for people, with list items by name.
+    /// The field's path for display, with list items identified by name.
     path: String,
     /// Null if the field was not rendered.
     wanted: Value,
@@ -38,7 +38,7 @@ pub(super) struct Difference {
 }
 
 impl Difference {
-    /// The JSON Patch operation that undoes it.
+    /// Returns the JSON Patch operation that restores the rendered value.
     pub fn undo(&self) -> Value {
         match (&self.wanted, &self.live) {
             (Value::Null, _) => json!({"op": "remove", "path": self.pointer}),
@@ -52,7 +52,8 @@ impl Difference {
         self.wanted.is_null()
     }
 
-    /// Whether applying the manifest leaves it or fails. An apply keeps added fields, and identifies ports and mounts by these keys.
+    /// Whether applying the manifest again would keep this difference, or fail on it. An apply
+    /// keeps added fields, and identifies ports and mounts by the keys listed here.
     pub fn survives_apply(&self) -> bool {
         let key = self.pointer.rsplit('/').next().unwrap_or_default();
         let is_identity = ["port", "containerPort", "protocol", "mountPath"].contains(&key);
@@ -69,7 +70,8 @@ impl Difference {
             .is_some_and(|(live, wanted)| live < wanted)
     }
 
-    /// People put passwords into files, variables and arguments.
+    /// Formats a value for display, unless it is long or may contain a password, as ConfigMap data,
+    /// environment variables, arguments and annotations can.
     fn shown(&self, value: &Value) -> Option<String> {
         let is_private = ["/data", "/env", "/args", "/command", "/annotations"]
             .iter()
@@ -94,33 +96,35 @@ impl fmt::Display for Difference {
     }
 }
 
-/// A field manager, with its fields at the current place. An empty set covers everything below it.
+/// A field manager, with the fields that it owns at the cursor's position. An empty set means that
+/// it owns everything below that position.
 #[derive(Clone, Copy)]
-struct Claim<'a> {
+struct FieldOwner<'a> {
     manager: &'a str,
     is_trusted: bool,
     fields: &'a Map<String, Value>,
 }
 
-/// A place in both objects.
+/// A position in both the rendered and the live object, with the field managers that own it.
 #[derive(Clone)]
-struct Cursor<'a> {
+struct FieldCursor<'a> {
     pointer: String,
     path: String,
-    claims: Vec<Claim<'a>>,
+    claims: Vec<FieldOwner<'a>>,
 }
 
-impl<'a> Cursor<'a> {
+impl<'a> FieldCursor<'a> {
     fn descend(&self, pointer: &str, path: &str, is_child: impl Fn(&str) -> bool) -> Self {
         let explicit = self.claims.iter().filter_map(|claim| {
             let (_, fields) = claim.fields.iter().find(|(key, _)| is_child(key))?;
-            Some(Claim {
+            Some(FieldOwner {
                 fields: fields.as_object()?,
                 ..*claim
             })
         });
         let mut claims: Vec<_> = explicit.collect();
-        // A map whose keys have all been taken over looks like an atomic one, so a claim on the child comes first.
+        // A map whose keys other managers have all taken over looks like an atomic map, so explicit
+        // ownership of the child takes precedence.
         if claims.is_empty() {
             claims.extend(self.claims.iter().filter(|claim| claim.fields.is_empty()));
         }
@@ -159,7 +163,7 @@ impl<'a> Cursor<'a> {
         self.claims.iter().any(|claim| claim.is_trusted)
     }
 
-    fn stranger(&self) -> Option<&'a str> {
+    fn untrusted_manager(&self) -> Option<&'a str> {
         let mut strangers = self.claims.iter().filter(|claim| !claim.is_trusted);
         strangers.next().map(|claim| claim.manager)
     }
@@ -179,7 +183,7 @@ impl<'a> Cursor<'a> {
             .any(|part| self.pointer.contains(part));
         !is_free
             && self
-                .stranger()
+                .untrusted_manager()
                 .is_some_and(|manager| is_exact || manager.starts_with("kubectl"))
     }
 
@@ -187,7 +191,7 @@ impl<'a> Cursor<'a> {
         if wanted.is_null() && !self.counts_additions() {
             return;
         }
-        // Something that a person added as a whole is one difference.
+        // A subtree that a user added by hand is reported as one difference.
         let is_open = !wanted.is_null() || self.is_trusted();
         match (wanted, live) {
             (Value::Object(_) | Value::Null, Value::Object(fields)) if is_open => {
@@ -219,7 +223,7 @@ impl<'a> Cursor<'a> {
                 path: self.path.clone(),
                 wanted: wanted.clone(),
                 live: live.clone(),
-                manager: self.stranger().map(str::to_owned),
+                manager: self.untrusted_manager().map(str::to_owned),
             }),
         }
     }
@@ -247,7 +251,7 @@ fn has_names(items: &[Value]) -> bool {
     items.iter().all(|item| item["name"].is_string())
 }
 
-/// The API server omits empty values, and rewrites quantities.
+/// Compares two values, allowing for the API server omitting empty values and rewriting quantities.
 fn is_same(wanted: &Value, live: &Value) -> bool {
     let quantity = |value: &Value| thousandths(value.to_string().trim_matches('"'));
     match (wanted, live) {
@@ -261,22 +265,24 @@ fn is_same(wanted: &Value, live: &Value) -> bool {
     }
 }
 
-/// The fields of `live` that someone has changed. If `wanted` is null, these are the fields that a person has written.
+/// Returns the fields of `live` that were changed after the apply. If `wanted` is null, these are
+/// the fields that a user wrote by hand.
 ///
-/// With `is_from_helm`, kubectl is not the deployment tool even if it has created the object.
+/// With `is_from_helm`, kubectl does not count as the deployment tool, even if it created the
+/// object.
 pub(super) fn differences(wanted: &Value, live: &Value, is_from_helm: bool) -> Vec<Difference> {
     let entries = live["metadata"]["managedFields"].as_array();
     let claims = entries.into_iter().flatten().filter_map(|entry| {
         let (manager, fields) = (entry["manager"].as_str()?, &entry["fieldsV1"]);
         let has_applied = !fields["f:metadata"]["f:labels"]["f:midships/cluster"].is_null();
-        Some(Claim {
+        Some(FieldOwner {
             manager,
             is_trusted: (has_applied && !(is_from_helm && manager.starts_with("kubectl")))
                 || CONTROLLERS.iter().any(|name| manager.starts_with(name)),
             fields: fields.as_object().filter(|fields| !fields.is_empty())?,
         })
     });
-    let root = Cursor {
+    let root = FieldCursor {
         pointer: String::new(),
         path: String::new(),
         claims: claims.collect(),

@@ -1,4 +1,4 @@
-//! What a family provides to `doctor`.
+//! The interface through which a product family adds its checks to `doctor`.
 
 use std::time::Duration;
 
@@ -6,29 +6,31 @@ use futures::future::LocalBoxFuture;
 
 use super::finding::Diagnosis;
 use super::observation::Observation;
-use super::sites::links::Links;
+use super::sites::links::LinkDiscovery;
 use crate::access::Access;
 use crate::api::{DynApi, Refusal, Result};
 use crate::family::Family;
 
-/// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
+/// The time limit for querying the servers. A RabbitMQ node responds only after its calls to a dead
+/// peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
 
 /// The name of the check that compares the servers with the values.
 pub(super) const SETTINGS: &str = "server settings";
 
-/// The findings of one family that need its servers.
-pub(super) struct Examiner {
+/// The checks of one product family that need to query its servers.
+pub(super) struct FamilyExaminer {
     pub family: &'static Family,
     /// Queries the servers, and adds the findings about them.
-    pub servers: for<'a> fn(Servers<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
-    /// Its links to other sites.
-    pub links: Links,
+    pub servers:
+        for<'a> fn(ServerQueryContext<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
+    /// How the family discovers links to other sites.
+    pub links: LinkDiscovery,
 }
 
-/// The servers of a release.
+/// The inputs for querying the servers of a release.
 #[derive(Clone, Copy)]
-pub(super) struct Servers<'a> {
+pub(super) struct ServerQueryContext<'a> {
     pub api: &'a dyn DynApi,
     pub seen: &'a Observation,
     pub access: &'a Access,
@@ -36,11 +38,11 @@ pub(super) struct Servers<'a> {
     pub is_thorough: bool,
 }
 
-pub(super) async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
-    within(SERVER_TIMEOUT, query).await
+pub(super) async fn with_server_timeout<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
+    with_timeout(SERVER_TIMEOUT, query).await
 }
 
-pub(super) async fn within<T>(
+pub(super) async fn with_timeout<T>(
     limit: Duration,
     query: impl Future<Output = Result<T>>,
 ) -> Result<T> {

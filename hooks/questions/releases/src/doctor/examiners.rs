@@ -1,15 +1,16 @@
-//! The families that `doctor` examines. Each module orders the queries and the findings of one.
+//! The product families that `doctor` examines. Each module runs the queries and checks of one
+//! family in order.
 
 mod rabbitmq;
 mod redis;
 mod rocketmq;
 
-use super::examiner::Examiner;
+use super::examiner::FamilyExaminer;
 
-const EXAMINERS: &[Examiner] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
+const EXAMINERS: &[FamilyExaminer] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
 
 /// The examiner of a chart that installs servers.
-pub(super) fn of_chart(chart: &str) -> Option<&'static Examiner> {
+pub(super) fn of_chart(chart: &str) -> Option<&'static FamilyExaminer> {
     EXAMINERS
         .iter()
         .find(|it| it.family.charts.contains(&chart))

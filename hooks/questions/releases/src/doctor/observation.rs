@@ -21,9 +21,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::finding::Diagnosis;
-use super::mounts::{self, Mount};
-use super::rendered::{self, Object};
-use super::unready::{self, Unready};
+use super::mounts::{self, SecretMount};
+use super::rendered::{self, RenderedObject};
+use super::unready::{self, UnreadyReasons};
 use crate::access::{Access, TLS_SECRET, items, text};
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
@@ -39,7 +39,7 @@ const MAX_USERS: usize = 32;
 
 /// Helm's record of a release.
 #[derive(Debug, Default)]
-pub(super) struct Helm {
+pub(super) struct HelmHistory {
     /// The number and status of each revision, oldest first.
     pub revisions: Vec<(u64, String)>,
     /// Helm's description of the newest revision.
@@ -52,54 +52,54 @@ pub(super) struct Helm {
     pub is_server_side: bool,
 }
 
-/// The Kubernetes objects of a release. What could not be read is empty.
+/// A snapshot of the Kubernetes objects of a release. Parts that could not be read are empty.
 #[derive(Debug)]
 pub(super) struct Observation {
     pub now: Timestamp,
-    /// The cluster, if it is one of several.
+    /// The kubeconfig context, if several Kubernetes clusters are queried.
     pub context: Option<String>,
     pub desired: Desired<Value>,
     /// The hash of `desired.json`.
     pub digest: String,
     pub is_stopped: bool,
-    /// `replication` of a Redis Cluster, which `desired` lacks.
+    /// The `replication` values of a Redis Cluster, which are not part of `desired`.
     pub replication: ClusterReplication,
-    /// `shards.announceHostnames` of a Redis Cluster, which `desired` lacks.
+    /// The `shards.announceHostnames` value of a Redis Cluster, which is not part of `desired`.
     pub redirects: Redirects,
-    /// `brokers.naming` of RocketMQ, which it lacks too.
+    /// The `brokers.naming` value of RocketMQ, which is not part of `desired`.
     pub naming: Naming,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
-    /// The release's ConfigMaps of the hook, with its journal and lease.
+    /// The hook's ConfigMaps for this release, including the journal and the lease.
     pub maps: Vec<ConfigMap>,
     /// The pods, without those of Jobs and agents.
     pub pods: Vec<Pod>,
-    /// Those other pods.
+    /// The pods of Jobs and agents, which have the component label `hook`.
     pub hook_pods: Vec<Pod>,
     pub sets: Option<Vec<StatefulSet>>,
     pub claims: Vec<PersistentVolumeClaim>,
     pub deployments: Vec<Deployment>,
     pub jobs: Vec<Job>,
     pub cron_jobs: Vec<CronJob>,
-    pub helm: Helm,
+    pub helm: HelmHistory,
     pub tls: Option<Secret>,
-    /// Read only if a pod is not ready.
+    /// The cluster's nodes. They are read only if a pod is missing or not ready.
     pub nodes: Vec<Node>,
     pub stranded: Vec<Stranded>,
     pub blockers: Vec<diagnosis::Finding>,
-    pub unready: BTreeMap<String, Unready>,
+    pub unready: BTreeMap<String, UnreadyReasons>,
     /// Whether the values ask for the connection Secret.
     pub has_connection: bool,
-    /// What [`Self::read_rendered`] adds.
-    pub objects: Vec<Object>,
+    /// The rendered objects with their live state. Empty until [`Self::read_rendered`] has run.
+    pub objects: Vec<RenderedObject>,
     pub endpoints: Option<Vec<EndpointSlice>>,
-    pub mounts: Vec<Mount>,
-    /// The Secrets that could be read, or that do not exist.
+    pub mounts: Vec<SecretMount>,
+    /// The referenced Secrets by name, with `None` for a Secret that does not exist.
     pub secrets: BTreeMap<String, Option<Secret>>,
 }
 
 impl Observation {
-    /// Reads a release, and notes in `found` what the caller may not read.
+    /// Reads the objects of a release, and records in `found` the parts that could not be read.
     pub async fn read(api: &dyn DynApi, place: &Place, found: &mut Diagnosis) -> Result<Self> {
         let map = async |suffix| {
             let name = format!("{}-{suffix}", place.full_name);
@@ -135,7 +135,7 @@ impl Observation {
         maps.extend(
             [journal, lease, list]
                 .into_iter()
-                .filter_map(|map| found.known("journal", map).flatten()),
+                .filter_map(|map| found.value_or_record("journal", map).flatten()),
         );
         let client = api.client(&place.namespace);
         let tls = async {
@@ -164,13 +164,19 @@ impl Observation {
             maps,
             pods,
             hook_pods,
-            sets: found.known("StatefulSets", sets),
-            claims: found.known("PVCs", claims).unwrap_or_default(),
-            deployments: found.known("Deployments", deployments).unwrap_or_default(),
-            jobs: found.known("Jobs", jobs).unwrap_or_default(),
-            cron_jobs: found.known("backups", cron_jobs).unwrap_or_default(),
-            helm: found.known("Helm release", helm).unwrap_or_default(),
-            tls: found.known("certificate", tls).flatten(),
+            sets: found.value_or_record("StatefulSets", sets),
+            claims: found.value_or_record("PVCs", claims).unwrap_or_default(),
+            deployments: found
+                .value_or_record("Deployments", deployments)
+                .unwrap_or_default(),
+            jobs: found.value_or_record("Jobs", jobs).unwrap_or_default(),
+            cron_jobs: found
+                .value_or_record("backups", cron_jobs)
+                .unwrap_or_default(),
+            helm: found
+                .value_or_record("Helm release", helm)
+                .unwrap_or_default(),
+            tls: found.value_or_record("certificate", tls).flatten(),
             nodes: Vec::new(),
             stranded: Vec::new(),
             blockers: Vec::new(),
@@ -185,12 +191,12 @@ impl Observation {
             Box::pin(seen.read_reasons(api, &client)).await;
             seen.stranded = Box::pin(client.stranded(&seen.pods, &seen.claims))
                 .await
-                .unwrap_or_else(|_| seen.suspects());
+                .unwrap_or_else(|_| seen.stranded_by_scheduler());
         }
         Ok(seen)
     }
 
-    /// Reads what the release rendered, and the endpoints and Secrets that its objects lead to.
+    /// Reads the release's rendered objects, and the endpoints and Secrets that they refer to.
     pub async fn read_rendered(&mut self, api: &dyn DynApi, place: &Place, found: &mut Diagnosis) {
         let manifests = match (&self.helm.applied, self.list()) {
             (Some((_, manifest)), None) => rendered::of_manifest(manifest, &place.full_name),
@@ -199,9 +205,10 @@ impl Observation {
                 "there is neither a readable Helm revision nor the list of objects of chart version 0.4.0",
             )),
         };
-        let manifests = match found.known("drift", manifests) {
+        let manifests = match found.value_or_record("drift", manifests) {
             Some(manifests) => manifests,
-            // The client's path can be followed without a record.
+            // Without rendered manifests, the live Services are enough to check client
+            // connectivity.
             None => rendered::of_live(&place.objects(api).await.unwrap_or_default()),
         };
         self.mounts = self.pods.iter().flat_map(mounts::of).collect();
@@ -234,15 +241,16 @@ impl Observation {
         );
         for (kind, objects) in kinds {
             self.objects
-                .extend(found.known(&kind, objects).into_iter().flatten());
+                .extend(found.value_or_record(&kind, objects).into_iter().flatten());
         }
-        self.endpoints = found.known("endpoints", endpoints);
+        self.endpoints = found.value_or_record("endpoints", endpoints);
         self.secrets = found
-            .known("Secrets", secrets.into_iter().collect())
+            .value_or_record("Secrets", secrets.into_iter().collect())
             .unwrap_or_default();
     }
 
-    /// The chart's own list of objects, unless Helm has applied the release last. Either tool may have taken over from the other.
+    /// Returns the ConfigMap in which the chart lists its objects, unless Helm applied the release
+    /// last. Helm and Argo CD can each take a release over from the other.
     pub fn list(&self) -> Option<&ConfigMap> {
         let list = self.map("objects")?;
         let applied = self.map("after").and_then(|map| input_of(map).ok());
@@ -285,7 +293,7 @@ impl Observation {
         Some(std::str::from_utf8(&content.0).ok()?.trim_end_matches('\n'))
     }
 
-    /// The values as the chart's struct.
+    /// Deserializes the values into the chart's typed values struct.
     pub fn typed<V: DeserializeOwned>(&self) -> Result<Desired<V>> {
         serde_json::from_value(json!(self.desired)).map_err(|error| {
             Refusal::unusable(format!(
@@ -321,7 +329,8 @@ impl Observation {
         }
     }
 
-    /// Whether another pod of its group is ready, and so may hold its data.
+    /// Whether another pod of the same broker group or StatefulSet is ready, and so may hold this
+    /// pod's data.
     pub fn has_ready_peer(&self, name: &str) -> bool {
         let group = |pod: &Pod| {
             labelled(&pod.metadata, "midships/group")
@@ -367,7 +376,7 @@ impl Observation {
     }
 
     /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
-    pub fn suspects(&self) -> Vec<Stranded> {
+    pub fn stranded_by_scheduler(&self) -> Vec<Stranded> {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
                 && blocker.is_about_volume_node()
@@ -389,7 +398,8 @@ impl Observation {
         .collect()
     }
 
-    /// Reads what is needed to query the servers. A connection to a dead node would only run into its timeout.
+    /// Reads the addresses and credentials for querying the servers. Pods on dead nodes are
+    /// skipped, because connections to them would only time out.
     pub async fn reach(&self, api: &dyn DynApi, place: &Place) -> Result<Access> {
         let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
         let reached = families::reach(api, place, self.desired.clone(), pods.cloned().collect());
@@ -401,7 +411,7 @@ impl Observation {
         families::of_chart(&self.desired.chart)
     }
 
-    /// The text of the values at a JSON pointer, or an empty one.
+    /// Returns the string in the values at a JSON pointer, or an empty string if there is none.
     pub fn text(&self, pointer: &str) -> &str {
         text(&self.desired.values, pointer)
     }
@@ -429,7 +439,7 @@ impl Observation {
             .find(|map| map.name_any() == self.object(suffix))
     }
 
-    /// A key of the lease.
+    /// Returns the value of a key in the ConfigMap that holds the operations lease.
     pub fn lease(&self, key: &str) -> Option<&str> {
         self.map("operations")?
             .data
@@ -457,7 +467,7 @@ impl Observation {
             .any(|pod| pod.name_any() == name && has_condition(pod, "Ready"))
     }
 
-    /// The node of a pod, if it has stopped reporting.
+    /// Returns the name of the pod's node if that node is down.
     pub fn dead_node<'a>(&self, pod: &'a Pod) -> Option<&'a str> {
         let name = pod.spec.as_ref()?.node_name.as_deref()?;
         let is_dead = match self.nodes.iter().find(|node| node.name_any() == name) {
@@ -480,13 +490,17 @@ pub(super) fn set_of(pod: &Pod) -> &str {
     name.rsplit_once('-').map_or(name, |(set, _)| set)
 }
 
-async fn helm(client: Option<&Client>, release: &str, rendered: Option<u64>) -> Result<Helm> {
+async fn helm(
+    client: Option<&Client>,
+    release: &str,
+    rendered: Option<u64>,
+) -> Result<HelmHistory> {
     let Some(client) = client else {
-        return Ok(Helm::default());
+        return Ok(HelmHistory::default());
     };
     let revisions = client.revisions(release).await?;
     let Some((number, _)) = revisions.last() else {
-        return Ok(Helm::default());
+        return Ok(HelmHistory::default());
     };
     let newest = client.revision(release, *number).await?;
     // A revision that failed before its apply has changed no object. A rollback repeats the manifest of an older one.
@@ -498,7 +512,7 @@ async fn helm(client: Option<&Client>, release: &str, rendered: Option<u64>) -> 
         Some((number, _)) => Some(client.revision(release, *number).await?),
         None => None,
     };
-    Ok(Helm {
+    Ok(HelmHistory {
         revisions,
         chart: newest.chart().unwrap_or_default().to_owned(),
         is_server_side: applied.as_ref().is_some_and(Revision::is_server_side),

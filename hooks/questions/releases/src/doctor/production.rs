@@ -49,7 +49,7 @@ fn redirects_to_pod_ips(seen: &Observation) -> bool {
         })
 }
 
-/// Names the durable classic queues of a cluster.
+/// Reports the durable classic queues of a multi-node cluster, which are not replicated.
 pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
     if seen.number("/replicas") < Some(2) {
         return;

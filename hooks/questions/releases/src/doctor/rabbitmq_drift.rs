@@ -17,7 +17,8 @@ use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::memory_limits::LoweredLimit;
 
-/// Limits that a running node takes: the key in `rabbitmq.conf`, the node's field, and the command.
+/// Limits that can be changed on a running node: the key in `rabbitmq.conf`, the field in the
+/// management API, and the `rabbitmqctl` command.
 const LIMITS: [(&str, &str, &str); 2] = [
     (
         "vm_memory_high_watermark",
@@ -27,11 +28,11 @@ const LIMITS: [(&str, &str, &str); 2] = [
     ("disk_free_limit", "disk_free_limit", "set_disk_free_limit"),
 ];
 
-/// What one node has reported.
+/// The declared definitions, and the live definitions and limits that one node reported.
 #[derive(Debug, Default)]
-pub(super) struct Survey {
+pub(super) struct DefinitionsSnapshot {
     pub declared: Definitions,
-    /// Those of the declared definitions that exist.
+    /// The live state of the declared definitions that exist.
     pub live: Definitions,
     pub nodes: Value,
     /// The limits of virtual hosts and of users.
@@ -41,7 +42,7 @@ pub(super) struct Survey {
     pub topic_permissions: Vec<Value>,
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<DefinitionsSnapshot> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -62,7 +63,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
         client.get(address, &["topic-permissions"], &[]),
     )
     .map_err(|error| Refusal::unusable(error.to_string()))?;
-    Ok(Survey {
+    Ok(DefinitionsSnapshot {
         declared,
         live,
         nodes,
@@ -72,7 +73,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey>
     })
 }
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &DefinitionsSnapshot, found: &mut Diagnosis) {
     for (id, wanted) in &survey.declared {
         definition(seen, id, wanted, survey.live.get(id), found);
     }
@@ -125,7 +126,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
 }
 
 /// The undeclared policies and topic permissions that make a declared queue or user useless, each with the command that removes it.
-fn additions(survey: &Survey) -> Vec<(String, String)> {
+fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
     let policies = survey.policies.iter().filter_map(|policy| {
         let [vhost, name, pattern, target] =
             ["/vhost", "/name", "/pattern", "/apply-to"].map(|field| text(policy, field));
@@ -175,7 +176,7 @@ fn definition(
 ) {
     let mut add = |evidence: String, remedy: Remedy| {
         found.add_fix(Kind::ServerDrift, evidence, remedy);
-        // Applications depend on these at once.
+        // These differences break applications immediately, so they are critical.
         let is_vital = match id {
             Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..) | Id::Binding(_) => live.is_none(),
             Id::User(_) | Id::Permission(..) => true,
@@ -245,7 +246,7 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
             .and_then(|bytes| bytes.parse::<u64>().ok())
             .map(|bytes| match lowered {
                 Some(limit) if field == "mem_limit" => {
-                    // The start script's result.
+                    // Compute the watermark as the start script does for a lowered memory limit.
                     let has_floor = limit.real >= small_node::MIN_LIMIT;
                     let floor = bytes.min(u64::from(has_floor) * (small_node::WATERMARK << 20));
                     floor.max(bytes.saturating_mul(limit.real) / limit.declared)
@@ -298,7 +299,7 @@ mod tests {
         ];
         let policy = |name, pattern, definition| json!({"vhost": "shop", "name": name, "pattern": pattern, "apply-to": "queues", "definition": definition});
         let permission = |user, read| json!({"vhost": "shop", "user": user, "exchange": "events", "write": "^$", "read": read});
-        let survey = Survey {
+        let survey = DefinitionsSnapshot {
             declared: declared.map(|id| (id, Value::Null)).into(),
             policies: vec![
                 policy("drops", ".*", json!({"message-ttl": 0})),
@@ -311,7 +312,7 @@ mod tests {
                 permission("shop", ".*"),
                 permission("other", "^$"),
             ],
-            ..Survey::default()
+            ..DefinitionsSnapshot::default()
         };
         let commands: Vec<_> = additions(&survey)
             .into_iter()

@@ -16,9 +16,10 @@ use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::families::rabbitmq::MAX_QUEUES;
 
-/// How many queues or exchanges are looked at closely. Each costs a request.
+/// The maximum number of queues or exchanges to inspect in detail. Each costs a request.
 const MAX_SUSPECTS: usize = 8;
-/// As in the alert `ConsumersStuck`: a consumer with a long task holds a few messages.
+/// The number of unacknowledged messages from which consumers may be stuck, as in the alert
+/// `ConsumersStuck`. A consumer with a long task holds only a few.
 const HOARD: u64 = 100;
 const COLUMNS: &str = "vhost,name,type,node,consumers,messages_ready,messages_unacknowledged,message_bytes_ready,arguments,\
     effective_policy_definition,message_stats.publish_details,message_stats.ack_details,message_stats.redeliver_details";
@@ -29,25 +30,25 @@ const LAST_MINUTE: [(&str, &str); 4] = [
     ("lengths_incr", "5"),
 ];
 
-/// A virtual host and a name.
-type Name = (String, String);
+/// A queue's virtual host and name.
+type QueueId = (String, String);
 
-/// What the management API has reported.
+/// The queue, rate and shovel statistics from the management API.
 #[derive(Debug, Default)]
-pub(super) struct Flow {
-    /// The queues, without streams, which keep their messages.
+pub(super) struct FlowStatistics {
+    /// All queues except streams, which keep their messages after delivery.
     pub queues: Vec<Value>,
     /// The queues whose consumers have held messages for a minute and acknowledged none.
-    pub stuck: BTreeSet<Name>,
+    pub stuck: BTreeSet<QueueId>,
     /// The queues that are bound to a dead-letter exchange.
-    pub behind_dead_letter_exchanges: BTreeSet<Name>,
+    pub behind_dead_letter_exchanges: BTreeSet<QueueId>,
     /// The cluster's message rates over the last minute.
     pub rates: Value,
     /// The state of each shovel; null without the plugin `rabbitmq_shovel_management`.
     pub shovels: Value,
 }
 
-fn name(queue: &Value) -> Name {
+fn name(queue: &Value) -> QueueId {
     (
         text(queue, "/vhost").to_owned(),
         text(queue, "/name").to_owned(),
@@ -71,7 +72,7 @@ fn setting<'a>(queue: &'a Value, key: &str) -> &'a Value {
         .unwrap_or(&queue["effective_policy_definition"][key])
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Flow> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<FlowStatistics> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -112,7 +113,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Flow> {
         join_all(checks),
         dead_letter_bindings(&client, address, &queues)
     );
-    Ok(Flow {
+    Ok(FlowStatistics {
         stuck: stuck.into_iter().flatten().collect(),
         behind_dead_letter_exchanges: bound,
         queues,
@@ -129,7 +130,11 @@ fn is_stuck(history: &Value) -> bool {
     acknowledged <= 0.0 && samples.peek().is_some() && samples.all(|it| count(it, "sample") > 0)
 }
 
-async fn dead_letter_bindings(client: &Client, address: &str, queues: &[Value]) -> BTreeSet<Name> {
+async fn dead_letter_bindings(
+    client: &Client,
+    address: &str,
+    queues: &[Value],
+) -> BTreeSet<QueueId> {
     if !queues.iter().any(is_unattended) {
         return BTreeSet::new();
     }
@@ -155,10 +160,10 @@ async fn dead_letter_bindings(client: &Client, address: &str, queues: &[Value]) 
         });
     let bindings = join_all(lists).await.into_iter().flatten();
     bindings
-        .map(|it| {
+        .map(|binding| {
             (
-                text(&it, "/vhost").to_owned(),
-                text(&it, "/destination").to_owned(),
+                text(&binding, "/vhost").to_owned(),
+                text(&binding, "/destination").to_owned(),
             )
         })
         .collect()
@@ -168,7 +173,7 @@ fn is_unattended(queue: &Value) -> bool {
     count(queue, "messages_ready") > 0 && queue["consumers"] == 0
 }
 
-pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
     let limit = seen.threshold("backlogMessages", Thresholds::default().backlog_messages);
     let has_consumers = flow
@@ -237,7 +242,7 @@ pub(super) fn examine(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
             );
             found.add_as((Kind::DeadLetters, Severity::Notice), waiting, remedy);
         } else {
-            // Beside working consumers, a queue without one may be polled or parked.
+            // If other queues have consumers, this queue may be polled or parked on purpose.
             let severity = if has_consumers {
                 Severity::Notice
             } else {
@@ -287,7 +292,7 @@ fn overflow(queue: &Value) -> Option<(Severity, &'static str)> {
     }
 }
 
-fn unroutable(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     let samples =
         items(&flow.rates["drop_unroutable_details"]["samples"]).map(|it| count(it, "sample"));
     let samples: Vec<_> = samples.collect();
@@ -308,14 +313,14 @@ fn unroutable(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
     }
 }
 
-fn shovels(seen: &Observation, flow: &Flow, found: &mut Diagnosis) {
+fn shovels(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     if flow.shovels.is_null()
         && items(&seen.desired.values["topology"]["shovels"])
             .next()
             .is_some()
     {
         let why = "their state needs rabbitmq_shovel_management in plugins";
-        found.known::<()>("shovels", Err(Refusal::absent(why)));
+        found.value_or_record::<()>("shovels", Err(Refusal::absent(why)));
     }
     for shovel in
         items(&flow.shovels).filter(|it| !["running", "flow"].contains(&text(it, "/state")))

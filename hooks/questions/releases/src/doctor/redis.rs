@@ -13,7 +13,7 @@ use midships_questions_redis::{Query, Servers, Topology};
 use super::catalog::{Kind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::redis_inspection::{self, Inspection, Write};
+use super::redis_inspection::{self, ServerInspection, WriteOutcome};
 use super::{absence, cluster_standby};
 use crate::access::Access;
 use crate::api::Result;
@@ -23,21 +23,22 @@ const AT_ONCE: usize = 16;
 const UNASSIGNED: &str = "All servers run, so let the post-upgrade Job assign the slots. It refuses if the cluster has keys. In that case, \
 restore the server that owned the slots, or give up their keys with shards.discardLostSlots.";
 
-/// What the servers have reported. Addresses of the release's pods are replaced by pod names.
-pub(super) struct Reports {
+/// The responses of the Redis servers and Sentinels. Addresses of the release's pods are replaced
+/// by pod names.
+pub(super) struct ServerReports {
     pub topology: Topology,
-    /// By pod.
-    pub servers: BTreeMap<String, std::result::Result<Inspection, CallError>>,
-    /// What the Sentinels say if none of them could authorize a failover.
+    /// The state of each server, by pod name.
+    pub servers: BTreeMap<String, std::result::Result<ServerInspection, CallError>>,
+    /// The Sentinels' error message, if none of them could authorize a failover.
     pub without_quorum: Option<String>,
 }
 
-/// Queries the servers, with these settings, and the Sentinels.
+/// Queries the servers and the Sentinels. `settings` names the configuration parameters to read.
 pub(super) async fn query(
     seen: &Observation,
     access: &Access,
     settings: &[String],
-) -> Result<Reports> {
+) -> Result<ServerReports> {
     let ((pods, scope), places) = (connect(access)?, access.places());
     let servers = stream::iter(&scope.servers).map(async |address| {
         let pod = address.rsplit_once(':').unwrap_or_default().0.to_owned();
@@ -69,7 +70,7 @@ pub(super) async fn query(
         .first()
         .and_then(|verdict| verdict.as_ref().err())
         .filter(|_| verdicts.iter().all(std::result::Result::is_err));
-    Ok(Reports {
+    Ok(ServerReports {
         topology,
         servers,
         without_quorum: refusal.map(ToString::to_string),
@@ -80,10 +81,10 @@ pub(super) fn is_standby(seen: &Observation) -> bool {
     seen.text("/replication/role") == "Standby" || cluster_standby::is_standby(seen)
 }
 
-pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     for (pod, inspection) in &reports.servers {
         match inspection {
-            Ok(Inspection { information, .. }) => {
+            Ok(ServerInspection { information, .. }) => {
                 connections(seen, pod, information, found);
                 memory(seen, pod, information, found);
                 writes(seen, pod, information, found);
@@ -134,7 +135,7 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
         && !found.has(Kind::OperationRunning)
         && !found.has(Kind::PersistenceFailing)
     {
-        // Memory is judged above, together with the eviction policy.
+        // Memory was already evaluated above, together with the eviction policy.
         let is_other = |problem: &&Problem| problem.kind() != Some(ProblemKind::MemoryFull);
         for problem in reports.topology.problems.iter().filter(is_other) {
             found.add(
@@ -146,10 +147,10 @@ pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnos
     }
 }
 
-fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
+fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagnosis) {
     match write {
-        Write::Fine => {}
-        Write::Paused => found.add_fix(
+        WriteOutcome::Fine => {}
+        WriteOutcome::Paused => found.add_fix(
             Kind::WritesPaused,
             format!("a write to master {pod} waits, as after CLIENT PAUSE"),
             Remedy::fix(
@@ -157,7 +158,7 @@ fn write(seen: &Observation, pod: &str, write: &Write, found: &mut Diagnosis) {
                 seen.cli("redis unpause", "--yes"),
             ),
         ),
-        Write::Refused(refusal) => {
+        WriteOutcome::Refused(refusal) => {
             let causes: &[_] = match refusal.code.as_str() {
                 "OOM" => &[Kind::MemoryFull],
                 "MISCONF" => &[Kind::PersistenceFailing],
@@ -365,7 +366,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
     }
 }
 
-fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     let answers = reports
         .servers
         .iter()

@@ -15,8 +15,8 @@ use super::catalog::Kind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
-use super::redis::{Reports, is_standby};
-use super::redis_inspection::Inspection;
+use super::redis::{ServerReports, is_standby};
+use super::redis_inspection::ServerInspection;
 use crate::access::{items, text};
 use crate::api::Result;
 use crate::memory_limits::LoweredLimit;
@@ -24,19 +24,19 @@ use crate::memory_limits::LoweredLimit;
 /// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
 const PRIORITY: &str = "replica-priority";
-/// What the cutover of a takeover adds to [`MIN_REPLICAS`] on its source.
+/// The amount that a takeover's cutover adds to [`MIN_REPLICAS`] on the source, to stop its writes.
 const FENCE: u64 = 900_000;
 
 /// The settings that servers should have.
-pub(super) struct Wanted {
+pub(super) struct WantedSettings {
     desired: Desired,
-    /// Those that `reconcile` restores.
+    /// The settings that `reconcile` restores.
     enforced: BTreeMap<String, String>,
-    /// Those that only a start or a person sets.
+    /// The settings that are applied only at server start, or by hand.
     others: BTreeMap<String, String>,
 }
 
-impl Wanted {
+impl WantedSettings {
     pub fn of(seen: &Observation) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => Desired::of_single(&seen.typed()?, None),
@@ -47,7 +47,8 @@ impl Wanted {
             desired.reduce_memory(limit.real, limit.declared);
         }
         let configured = &seen.desired.values["tuning"]["configuration"];
-        // Servers rewrite other kinds of values, and the recorder sizes the backlog.
+        // Compare only sizes and booleans, because servers rewrite other values. The recorder sets
+        // `repl-backlog-size` itself.
         let named = desired
             .named
             .iter()
@@ -86,7 +87,12 @@ impl Wanted {
 }
 
 /// Finds the settings that keep a server from being ready.
-fn unready(seen: &Observation, wanted: &Wanted, reports: &Reports, found: &mut Diagnosis) {
+fn unready(
+    seen: &Observation,
+    wanted: &WantedSettings,
+    reports: &ServerReports,
+    found: &mut Diagnosis,
+) {
     for (pod, inspection) in &reports.servers {
         let is_leaving = data_claim(pod, &seen.claims)
             .is_some_and(|it| it.metadata.deletion_timestamp.is_some());
@@ -112,8 +118,8 @@ fn unready(seen: &Observation, wanted: &Wanted, reports: &Reports, found: &mut D
 
 pub(super) fn examine(
     seen: &Observation,
-    wanted: &Wanted,
-    reports: &Reports,
+    wanted: &WantedSettings,
+    reports: &ServerReports,
     found: &mut Diagnosis,
 ) {
     for (pod, inspection) in reports
@@ -122,7 +128,7 @@ pub(super) fn examine(
         .filter(|(pod, _)| seen.is_current(pod))
     {
         let Ok(inspection) = inspection else { continue };
-        // Its settings are those of its old role, and another finding reports that.
+        // The server still has the settings of its old role, which another finding reports.
         if cluster_standby::awaits_role(seen, &inspection.information) {
             continue;
         }
@@ -158,8 +164,13 @@ fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
     )
 }
 
-/// Reports a server whose writes a takeover has stopped. Returns whether it is one.
-fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) -> bool {
+/// Reports a server whose writes a takeover has stopped. Returns `true` for such a server.
+fn fence(
+    seen: &Observation,
+    pod: &str,
+    inspection: &ServerInspection,
+    found: &mut Diagnosis,
+) -> bool {
     let live = inspection.settings.get(MIN_REPLICAS);
     let original = live.and_then(|live| live.parse::<u64>().ok()?.checked_sub(FENCE));
     let Some(original) = original.filter(|original| *original < 10_000) else {
@@ -174,8 +185,9 @@ fn fence(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
     true
 }
 
-/// Sentinels and clusters correct a role themselves.
-fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+/// Reports a standalone server that was made a replica. Sentinel and Redis Cluster correct a wrong
+/// role themselves.
+fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     if let Some(master) = inspection.information.text("master_host")
         && seen.desired.chart == redis::CHART
         && !is_standby(seen)
@@ -191,7 +203,7 @@ fn role(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diag
     }
 }
 
-fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Diagnosis) {
+fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     let Some(live) = &inspection.users else {
         return;
     };
@@ -225,8 +237,8 @@ fn users(seen: &Observation, pod: &str, inspection: &Inspection, found: &mut Dia
             );
             continue;
         };
-        if let Some(lack) = lack(rules, own) {
-            // Neither word resets the passwords.
+        if let Some(lack) = lost_permissions(rules, own) {
+            // `resetkeys` and `-@all` keep the user's passwords.
             let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
             let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
             found.add_fix(
@@ -265,8 +277,9 @@ fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut
     }
 }
 
-/// What a user has lost of the declared rules. Servers rewrite the rules for commands, so only clear cases count.
-fn lack(declared: &str, live: &str) -> Option<String> {
+/// Describes the declared permissions that a live ACL user has lost. Servers rewrite command rules,
+/// so only clear cases are reported.
+fn lost_permissions(declared: &str, live: &str) -> Option<String> {
     let [declared, live] =
         [declared, live].map(|rules| rules.split_whitespace().collect::<Vec<_>>());
     let has_any = |rules: &[&str], start| rules.iter().any(|rule| rule.starts_with(start));
@@ -299,7 +312,7 @@ fn lack(declared: &str, live: &str) -> Option<String> {
     }
 }
 
-fn quorum(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+fn quorum(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
     let majority = seen.number("/sentinels/count").unwrap_or(0) / 2 + 1;
     let wanted = seen
         .number("/sentinels/quorum")
@@ -358,7 +371,7 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                super::lack(declared, live).as_deref(),
+                super::lost_permissions(declared, live).as_deref(),
                 expected,
                 "{declared}: {live}"
             );
@@ -376,8 +389,8 @@ mod user_tests {
     #[test]
     fn a_lost_category_counts_beside_declared_restrictions() {
         let declared = "~* +@all -@dangerous";
-        assert_eq!(lack(declared, "on ~* +@all -@dangerous"), None);
-        assert!(lack(declared, "on ~* +@all -@dangerous -@write").is_some());
+        assert_eq!(lost_permissions(declared, "on ~* +@all -@dangerous"), None);
+        assert!(lost_permissions(declared, "on ~* +@all -@dangerous -@write").is_some());
     }
 
     #[test]

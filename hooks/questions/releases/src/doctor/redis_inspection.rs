@@ -11,28 +11,29 @@ use tokio::time::timeout;
 
 use crate::families::redis::RedisPods;
 
-/// How long a write may wait. A switchover pauses writes for less.
+/// How long a test write may block before writes count as paused. A switchover pauses writes for
+/// less than this.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What a server has reported.
+/// The state that one Redis server reported, and the result of a test write.
 #[derive(Debug, Default)]
-pub(super) struct Inspection {
+pub(super) struct ServerInspection {
     pub information: Information,
-    /// The settings that were asked for and that it knows.
+    /// The requested configuration parameters that the server supports.
     pub settings: BTreeMap<String, String>,
     /// The rules of each ACL user; `None` before version 6.
     pub users: Option<BTreeMap<String, String>>,
-    pub write: Write,
+    pub write: WriteOutcome,
 }
 
-/// What happens to a write.
+/// The result of a test write.
 #[derive(Debug, Default)]
-pub(super) enum Write {
-    /// It is accepted, or the server is not meant to accept one.
+pub(super) enum WriteOutcome {
+    /// The write is accepted, or the server is not meant to accept writes.
     #[default]
     Fine,
     Refused(Refusal),
-    /// It waits, although the server answers other commands.
+    /// The write blocks, although the server responds to other commands.
     Paused,
 }
 
@@ -40,7 +41,7 @@ pub(super) async fn query(
     pods: &RedisPods,
     address: &str,
     settings: &[String],
-) -> Result<Inspection, CallError> {
+) -> Result<ServerInspection, CallError> {
     let mut commands = Pipeline::new();
     for words in [&["INFO"][..], &["CLUSTER", "NODES"], &["ACL", "LIST"]] {
         add(&mut commands, words);
@@ -73,9 +74,9 @@ pub(super) async fn query(
         let key = own_key(nodes.as_ref()).filter(|_| information.text("role") == Some("master"));
         let write = match key {
             Some(key) => try_write(pods, address, connection, &key).await?,
-            None => Write::Fine,
+            None => WriteOutcome::Fine,
         };
-        Ok(Inspection {
+        Ok(ServerInspection {
             information,
             settings,
             users,
@@ -96,7 +97,7 @@ fn texts(answer: Answer) -> Vec<String> {
     }
 }
 
-/// A key that this server would hold. A master without slots has none.
+/// Returns a test key in a slot that this server owns, or `None` for a master without slots.
 fn own_key(nodes: Option<&Nodes>) -> Option<String> {
     if nodes.is_some_and(|nodes| nodes.myself.slots.is_empty()) {
         return None;
@@ -114,7 +115,7 @@ async fn try_write(
     address: &str,
     connection: &Connection,
     key: &str,
-) -> Result<Write, CallError> {
+) -> Result<WriteOutcome, CallError> {
     let mut commands = Pipeline::new();
     for words in [
         &["MULTI"][..],
@@ -128,17 +129,17 @@ async fn try_write(
     let answers = if let Ok(answers) = timeout(PATIENCE, &mut pending).await {
         answers?
     } else {
-        // A slow command of another client holds up both connections.
+        // Rule out a slow command of another client, which would block this second connection too.
         pods.ask(address, &[Query::Keys]).await?;
         match timeout(PATIENCE / 4, pending).await {
             Ok(answers) => answers?,
-            Err(_) => return Ok(Write::Paused),
+            Err(_) => return Ok(WriteOutcome::Paused),
         }
     };
     Ok(match answers.into_iter().nth(1) {
         Some(Err(refusal)) if !["MOVED", "ASK", "TRYAGAIN"].contains(&refusal.code.as_str()) => {
-            Write::Refused(refusal)
+            WriteOutcome::Refused(refusal)
         }
-        _ => Write::Fine,
+        _ => WriteOutcome::Fine,
     })
 }

@@ -11,12 +11,12 @@ use midships_operations_rocketmq::view::{
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 use crate::inventory::certificates;
 
 /// A broker that was stopped for long starts with a longer retention, so that unread messages survive.
 const RETENTION: &str = "fileReservedTime";
-/// Controllers and operations set these.
+/// Broker settings that controllers and operations change at run time, so they are not drift.
 const ASSIGNED: [&str; 5] = [
     "brokerId",
     "brokerRole",
@@ -27,7 +27,7 @@ const ASSIGNED: [&str; 5] = [
 /// The time in which the kubelet updates a mounted Secret, and a server reloads it.
 const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     for broker in survey
         .desired
         .brokers
@@ -38,7 +38,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
             settings(seen, survey, broker, live, found);
         }
     }
-    // If a master is missing, other findings say so.
+    // This comparison fails if a master is missing, which other findings report.
     for difference in survey
         .declaration()
         .differences(&survey.answers)
@@ -51,7 +51,7 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
 
 fn settings(
     seen: &Observation,
-    survey: &Survey,
+    survey: &ClusterSnapshot,
     broker: &Broker,
     live: BrokerSettings<'_>,
     found: &mut Diagnosis,
@@ -124,7 +124,8 @@ fn settings(
     }
 }
 
-/// A broker reports a setting as Java prints it.
+/// Compares a broker setting with its wanted value. Brokers report values as Java prints them, so
+/// numbers are compared numerically and text ignoring case.
 fn is_same(key: &str, wanted: &str, live: &str) -> bool {
     match (wanted.parse::<f64>(), live.parse::<f64>()) {
         (Ok(wanted), Ok(live)) => {
@@ -134,7 +135,7 @@ fn is_same(key: &str, wanted: &str, live: &str) -> bool {
     }
 }
 
-fn stale_certificates(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+fn stale_certificates(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let chain = seen
         .tls
         .as_ref()

@@ -1,4 +1,5 @@
-//! Findings about what RocketMQ clients meet: routes, topic permissions, paused groups, slow flushes and dead letters.
+//! Findings that affect RocketMQ clients: routes, topic permissions, paused groups, slow flushes
+//! and dead letters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,14 +14,14 @@ use super::catalog::{Kind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::rocketmq_survey::Survey;
+use super::rocketmq_survey::ClusterSnapshot;
 
 const READ: u32 = 4;
 const WRITE: u32 = TopicConfiguration::WRITE;
-/// As in the alert `DeadLetters`.
+/// How long a dead letter counts as recent. The alert `DeadLetters` uses the same window.
 const DEAD_LETTER_MILLISECONDS: i64 = 15 * 60 * 1000;
 
-pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for master in survey.masters() {
         groups.entry(&master.name).or_default().push(&master.pod);
@@ -51,12 +52,12 @@ pub(super) fn examine(seen: &Observation, survey: &Survey, found: &mut Diagnosis
     }
 }
 
-/// The permission bits that a topic's queues really offer.
+/// Returns a topic's effective permission bits: reading or writing also needs at least one queue.
 fn usable(permission: u32, read_queues: u32, write_queues: u32) -> u32 {
     permission & ((READ * read_queues.min(1)) | (WRITE * write_queues.min(1)))
 }
 
-fn lack(bits: u32) -> &'static str {
+fn missing_access(bits: u32) -> &'static str {
     if bits & WRITE == 0 {
         "readable"
     } else {
@@ -64,8 +65,8 @@ fn lack(bits: u32) -> &'static str {
     }
 }
 
-/// Finds the topics that no master lets clients write, or that one does not let them read.
-fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+/// Finds the topics that are not writable on any master, or not readable on some master.
+fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     let mut copies: BTreeMap<&str, Vec<(&Broker, &TopicConfiguration)>> = BTreeMap::new();
     for master in survey.masters() {
@@ -100,7 +101,8 @@ fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
         let bits = |topic: &TopicConfiguration| {
             usable(topic.permission, topic.read_queues, topic.write_queues)
         };
-        // Producers turn to the other masters, for example during a transfer.
+        // One writable master is enough: producers use the other masters, for example during a
+        // transfer.
         let anywhere = copies
             .iter()
             .fold(0, |all, (_, topic)| all | (bits(topic) & WRITE));
@@ -111,7 +113,7 @@ fn topics(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
             }
             let evidence = format!(
                 "topic {name} is not {} on master {} (perm={})",
-                lack(missing),
+                missing_access(missing),
                 master.pod,
                 topic.permission
             );
@@ -185,8 +187,8 @@ fn update(
     seen.client(&master.pod, "broker", &words)
 }
 
-/// Finds the name servers whose routes offer less than the masters do.
-fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
+/// Finds the name servers whose routes lack a permission that the master grants.
+fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     for server in &survey.desired.name_servers {
         let pod = server.split('.').next().unwrap_or_default();
@@ -205,8 +207,8 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
                 continue;
             };
             let routed = route.and_then(|route| route.queues.get(&master.name));
-            let offered = routed.map_or(0, |it| {
-                usable(it.permission, it.read_queues, it.write_queues)
+            let offered = routed.map_or(0, |queues| {
+                usable(queues.permission, queues.read_queues, queues.write_queues)
             });
             let open = view
                 .settings(&master.address)
@@ -233,7 +235,7 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
             };
             let evidence = format!(
                 "name server {pod} has no {} route of topic {topic} to {}",
-                lack(missing),
+                missing_access(missing),
                 master.pod
             );
             found.add_as(
@@ -245,7 +247,12 @@ fn routes(seen: &Observation, survey: &Survey, found: &mut Diagnosis) {
     }
 }
 
-fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagnosis) {
+fn paused_groups(
+    seen: &Observation,
+    survey: &ClusterSnapshot,
+    master: &Broker,
+    found: &mut Diagnosis,
+) {
     let groups = survey
         .view()
         .subscription_groups(&master.address)
@@ -259,7 +266,7 @@ fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &m
             .iter()
             .find(|it| it.name == group.name)
         {
-            // That is intended, or drift.
+            // The values declare the pause, so it is either intended or reported as drift.
             Some(declared) if declared.paused.is_some() => continue,
             Some(_) => Severity::Warning,
             None => Severity::Notice,
@@ -276,7 +283,8 @@ fn paused_groups(seen: &Observation, survey: &Survey, master: &Broker, found: &m
     }
 }
 
-/// The command resets the settings that it does not name.
+/// Returns the remedy that resumes a paused consumer group. It repeats the group's settings,
+/// because `updateSubGroup` resets those that it is not given.
 fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Remedy {
     let mut words = [
         "updateSubGroup",
@@ -311,7 +319,7 @@ fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Rem
     )
 }
 
-fn store(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagnosis) {
+fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &mut Diagnosis) {
     let (view, pod) = (survey.view(), &master.pod);
     let unflushed = view
         .runtime(&master.address)
@@ -339,8 +347,8 @@ fn store(seen: &Observation, survey: &Survey, master: &Broker, found: &mut Diagn
     let recent: BTreeSet<_> = topics
         .filter(|topic| {
             view.topic_statistics(&master.address, topic)
-                .is_ok_and(|it| {
-                    it.queues.iter().any(|queue| {
+                .is_ok_and(|statistics| {
+                    statistics.queues.iter().any(|queue| {
                         seen.now.as_millisecond() - queue.updated < DEAD_LETTER_MILLISECONDS
                     })
                 })

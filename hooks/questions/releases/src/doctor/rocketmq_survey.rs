@@ -22,18 +22,19 @@ use crate::api::Result;
 use crate::families::rocketmq::{RocketmqPods, connect};
 
 const AT_ONCE: usize = 16;
-/// For how many topics the routes, and for how many groups the dead letters, are read. Each costs a request for each server.
+/// The maximum number of topics whose routes are read, and of groups whose dead letters are read.
+/// Each costs one request per server.
 const MAX_TOPICS: usize = 32;
 
-/// What the name servers and brokers have reported.
-pub(super) struct Survey {
+/// The desired state of a RocketMQ release, and the responses of its name servers and brokers.
+pub(super) struct ClusterSnapshot {
     pub desired: Desired,
     pub answers: Seen<Query, Answer>,
     /// The certificates of the controllers and proxies, by pod.
     pub certificates: BTreeMap<String, CertificateDer<'static>>,
 }
 
-impl Survey {
+impl ClusterSnapshot {
     pub fn view(&self) -> View<'_> {
         View::new(&self.answers)
     }
@@ -43,7 +44,7 @@ impl Survey {
         DeclareTopics::new(self.desired.clone(), Phase::After)
     }
 
-    /// The brokers that say that they are masters.
+    /// The brokers that report themselves as masters (broker ID 0).
     pub fn masters(&self) -> impl Iterator<Item = &Broker> {
         self.desired.brokers.iter().filter(|broker| {
             self.view()
@@ -52,7 +53,8 @@ impl Survey {
         })
     }
 
-    /// The next queries. Each round depends on the answers before it.
+    /// Returns the queries that have not been sent yet. Each round depends on the earlier
+    /// responses.
     fn queries(&self) -> Vec<Query> {
         let mut queries = self.declaration().observe(&self.answers);
         queries.extend(self.desired.brokers.iter().map(settings_query));
@@ -61,11 +63,11 @@ impl Survey {
         }
         for server in &self.desired.name_servers {
             let topics = self.desired.declared.topics.iter().take(MAX_TOPICS);
-            queries.extend(topics.map(|it| {
+            queries.extend(topics.map(|topic| {
                 Query::rocketmq(
                     server,
                     Request::TopicRoute {
-                        topic: it.name.clone(),
+                        topic: topic.name.clone(),
                     },
                 )
             }));
@@ -93,9 +95,9 @@ impl Survey {
     }
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Survey> {
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<ClusterSnapshot> {
     let (pods, _) = connect(access)?;
-    let mut survey = Survey {
+    let mut survey = ClusterSnapshot {
         desired: Desired::named(&seen.typed()?, seen.naming, None),
         answers: Seen::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),

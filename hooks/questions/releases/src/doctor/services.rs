@@ -1,4 +1,4 @@
-//! Findings about the way from a client to the pods: Services, their endpoints, and network policies.
+//! Findings about client connectivity: Services, their endpoints, and network policies.
 
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
@@ -7,12 +7,12 @@ use super::catalog::Kind;
 use super::difference::Difference;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use super::rendered::Object;
+use super::rendered::RenderedObject;
 use crate::access::items;
 use crate::api::labelled;
 
 /// Whether an object is a Service that clients or servers connect to.
-pub(super) fn is_for_clients(object: &Object) -> bool {
+pub(super) fn is_for_clients(object: &RenderedObject) -> bool {
     object.kind == "Service"
         && ![
             "-metrics",
@@ -45,11 +45,12 @@ pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Dia
         .objects
         .iter()
         .filter(|it| is_for_clients(it) && !it.live.is_null());
-    for Object { name, live, .. } in services {
+    for RenderedObject { name, live, .. } in services {
         let mut own = slices
             .iter()
             .filter(|slice| labelled(&slice.metadata, "kubernetes.io/service-name") == Some(name));
-        // The slices have the labels of their Service, and are listed by them.
+        // Endpoint slices inherit their Service's labels and are listed by label, so those of a
+        // Service that lost the release label were not read.
         if own.any(has_ready_endpoint)
             || live["metadata"]["labels"]["midships/cluster"] != seen.desired.full_name
         {
@@ -74,8 +75,8 @@ fn has_ready_endpoint(slice: &EndpointSlice) -> bool {
     items(&endpoints).any(|endpoint| endpoint["conditions"]["ready"] != false)
 }
 
-/// How the changes to an object keep clients out, if they do.
-pub(super) fn obstacle(object: &Object, changes: &[Difference]) -> Option<String> {
+/// Describes how the changes to a Service or NetworkPolicy block clients, if they do.
+pub(super) fn obstacle(object: &RenderedObject, changes: &[Difference]) -> Option<String> {
     let name = &object.name;
     if object.kind == "NetworkPolicy" {
         let port = closed_port(&object.wanted["spec"], &object.live["spec"])?;

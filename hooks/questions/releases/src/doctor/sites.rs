@@ -21,12 +21,12 @@ pub use self::read::{Survey, survey};
 pub use self::site::{LinkKind, Role, Site};
 pub use self::switchover::{Step, Switchover};
 
-/// Groups the sites that belong together, and judges each group.
+/// Groups the sites that are linked, and adds findings and switchover plans to each group.
 #[must_use]
 pub fn connect(sites: &[Site]) -> Vec<Group> {
     let groups = graph::groups(sites).into_iter();
     let judged = groups.map(|(members, mut group)| {
-        pairs::judge(&members, &mut group);
+        pairs::add_findings(&members, &mut group);
         group
     });
     judged.collect()

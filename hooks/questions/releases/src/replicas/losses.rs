@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_system_topic;
 
-use super::listing::Listing;
+use super::listing::VolumeListing;
 use super::peer::Peer;
 use super::queues;
 use super::tables::Tables;
@@ -15,14 +15,14 @@ use crate::api::Result;
 #[derive(Debug)]
 pub(crate) struct LostTopic {
     pub name: String,
-    /// How many queues it needs to show them all.
+    /// The number of queues that the topic needs to expose all its messages.
     pub queues: u32,
     pub unread: i64,
 }
 
-/// What a broker has in only one of the two places.
+/// The data that a broker has in only one of its topic table and its volume.
 #[derive(Debug, Default)]
-pub(crate) struct Losses {
+pub(crate) struct BrokerLosses {
     /// The topics that have lost a consume queue. The broker serves a deleted file until it restarts.
     pub queues: Vec<String>,
     pub topics: Vec<LostTopic>,
@@ -44,7 +44,7 @@ async fn unread(broker: Peer<'_>, tables: &Tables, topic: &str, id: u32) -> Resu
 async fn lost_topics(
     broker: Peer<'_>,
     tables: &Tables,
-    listing: &Listing,
+    listing: &VolumeListing,
 ) -> Result<Vec<LostTopic>> {
     let mut lost = Vec::new();
     for (name, ids) in listing.topics() {
@@ -64,18 +64,18 @@ async fn lost_topics(
         }
     }
     if !lost.is_empty() {
-        // A topic may have been created after the first reading.
+        // Read the table again, because a topic may have been created since the first read.
         let later = Tables::read(broker).await?;
         lost.retain(|topic| !later.queues.contains_key(&topic.name));
     }
     Ok(lost)
 }
 
-pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<Losses> {
+pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<BrokerLosses> {
     let tables = Tables::read(broker).await?;
     let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
     let queues = queues::read(broker, &topics, &tables).await?;
-    let listing = Listing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
+    let listing = VolumeListing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;
     topics.retain(|topic| {
         let mut absent = (0..)
             .zip(queues.get(topic).into_iter().flatten())
@@ -83,7 +83,7 @@ pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<Losses> 
         !listing.is_database
             && absent.any(|(_, ends)| ends.end > 0 || listing.is_thinned(topic, &tables))
     });
-    Ok(Losses {
+    Ok(BrokerLosses {
         queues: topics,
         topics: lost_topics(broker, &tables, &listing).await?,
     })

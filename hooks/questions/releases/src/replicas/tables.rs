@@ -1,4 +1,5 @@
-//! Reads and compares what a broker keeps outside its commit log and its queues.
+//! Reads and compares a broker's metadata: everything that it stores outside its commit log and
+//! queues.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
@@ -21,7 +22,7 @@ const ACCOUNT_TABLES: [(&str, i32, &str, &str); 2] = [
 const REQUEST_MODES: i32 = 402;
 
 /// A digest of each entry, which keeps 10,000 topics small and passwords out of reports.
-type Table = BTreeMap<String, u64>;
+type DigestTable = BTreeMap<String, u64>;
 
 fn digest(value: impl Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
@@ -32,7 +33,7 @@ fn digest_of(value: &Value) -> u64 {
 }
 
 /// The names whose entries differ, or exist in only one table.
-fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
+fn differing<'a>(one: &'a DigestTable, other: &'a DigestTable) -> BTreeSet<&'a String> {
     let names = one.keys().chain(other.keys());
     names
         .filter(|name| one.get(*name) != other.get(*name) && !is_temporary(name))
@@ -45,7 +46,8 @@ fn differing<'a>(one: &'a Table, other: &'a Table) -> BTreeSet<&'a String> {
 pub struct Tables {
     /// The next message of each delay level. A 4.x replica reports them as of its start.
     pub delays: BTreeMap<u32, i64>,
-    /// If it retains timer messages: up to which time they are delivered, and how many are in the timer wheel.
+    /// Set if the broker retains timer messages: the time up to which they are delivered, and the
+    /// number that have entered the timer wheel.
     pub timers: Option<[i64; 2]>,
     /// On 4.x, the version of the topic table, which a replica adopts when it fetches the tables.
     pub fetched_version: Option<DataVersion>,
@@ -55,17 +57,17 @@ pub struct Tables {
     pub(super) settings: BTreeMap<String, String>,
     /// The number of queues of each topic.
     pub(super) queues: BTreeMap<String, u32>,
-    pub(super) static_topics: Table,
+    pub(super) static_topics: DigestTable,
     pub(super) offsets: ConsumerOffsets,
-    pub(super) topics: Table,
-    groups: Table,
+    pub(super) topics: DigestTable,
+    groups: DigestTable,
     request_modes: u64,
     has_forbidden_reads: bool,
-    accounts: BTreeMap<&'static str, Table>,
+    accounts: BTreeMap<&'static str, DigestTable>,
 }
 
 impl Tables {
-    /// Reads one table at a time.
+    /// Reads a broker's metadata, one table at a time.
     ///
     /// # Errors
     /// When a request fails.
@@ -139,8 +141,9 @@ impl Tables {
                     .into_iter()
                     .filter(|(name, _)| !is_temporary(name))
                 {
-                    if !is_system_topic(&name, |it| {
-                        self.has("brokerName", it) || self.has("brokerClusterName", it)
+                    if !is_system_topic(&name, |candidate| {
+                        self.has("brokerName", candidate)
+                            || self.has("brokerClusterName", candidate)
                     }) {
                         self.topics
                             .insert(name.clone(), digest_of(&topic.to_value()));
@@ -265,7 +268,11 @@ impl Tables {
     pub(super) fn extra_users(&self, replica: &Self) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         for (what, own) in &self.accounts {
-            let copies = replica.accounts.get(what).into_iter().flat_map(Table::keys);
+            let copies = replica
+                .accounts
+                .get(what)
+                .into_iter()
+                .flat_map(DigestTable::keys);
             names.extend(copies.filter(|name| !own.contains_key(*name)).cloned());
         }
         names
@@ -281,7 +288,8 @@ impl Tables {
             ("group", &self.groups, &replica.groups),
         ] {
             for name in differing(own, copy) {
-                // Versions differ in their fields.
+                // Broker versions store different fields, so across versions compare only whether
+                // the entry exists.
                 if self.version == replica.version
                     || own.contains_key(name) != copy.contains_key(name)
                 {
@@ -363,7 +371,7 @@ mod tests {
     type Change = fn(&mut Tables);
 
     fn tables(change: Change) -> Tables {
-        let one = |name: &str| Table::from([(name.to_owned(), 1)]);
+        let one = |name: &str| DigestTable::from([(name.to_owned(), 1)]);
         let mut tables = Tables {
             queues: [("t".to_owned(), 1)].into(),
             topics: one("t"),

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::loader::LOADED_PREFIX;
-use super::tools::{Tools, not_started, text};
+use super::tools::{ClusterClients, not_started, text};
 use crate::commands::Error;
 use crate::printer::Printer;
 
@@ -20,7 +20,7 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 /// Runs Helm, and returns whether it has succeeded.
 pub fn follow(
     helm: &mut Command,
-    tools: &Tools,
+    tools: &ClusterClients,
     release: &str,
     printer: &mut Printer<'_>,
 ) -> Result<bool, Error> {
@@ -72,7 +72,7 @@ fn describe(pods: &[Value]) -> String {
             let image = text(container, "/image");
             details.extend(match text(container, "/state/waiting/reason") {
                 "" | "ContainerCreating" | "PodInitializing" => None,
-                // A container alternates between these two.
+                // A container whose image cannot be pulled alternates between these two reasons.
                 "ErrImagePull" | "ImagePullBackOff" if image.starts_with(LOADED_PREFIX) => Some(format!(
                     "node {} lacks the loaded image {image} (check its free disk space, press Ctrl+C, and run this command again)",
                     text(pod, "/spec/nodeName")

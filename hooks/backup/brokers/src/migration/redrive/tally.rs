@@ -1,29 +1,32 @@
 //! Counts the messages that shovels have taken from a queue.
 //!
-//! A shovel that has finished its batch leaves no more trace than one that was deleted, and it counts a message that the target
-//! rejected toward its batch. Only the source queue shows what has moved.
+//! A shovel that has finished its batch is indistinguishable from one that was deleted, and it
+//! counts messages that the target rejected toward its batch. Only the source queue's counts show
+//! how many messages have moved.
 
 use crate::migration::queues::Queue;
 
-/// What the source shows of the batches so far.
+/// Whether the source queue's counts confirm that the batches so far have moved.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Verdict {
-    /// All their messages have left it.
+pub(super) enum BatchOutcome {
+    /// All messages of the batches have left the source queue.
     Complete,
-    /// This many have not.
+    /// This many messages have not left the source queue.
     Short(u64),
-    /// This many may not have. Without a count of acknowledgements, new dead letters hide the ones that have left.
+    /// This many messages may not have left the source queue. Without acknowledgement statistics,
+    /// new dead letters mask the messages that left.
     Unconfirmed(u64),
 }
 
-/// The source before the first of several batches. Its two counts lag by different times, so it is read only once.
-pub(super) struct Tally {
+/// The source queue's counts before the first batch, and the number of messages expected to have
+/// moved since. The baseline is read only once, because its two counts lag by different amounts.
+pub(super) struct MovedMessageCounter {
     messages: u64,
     acknowledged: u64,
     expected: u64,
 }
 
-impl Tally {
+impl MovedMessageCounter {
     pub fn starting_at(source: &Queue) -> Self {
         Self {
             messages: source.messages.unwrap_or(0),
@@ -36,19 +39,19 @@ impl Tally {
         self.expected += batch;
     }
 
-    pub fn verdict(&self, source: &Queue) -> Verdict {
+    pub fn verdict(&self, source: &Queue) -> BatchOutcome {
         let shrinkage = source
             .messages
             .map_or(0, |left| self.messages.saturating_sub(left));
-        // The statistics start again when a node restarts.
+        // A node restart resets the statistics, so the total can decrease.
         let acknowledged = source
             .acknowledged
             .and_then(|total| total.checked_sub(self.acknowledged));
         let moved = shrinkage.max(acknowledged.unwrap_or(0));
         match (self.expected.saturating_sub(moved), acknowledged) {
-            (0, _) => Verdict::Complete,
-            (missing, Some(_)) => Verdict::Short(missing),
-            (missing, None) => Verdict::Unconfirmed(missing),
+            (0, _) => BatchOutcome::Complete,
+            (missing, Some(_)) => BatchOutcome::Short(missing),
+            (missing, None) => BatchOutcome::Unconfirmed(missing),
         }
     }
 }

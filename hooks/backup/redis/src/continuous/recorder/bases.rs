@@ -1,10 +1,12 @@
-//! Takes a chain's bases, and applies the retention after each.
+//! Takes the base backups (full snapshots) of a chain, and applies the retention policy after each.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Pacing, Trimming, Writer, microseconds};
+use midships_backup::continuous::recorder::{
+    FullCopyBackoff, RetentionSchedule, Writer, microseconds,
+};
 use midships_backup::continuous::{Base, Cursor, now};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
@@ -21,14 +23,14 @@ const STREAMS: usize = 1;
 /// A new base is taken when the log exceeds this size and four times the data's size. That bounds the duration of a replay.
 const LONG_LOG: u64 = 1 << 30;
 
-pub(super) struct Bases<'a> {
+pub(super) struct BaseBackupTaker<'a> {
     pub reporter: &'a Reporter<'a>,
     pub writer: &'a Writer<'a>,
 }
 
-impl Bases<'_> {
-    /// Returns when the chain ends or is closed.
-    pub fn run(&self, pacing: &mut Pacing) {
+impl BaseBackupTaker<'_> {
+    /// Takes base backups as they become due, until the chain ends or its queue is closed.
+    pub fn run(&self, pacing: &mut FullCopyBackoff) {
         let settings = self.reporter.site.settings();
         let task = Task {
             name: "take_base",
@@ -36,7 +38,7 @@ impl Bases<'_> {
             log: settings.log,
         };
         let (mut newest, mut long_log) = (self.writer.newest_base, LONG_LOG);
-        let mut trimming = Trimming::default();
+        let mut trimming = RetentionSchedule::default();
         loop {
             sleep(POLL);
             let mut state = self.writer.queue.state();
@@ -67,7 +69,7 @@ impl Bases<'_> {
             if let Some(&(ready, memory)) = taken.get() {
                 self.writer.queue.state().ready.get_or_insert(ready);
                 (newest, long_log) = (Some(ready), LONG_LOG.max(4 * memory));
-                trimming = Trimming::default();
+                trimming = RetentionSchedule::default();
             }
             if !is_scheduled || taken.get().is_none() {
                 pacing.note(now());

@@ -6,15 +6,20 @@
 use midships_backup::continuous::Base;
 
 use super::choice::base_at;
-use super::observation::{Observation, Server};
-use super::shared::{Plan, offset_in};
+use super::observation::{Observation, ObservedServer};
+use super::shared::{LinkInstructions, offset_in};
 
 /// How many ticks a segment must stay unreadable before the server skips it by loading a later base.
 const STUCK: u32 = 10;
 
 /// Whether a server must replace its data with `base`: it lacks the chain, is stuck at an unreadable part of the log before the
 /// base, or has diverged from the primary by rejecting a command.
-fn needs(seen: &Observation, plan: &Plan, base: &Base, server: &Server) -> bool {
+fn needs(
+    seen: &Observation,
+    plan: &LinkInstructions,
+    base: &Base,
+    server: &ObservedServer,
+) -> bool {
     let Some(data) = server.holding(&plan.chain.id) else {
         return true;
     };
@@ -27,8 +32,8 @@ fn needs(seen: &Observation, plan: &Plan, base: &Base, server: &Server) -> bool 
         || server.link.diverged.is_some_and(|time| time < base.ready)
 }
 
-/// Fills in the loads and the commits of a plan.
-pub(super) fn assign(seen: &Observation, plan: &mut Plan) {
+/// Decides which servers receive a base at this tick, and which of them may drop their old data.
+pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
     let chain = plan.chain.clone();
     let Some(base) = base_at(&chain, plan.goal).filter(|_| seen.recording.problem.is_none()) else {
         return;
@@ -43,7 +48,8 @@ pub(super) fn assign(seen: &Observation, plan: &mut Plan) {
         let mut lacking: Vec<_> = responding()
             .filter(|(_, server, _)| needs(seen, plan, base, server))
             .collect();
-        // The server with the least to lose goes first.
+        // Prefer a server that has already staged a base, then one without keys, then the least
+        // advanced, because it has the least data to lose.
         lacking.sort_by_key(|(_, server, data)| {
             (
                 server.link.staged.is_none(),

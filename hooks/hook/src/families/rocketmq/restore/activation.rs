@@ -1,4 +1,5 @@
-//! Turns the staged copy of a replica's store into its master's store, in which no queue offset goes back.
+//! Turns the staged copy of a replica's store into the master's store, without letting any queue
+//! offset decrease.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,8 +11,8 @@ use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::api::Refusal;
 use midships_questions_releases::replicas::Tables;
 
-use crate::families::rocketmq::adapter::Rocketmq;
-use crate::families::rocketmq::store::files::{Copied, Files, fault};
+use crate::families::rocketmq::adapter::RocketmqAdapter;
+use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, fault};
 use crate::families::rocketmq::store::queues;
 use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
@@ -25,7 +26,8 @@ pub fn stage(source: &Source) -> String {
     format!("restore/{}-{}", source.replica.pod, source.log_end)
 }
 
-/// The members of the topic table in `topics.json`. Topic names consist of characters that mean nothing to `sed` here.
+/// Formats the JSON members of the topic table in `topics.json`. Topic names need no escaping for
+/// `sed`.
 fn topic_members(topics: &BTreeMap<String, u32>) -> String {
     let member = |(name, queues)| {
         format!(
@@ -37,21 +39,22 @@ fn topic_members(topics: &BTreeMap<String, u32>) -> String {
 }
 
 /// The last command of a restore.
-pub struct Activation {
+pub struct StoreActivation {
     pub client: Client,
-    pub servers: Rocketmq,
+    pub servers: RocketmqAdapter,
     pub desired: Desired,
     pub retention: Duration,
     pub master: Broker,
     pub source: Source,
 }
 
-impl Activation {
-    /// `expired` are the staged parts to drop, and `topics` those to add to the configuration.
-    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> Copied {
+impl StoreActivation {
+    /// Activates the staged store. `expired` are the staged parts to drop, and `topics` those to
+    /// add to the configuration.
+    pub async fn run(self, expired: Vec<String>, topics: BTreeMap<String, u32>) -> CopyResult {
         self.continue_queues().await?;
         tokio::time::sleep(OFFSET_FLUSH).await;
-        let (files, stage) = (Files(&self.client, &self.master), stage(&self.source));
+        let (files, stage) = (BrokerFiles(&self.client, &self.master), stage(&self.source));
         let name = files
             .receive(&self.source.replica, "send-metadata", &[], &stage)
             .await?;
@@ -80,7 +83,7 @@ impl Activation {
             .map(drop)
     }
 
-    async fn continue_queues(&self) -> Copied {
+    async fn continue_queues(&self) -> CopyResult {
         let (servers, replica) = (&self.servers, &self.source.replica);
         let log = servers.commit_log(replica).await?;
         let positions = queues::positions(servers, replica).await?;
@@ -93,14 +96,16 @@ impl Activation {
             ))
             .await;
         }
-        let is_editable = !Files(&self.client, replica)
+        let is_editable = !BrokerFiles(&self.client, replica)
             .edit(&["volume"], &[])
             .await?
             .contains("database");
         let plan = Continuation::of(&positions, log.start, is_editable);
         for other in &self.desired.brokers {
             if plan.outdates_replicas() && other.name == replica.name && !other.is_master() {
-                let marked = Files(&self.client, other).edit(&["mark-stale"], &[]).await;
+                let marked = BrokerFiles(&self.client, other)
+                    .edit(&["mark-stale"], &[])
+                    .await;
                 // With consent, a restore continues without the replicas that are down.
                 if other == replica || !self.desired.drain.discard_unread {
                     marked?;
@@ -114,7 +119,7 @@ impl Activation {
                 self.master.pod
             ));
             queues::set_ends(
-                Files(&self.client, &self.master),
+                BrokerFiles(&self.client, &self.master),
                 &stage(&self.source),
                 &plan.padded,
             )
@@ -136,7 +141,7 @@ impl Activation {
         Ok(())
     }
 
-    /// Also leaves an Event, because Helm deletes a Job that succeeds.
+    /// Logs a warning and creates an Event for it, because Helm deletes a Job that succeeds.
     async fn warn(&self, text: &str) {
         log::note(&format!("WARNING: {text}"));
         let store = Store::new(self.client.clone(), &self.desired.full_name);

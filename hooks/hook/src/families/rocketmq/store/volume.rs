@@ -9,7 +9,7 @@ use std::time::Duration;
 use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::vocabulary::{Log, Volume};
 
-use super::files::{Files, script};
+use super::files::{BrokerFiles, script};
 use crate::output::log;
 
 /// The disk usage above which a broker stops indexing messages.
@@ -18,9 +18,9 @@ const FULL_PERCENT: u64 = 90;
 /// The pauses between the attempts of a command, in seconds. A proxy to the kubelets drops its streams when nodes are removed.
 const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
-/// Where a store is filled.
-pub enum Place<'a> {
-    Pod(Files<'a>),
+/// The location of a broker store: a pod's volume or a local directory.
+pub enum StoreLocation<'a> {
+    Pod(BrokerFiles<'a>),
     Directory(PathBuf),
 }
 
@@ -35,7 +35,7 @@ fn run_locally(directory: &Path, words: &[&str], input: &[u8]) -> io::Result<BTr
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // A script that has stopped reading reports why.
+    // Ignore a write error: a script that has stopped reading reports the cause in its output.
     let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input));
     let output = process.wait_with_output()?;
     if !output.status.success() {
@@ -63,7 +63,7 @@ async fn retrying<T>(attempt: impl AsyncFn() -> Result<T, Problem>) -> Result<T,
     attempt().await
 }
 
-impl Place<'_> {
+impl StoreLocation<'_> {
     /// Runs a command that can be repeated, and repeats it if its connection or its pod fails.
     pub async fn persist(&self, words: &[&str], input: &[u8]) -> Result<BTreeSet<String>, Problem> {
         match self {

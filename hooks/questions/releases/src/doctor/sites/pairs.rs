@@ -8,7 +8,7 @@ use crate::doctor::finding::{Diagnosis, Remedy};
 use crate::families;
 
 /// Adds the findings and the switchover plans. `members` are the group's first nodes.
-pub(super) fn judge(members: &[&Site], group: &mut Group) {
+pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
     let mut found = Diagnosis::default();
     let broken = group.links.iter().filter(|link| link.is_up == Some(false));
     for link in broken
@@ -30,7 +30,8 @@ pub(super) fn judge(members: &[&Site], group: &mut Group) {
         .iter()
         .filter(|site| families::of_chart(&site.chart).is_some_and(|family| family.has_standbys))
         .partition(|site| site.role == Role::Standby);
-    // Advice that goes by the values alone could give up the only site with all the data.
+    // Ignore primaries whose servers contradict the values. Advice based on the values alone could
+    // discard the only site that has all the data.
     let writing: Vec<_> = primaries
         .iter()
         .copied()

@@ -1,0 +1,46 @@
+//! The results with which planning ends without a transfer.
+
+use midships_engine::step::{PlanningOutcome, Problem, Unanswered};
+
+use crate::steps::RocketmqStep;
+use crate::survey::wait_for_unresponsive;
+
+/// The maximum number of items that a refusal lists.
+const NAMED: usize = 8;
+
+/// Why there is no transfer: a refusal, a wait, or nothing to do.
+pub(super) struct NoTransfer(pub(super) Box<PlanningOutcome<RocketmqStep>>);
+
+pub(super) type CheckResult<T> = Result<T, NoTransfer>;
+
+impl From<Unanswered> for NoTransfer {
+    fn from(unanswered: Unanswered) -> Self {
+        Self(Box::new(wait_for_unresponsive(
+            &unanswered.object,
+            &unanswered.why,
+        )))
+    }
+}
+
+impl From<PlanningOutcome<RocketmqStep>> for NoTransfer {
+    fn from(planning: PlanningOutcome<RocketmqStep>) -> Self {
+        Self(Box::new(planning))
+    }
+}
+
+pub(super) fn abbreviated_list(names: &[String]) -> String {
+    let first: Vec<&str> = names.iter().take(NAMED).map(String::as_str).collect();
+    match names.len().saturating_sub(NAMED) {
+        0 if first.is_empty() => "none".to_owned(),
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
+    }
+}
+
+pub(super) fn refused(object: String, why: String, remedy: &str) -> NoTransfer {
+    NoTransfer::from(PlanningOutcome::Refused(Problem {
+        object,
+        why,
+        remedy: remedy.to_owned(),
+    }))
+}
