@@ -262,6 +262,11 @@ pub trait Release {
         false
     }
 
+    /// Whether a running server rejects an application's login. Only families whose servers load passwords by themselves need to check.
+    fn rejects_login(&self, _user: &str, _password: &str, _access: &SecretMounts) -> bool {
+        false
+    }
+
     /// Restarts the servers that have not loaded a renewed certificate and cannot reload it.
     fn load_certificate(&self, _access: &SecretMounts) -> Result<(), Failure> {
         Ok(())

@@ -31,6 +31,12 @@ pub(crate) const REVIVED: (&str, &str) = ("rmq_sys_REVIVE_LOG_", "CID_RMQ_SYS_RE
 /// The runtime entry that counts the timer messages which the broker has not scheduled yet.
 const UNTIMED: &str = "timerOffsetBehind";
 
+/// The runtime entry that counts the messages in the timer wheel.
+const IN_WHEEL: &str = "timerCongestNum";
+
+/// The broker setting that keeps timer messages in RocksDB, where [`IN_WHEEL`] does not count them.
+const ROCKSDB_TIMER_SETTING: &str = "timerRocksDBEnable";
+
 /// The topic in which timer messages wait until the broker schedules them.
 pub(crate) const WHEEL: &str = "rmq_sys_wheel_timer";
 
@@ -423,12 +429,22 @@ pub(crate) fn delayed<'a>(
 /// The undelivered timer messages. These include pending POP revive entries.
 pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, Unanswered> {
     let who = "scheduled delivery";
+    let runtime = view.runtime(&master.address)?;
+    let settings = view.settings(&master.address)?;
+    // A broker does not save its counts when it stops, so after a restart they can be too high until
+    // its daily recount. Only the revive log's is overruled, because a cancellation counts as -1 in
+    // the wheel and could hide an application's message.
+    let is_wheel_empty = runtime.get(IN_WHEEL).is_some_and(|count| count == "0")
+        && settings
+            .properties
+            .get(ROCKSDB_TIMER_SETTING)
+            .is_none_or(|value| value != "true");
     let topics = view.timer_metrics(&master.address)?.topics.iter();
     let mut found: Vec<Remainder> = topics
         .filter(|(_, timed)| timed.count > 0)
+        .filter(|(topic, _)| !(is_wheel_empty && topic.starts_with(REVIVED.0)))
         .map(|(topic, timed)| remainder(master, who, topic, None, timed.count))
         .collect();
-    let runtime = view.runtime(&master.address)?;
     let unread = runtime
         .get(UNTIMED)
         .and_then(|text| text.parse::<i64>().ok());

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::fields::has_condition;
-use midships_client_redis::CallError;
+use midships_client_redis::{CallError, Client, Credentials};
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
@@ -58,6 +58,13 @@ fn check_bus_usage(desired: &Desired, directory: &Path) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Whether a server rejects the client's credentials. One that does not respond rejects nothing.
+fn is_rejected<'a>(client: &Client, servers: impl Iterator<Item = &'a Server>) -> bool {
+    let logins = servers.map(|server| client.connect(&server.address));
+    let is_refusal = |login: &Result<_, _>| matches!(login, Err(CallError::NotLetIn { .. }));
+    block_on(async { join_all(logins).await.iter().any(is_refusal) }).unwrap_or(false)
+}
+
 impl Release for Desired {
     fn addresses(&self) -> Vec<String> {
         let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
@@ -100,9 +107,22 @@ impl Release for Desired {
         let (Some(_), Ok(client)) = (secret(values), credentials::client(access)) else {
             return false;
         };
-        let logins = self.servers().map(|server| client.connect(&server.address));
-        let is_rejected = |login: &Result<_, _>| matches!(login, Err(CallError::NotLetIn { .. }));
-        block_on(async { join_all(logins).await.iter().any(is_rejected) }).unwrap_or(false)
+        is_rejected(&client, self.servers())
+    }
+
+    fn rejects_login(&self, user: &str, password: &str, access: &SecretMounts) -> bool {
+        let Ok(mut client) = credentials::client(access) else {
+            return false;
+        };
+        client.credentials = (!password.is_empty()).then(|| Credentials {
+            user: (!user.is_empty()).then(|| user.to_owned()),
+            password: password.to_owned().into(),
+            previous: None,
+        });
+        // Older Sentinels have no users.
+        let watch = self.watch().filter(|_| self.version.has_sentinel_users());
+        let sentinels = watch.into_iter().flat_map(|watch| &watch.sentinels);
+        is_rejected(&client, self.servers().chain(sentinels))
     }
 
     fn preflight(&self, values: &Value, access: &SecretMounts) -> Result<(), Failure> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
@@ -17,6 +18,7 @@ use serde_json::{Value, json};
 
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes, replacing_owners};
+use crate::run::job::Run;
 use crate::run::triggers::ConnectionSecretPhase;
 
 /// Everything except the unreserved characters of a URI.
@@ -25,6 +27,9 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
+
+/// How long a server may take to load a changed password: the kubelet's sync period, its cache, and the next probe.
+const LOGIN_WAIT: Duration = Duration::from_secs(150);
 
 /// The keys of the Secret. `None` while the credentials do not exist.
 fn entries(
@@ -77,13 +82,37 @@ fn owner(
     )))
 }
 
+/// Waits until the servers accept a changed login, because applications may restart as soon as the Secret changes.
+fn await_login(run: &Run<'_, impl Environment>, old: &Secret, new: &BTreeMap<String, String>) {
+    let text = |key: &str| new.get(key).map_or("", String::as_str);
+    let is_kept = |key: &str| {
+        let stored = old.data.as_ref().and_then(|data| data.get(key));
+        stored.is_some_and(|stored| stored.0 == text(key).as_bytes())
+    };
+    if is_kept("username") && is_kept("password") {
+        return;
+    }
+    let (user, password, start) = (text("username"), text("password"), run.env.now());
+    while run.release.rejects_login(user, password, run.access) {
+        if run.env.elapsed(start) > LOGIN_WAIT {
+            return run.warn(&[format!(
+                "a server rejects the login of user {user} in the connection Secret; check that its rules do not contain `off`"
+            )]);
+        }
+        run.env.log(&format!(
+            "waiting for the servers to load the password of user {user}"
+        ));
+        run.env.pause(Duration::from_secs(5));
+    }
+}
+
 /// Creates or updates the Secret as far as the stage allows.
 pub fn reconcile(
-    env: &impl Environment,
+    run: &Run<'_, impl Environment>,
     rollout: &Rollout,
-    credentials: Option<&Path>,
     stage: ConnectionSecretPhase,
 ) -> Result<(), Failure> {
+    let (env, credentials) = (run.env, run.access.credentials.as_deref());
     let Some(connection) = &rollout.rendering.connection else {
         return Ok(());
     };
@@ -121,6 +150,9 @@ pub fn reconcile(
         ));
         return Ok(());
     };
+    if let (Some(existing), ConnectionSecretPhase::Applied) = (&existing, stage) {
+        await_login(run, existing, &entries);
+    }
     let data: Value = entries
         .into_iter()
         .map(|(key, text)| (key, BASE64_STANDARD.encode(text)))

@@ -102,9 +102,7 @@ fn perform(
         Stage::CheckZones => zones::check(env, installation)?,
         Stage::CleanUp => release.clean_up(access, run.phase)?,
         Stage::CompareCounts => stopped_data::compare_counts(run, installation)?,
-        Stage::ConnectionSecret(stage) => {
-            connection_secret::reconcile(env, rollout, access.credentials.as_deref(), stage)?;
-        }
+        Stage::ConnectionSecret(stage) => connection_secret::reconcile(run, rollout, stage)?,
         Stage::Discard => rebuild::discard_requested(run, installation)?,
         Stage::DiscardStranded => rebuild::discard_stranded(run, installation)?,
         Stage::Done(why) => env.log(&format!("Done: {why}")),

@@ -1,6 +1,6 @@
 //! Tests of the unread message counts, against the simulator.
 
-use midships_client_rocketmq::TopicConfiguration;
+use midships_client_rocketmq::{Reply, TimedMessages, TopicConfiguration};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Memory, Responses};
 
@@ -8,11 +8,17 @@ use super::*;
 use crate::desired::Desired;
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, version};
+use crate::vocabulary::Answer;
 
 const POD: &str = "shop-rocketmq-broker-0-master-0";
 
 /// What is left at the only master, with all that is asked for it.
-fn told(mut cluster: Cluster) -> Lag {
+fn told(cluster: Cluster) -> Lag {
+    told_with(cluster, |_| {})
+}
+
+/// The same, after `edit` has changed each reply.
+fn told_with(mut cluster: Cluster, edit: impl Fn(&mut Reply)) -> Lag {
     let Desired { brokers, .. } = desired(1, 1, 0, true);
     let now = cluster.now();
     let mut seen = Responses::new(now, Memory::new());
@@ -23,7 +29,10 @@ fn told(mut cluster: Cluster) -> Lag {
             return lag(&brokers[0], false, View::new(&seen)).unwrap();
         }
         for query in queries {
-            let answer = cluster.ask(now, &query);
+            let mut answer = cluster.ask(now, &query);
+            if let Ok(Answer::Rocketmq(answer)) = &mut answer {
+                edit(&mut answer.reply);
+            }
             seen.answers.insert(query, answer);
         }
     }
@@ -107,4 +116,33 @@ fn of_notes_about_pop_the_last_one_counts_that_was_gone_by() {
     assert!(lag.goes_by);
     let off = standing("5.4.0").with_setting(POD, "timerWheelEnable", "false");
     assert!(!told(off).goes_by);
+}
+
+#[test]
+fn an_empty_timer_wheel_overrules_a_stale_count_of_revive_entries() {
+    let revive = format!("{}shop", REVIVED.0);
+    for (topic, in_wheel, in_rocksdb, is_awaited) in [
+        (&*revive, Some("0"), "false", false),
+        (&*revive, Some("1"), "false", true),
+        (&*revive, None, "false", true),
+        (&*revive, Some("0"), "true", true),
+        ("orders", Some("0"), "false", true),
+    ] {
+        let cluster = standing("5.4.0").with_setting(POD, ROCKSDB_TIMER_SETTING, in_rocksdb);
+        let lag = told_with(cluster, |reply| match reply {
+            Reply::Runtime(table) => {
+                table.extend(in_wheel.map(|count| (IN_WHEEL.to_owned(), count.to_owned())));
+            }
+            Reply::TimerMetrics(metrics) => {
+                let stale = TimedMessages {
+                    count: 53,
+                    changed: 0,
+                };
+                metrics.topics.insert(topic.to_owned(), stale);
+            }
+            _ => {}
+        });
+        let found = lag.remainders.iter().any(|left| left.topic == topic);
+        assert_eq!(found, is_awaited, "{topic} {in_wheel:?} {in_rocksdb}");
+    }
 }

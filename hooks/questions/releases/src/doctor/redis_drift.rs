@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::nodes::data_claim;
 use midships_engine::journal::hash;
+use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
 use midships_model::{redis, redis_cluster};
@@ -252,7 +253,8 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
 
 /// Compares a declared user's password with its Secret. Pods mount that Secret as optional, so they start without it.
 fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut Diagnosis) {
-    let [name, secret, key] = ["/name", "/secretName", "/secretKey"].map(|field| text(user, field));
+    let [name, secret] = ["/name", "/secretName"].map(|field| text(user, field));
+    let key = user["secretKey"].as_str().unwrap_or(PASSWORD_KEY);
     let has = |rules: &str, wanted: &str| rules.split_whitespace().any(|rule| rule == wanted);
     if !seen.secrets.contains_key(secret) || has(text(user, "/rules"), "off") || has(live, "nopass")
     {
@@ -395,13 +397,13 @@ mod user_tests {
 
     #[test]
     fn a_declared_user_must_accept_the_password_of_its_secret() {
-        let user =
-            json!({"name": "shop", "secretName": "users", "secretKey": "shop", "rules": "+@all"});
-        for (key, accepted, expected) in [
-            ("shop", "abc", None),
-            ("shop", "other", Some("server-drift")),
-            ("pass", "abc", Some("secret-missing")),
+        for (declared, key, accepted, expected) in [
+            (Some("shop"), "shop", "abc", None),
+            (None, "password", "abc", None),
+            (Some("shop"), "shop", "other", Some("server-drift")),
+            (Some("shop"), "pass", "abc", Some("secret-missing")),
         ] {
+            let user = json!({"name": "shop", "secretName": "users", "secretKey": declared, "rules": "+@all"});
             let mut seen = sentinel();
             let secret = serde_json::from_value(json!({"data": {key: "YWJjCg=="}})).unwrap();
             seen.secrets.insert("users".to_owned(), Some(secret));
