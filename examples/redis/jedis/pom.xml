@@ -15,5 +15,10 @@
       <artifactId>jedis</artifactId>
       <version>7.5.3</version>
     </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>2.0.17</version>
+    </dependency>
   </dependencies>
 </project>

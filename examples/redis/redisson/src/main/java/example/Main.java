@@ -17,6 +17,7 @@ public class Main {
     switch (topology) {
       case "cluster" -> config.useClusterServers().addNodeAddress(address);
       case "sentinel" -> config.useSentinelServers().setMasterName(getenv("REDIS_masterName"))
+          .setSentinelUsername(getenv("REDIS_username")).setSentinelPassword(getenv("REDIS_password"))
           .addSentinelAddress((scheme + getenv("REDIS_sentinels").replace(",", "," + scheme)).split(","));
       default -> config.useSingleServer().setAddress(address);
     }
