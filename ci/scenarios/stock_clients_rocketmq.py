@@ -33,11 +33,12 @@ QUEUES = 4
 TRACES = "RMQ_SYS_TRACE_TOPIC"
 # A proxy keeps a user's key this long.
 PROXY_CACHE_SECONDS = 60
+# The default of the stock clients, and of the chart.
+ROUTE_REFRESH_SECONDS = 30
 VALUES = {
     # A proxy rejects sends while its only name server restarts.
     "nameServers": {"count": 2},
-    # Stock clients refresh their routes every 30 seconds, which is also the chart's default.
-    "brokers": {**BROKERS, "groups": 1, "clientRouteRefreshSeconds": 30, "configuration": {"traceTopicEnable": True}},
+    "brokers": {**BROKERS, "groups": 1, "clientRouteRefreshSeconds": ROUTE_REFRESH_SECONDS, "configuration": {"traceTopicEnable": True}},
     "proxy": {"enabled": True, "replicas": 1},
     "topics": [{"name": name, "queues": QUEUES, "messageType": TYPES.get(name, "Normal")} for name in NAMES],
     "consumerGroups": [{"name": name} for name in NAMES],
@@ -67,7 +68,7 @@ def stock_clients(trial: Trial, is_secured: bool) -> None:
         with running(release, "ROCKETMQ_", list(members.values()), authority) as applications:
             if is_secured:
                 forget_messages_before_subscriptions(applications)
-            applications.survive("a scale-out", lambda: release.succeed("upgrade", {"brokers": {"groups": 2}}))
+            applications.survive("a scale-out", lambda: scale_out(release))
             applications.survive("a rolling restart", lambda: restart(release))
             applications.survive("a killed master", lambda: kill_master(release))
             applications.survive("a scale-in", lambda: release.succeed("upgrade", {"brokers": {"groups": 1}}))
@@ -76,12 +77,12 @@ def stock_clients(trial: Trial, is_secured: bool) -> None:
             applications.survive("a password rotation", lambda: rotate(release, applications))
         ordered = members["ordered"]
         in_sending_order = [name for name in ordered.acknowledged if name in ordered.received]
-        trial.check([name for name in ordered.received if name in ordered.acknowledged] == in_sending_order, "ordered messages were swapped")
+        trial.check([name for name in ordered.received if name in ordered.acknowledged] == in_sending_order, "the order has changed")
         trial.figure("acknowledged messages", sum(len(member.acknowledged) for member in members.values()))
 
 
 def clients() -> dict[str, Application]:
-    """One process for each client and mode. A JVM keeps its logs and broadcast offsets in a home of its own, below its working directory."""
+    """One process for each client and mode. A JVM keeps its logs and broadcast offsets in its own home, below its working directory."""
 
     def java(project: str, name: str, *arguments: str) -> tuple[str, ...]:
         return (*examples.java(f"rocketmq/{project}"), f"-Duser.home={name}", "example.Main", *arguments)
@@ -147,15 +148,21 @@ def check_traces(release: Release, keys: tuple[str, str]) -> None:
         until("the clients store traces", lambda: master.end(TRACES, 0) > before, 30, every=1)
 
 
-def midships(release: Release, command: str, *flags: str) -> None:
+def midships(release: Release, command: str) -> None:
     """Runs a command of the kubectl plugin on the release."""
-    output(release.bed.net(program("midships-hook"), command, release.name, "--namespace", release.namespace, *flags))
+    output(release.bed.net(program("midships-hook"), command, release.name, "--namespace", release.namespace))
+
+
+def scale_out(release: Release) -> None:
+    """Adds a broker group, and waits until every client can know it."""
+    release.succeed("upgrade", {"brokers": {"groups": 2}})
+    time.sleep(ROUTE_REFRESH_SECONDS)
 
 
 def restart(release: Release) -> None:
     """Replaces every server."""
     before = set(lives(release.pods()).values())
-    midships(release, "restart", "--yes")
+    midships(release, "restart")
     until("the proxy has been replaced", lambda: settled(release), 240)
     release.trial.equal(before & set(lives(release.pods()).values()), set(), "pods that were not replaced")
 

@@ -20,7 +20,7 @@ public class Main {
         .setEndpoints(System.getenv("ROCKETMQ_proxy"))
         .enableSsl(Boolean.parseBoolean(System.getenv("ROCKETMQ_tls")));
     String user = System.getenv("ROCKETMQ_username");
-    if (user != null) {
+    if (!user.isEmpty()) {
       builder.setCredentialProvider(new StaticSessionCredentialsProvider(user, System.getenv("ROCKETMQ_password")));
     }
     return builder.build();

@@ -66,7 +66,7 @@ public class Main {
   /** The hook that signs requests, or null for a release without ACL. */
   static RPCHook credentials() {
     String user = System.getenv("ROCKETMQ_username");
-    return user == null ? null : new AclClientRPCHook(new SessionCredentials(user, System.getenv("ROCKETMQ_password")));
+    return user.isEmpty() ? null : new AclClientRPCHook(new SessionCredentials(user, System.getenv("ROCKETMQ_password")));
   }
 
   static void configure(ClientConfig client) {
