@@ -55,7 +55,8 @@ def consume(release: Release, group: int) -> None:
 @scenario("gitops-redis", product="redis")
 def gitops_redis(trial: Trial) -> None:
     """Redis Cluster keeps its keys through scaling, a scale-in without hooks, a rename and an impossible CPU request."""
-    values = {"shards": {"replicasPerShard": 0}, "persistence": DELETED, "commonAnnotations": {"argocd.argoproj.io/sync-wave": "1"}}
+    values = {"shards": {"replicasPerShard": 0, "announceHostnames": True}, "persistence": DELETED}
+    values["commonAnnotations"] = {"argocd.argoproj.io/sync-wave": "1"}
     with trial.bed.namespace("accept-gitops-redis") as namespace:
         release = RedisRelease(trial, namespace, "Redis 8.8", values=values, chart_name=CLUSTER)
         trial.bed.images(release.image)
@@ -64,7 +65,8 @@ def gitops_redis(trial: Trial) -> None:
         write_keys(release)
         application.sync({"shards": {"count": 4}})
         kept = application.sync_without_hooks({"shards": {"count": 3}})
-        trial.equal(kept, [f"StatefulSet/{release.full_name}-shard-3"], "objects that wait for a drain")
+        shard = f"{release.full_name}-shard-3"
+        trial.equal(sorted(kept), [f"Service/{shard}-0-outside", f"StatefulSet/{shard}"], "objects that wait for a drain")
         check_keys(release)
         application.sync()
         await_counts(release, pods=3, claims=3)

@@ -26,7 +26,7 @@ def upgrade_without_hooks(release: ChartRelease, change: Values, major: int = 4)
 def no_hooks_redis(trial: Trial) -> None:
     """A scale-in with --no-hooks keeps shards and volumes. Restoring the value undoes it, and an upgrade with hooks finishes it."""
     with trial.bed.namespace("accept-no-hooks-cluster") as namespace:
-        values: Values = {"shards": {"count": 5, "replicasPerShard": 0}, "persistence": DELETED}
+        values: Values = {"shards": {"count": 5, "replicasPerShard": 0, "announceHostnames": True}, "persistence": DELETED}
         release = RedisRelease(trial, namespace, "Redis 8.8", values=values, chart_name=CLUSTER)
         release.install()
         write_keys(release)
@@ -36,8 +36,10 @@ def no_hooks_redis(trial: Trial) -> None:
         upgrade_without_hooks(release, {"shards": {"count": 4}}, major=3)
         trial.check("Insufficient cpu" in release.refused("upgrade", {"server": HUGE}), "the refusal lacks the scheduler's reason")
         trial.equal(lives(release.pods()), before, "the pods after scale-ins without hooks")
+        check_keys(release)
         release.succeed("upgrade", major=3)
         await_counts(release, pods=4, claims=4)
+        trial.equal(trial.bed.api.list("services", namespace, "midships/shard=4"), [], "Services of the drained shard")
         check_keys(release)
         upgrade_without_hooks(release, {"shards": {"count": 3}}, major=3)
         trial.equal(release.helm("uninstall").returncode, 0, "exit code of helm uninstall")

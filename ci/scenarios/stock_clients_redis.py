@@ -131,10 +131,10 @@ def standalone(trial: Trial, namespace: str, is_secured: bool) -> None:
 
 def sentinel(trial: Trial, namespace: str, is_secured: bool) -> None:
     """Each client runs twice: with the Sentinels, and through HAProxy."""
-    values = {"servers": {"replicas": 1}, "haproxy": {"enabled": True, "image": IMAGE}}
+    values = {"servers": {"replicas": 2}, "haproxy": {"enabled": True, "image": IMAGE}}
     release = RedisRelease(trial, namespace, REDIS, chart_name=SENTINEL, values=values)
     with writing(release, is_secured, {"sentinel": "sentinel", "haproxy": "standalone"}) as applications:
-        disturb(release, applications, {"servers": {"replicas": 2}}, {"servers": {"replicas": 1}})
+        disturb(release, applications, {"servers": {"replicas": 3}}, {"servers": {"replicas": 2}})
 
 
 def cluster(trial: Trial, namespace: str, is_secured: bool) -> None:
@@ -149,3 +149,5 @@ def cluster(trial: Trial, namespace: str, is_secured: bool) -> None:
             trial.equal(lives(release.pods()), before, "pods and their restarts")
             trial.check(advice not in midships(release, "doctor"), "doctor still advises names")
         disturb(release, applications, {"shards": {"count": 4}}, {"shards": {"count": 3}})
+        selector = f"midships/cluster={release.full_name},midships/shard=3"
+        trial.equal(trial.bed.api.list("services", namespace, selector), [], "Services of the removed shard")

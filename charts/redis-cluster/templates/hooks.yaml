@@ -248,6 +248,22 @@ rules:
     resourceNames: ["{{ $name }}-configuration"]
     verbs: [get]
   {{- end }}
+  {{- if and $.Values.shards.announceHostnames (or $.midships.hasOlderHook (has $.midships.hookVersion (list "0.3" "0.4" "0.5" "0.6"))) }}
+  {{- fail "shards.announceHostnames: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
+  # Clients reach an undrained shard only through the Services whose names its servers announce.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}-outside
+      {{- end }}
+      {{- end }}
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

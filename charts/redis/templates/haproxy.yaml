@@ -19,7 +19,8 @@ defaults
   timeout server 24d
   option clitcpka
   option srvtcpka
-  option redispatch
+  # HAProxy never closes a client's connection if the server is marked down between two attempts to connect to it.
+  retries 0
   # The server is known by the address of its Service, which stays.
   default-server inter 1s fastinter 300ms downinter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
 {{- if not .Values.tls.enforced }}

@@ -12,7 +12,7 @@ import redis
 def connect(topology: str) -> redis.Redis | redis.RedisCluster:
     """Creates the client from the connection Secret."""
     if topology == "cluster":
-        return redis.RedisCluster.from_url(environ["REDIS_uri"])
+        return redis.RedisCluster.from_url(environ["REDIS_uri"], dynamic_startup_nodes=environ["REDIS_tls"] != "true")
     if topology == "sentinel":
         login: dict[str, Any] = {"username": environ["REDIS_username"], "password": environ["REDIS_password"]}
         login["ssl"] = environ["REDIS_tls"] == "true"

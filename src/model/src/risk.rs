@@ -138,6 +138,7 @@ fn shared_risk(change: &Change) -> Option<(RiskKind, Text<'static>)> {
     let (group, name) = path.rsplit_once('.').unwrap_or(("", path));
     let removes_endpoint = match (group, name) {
         ("proxy" | "haproxy" | "ingress" | "route", "enabled")
+        | ("shards", "announceHostnames")
         | ("outside", "loadBalancers" | "nodePorts") => *new == false,
         (_, "type") => *new == "ClusterIP" || *old == "LoadBalancer",
         _ => false,

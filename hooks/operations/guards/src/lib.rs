@@ -26,7 +26,7 @@ pub mod steps;
 pub mod volumes;
 
 pub use operation::{Guard, Stage};
-pub use plans::protection::undrained;
+pub use plans::protection::{is_guarded, undrained};
 pub use plans::revisions::assume_relabeled;
 pub use rollout::{AppliedRevision as Applied, AppliedRevision, Rollout, Workload};
 pub use snapshot::{Scope, Snapshot};

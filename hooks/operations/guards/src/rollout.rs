@@ -17,6 +17,8 @@ pub struct Workload {
     pub(crate) component: &'static str,
     pub(crate) name: String,
     pub(crate) replicas: usize,
+    /// Whether each pod has a Service named `POD-outside`.
+    has_pod_services: bool,
 }
 
 impl Workload {
@@ -26,7 +28,16 @@ impl Workload {
             component,
             name: name.into(),
             replicas,
+            has_pod_services: false,
         }
+    }
+
+    /// Declares whether each pod has a Service, to whose name servers may redirect clients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_pod_services(mut self, has_pod_services: bool) -> Self {
+        self.has_pod_services = has_pod_services;
+        self
     }
 
     /// Returns the top-level key of the values that holds this StatefulSet's `storage` settings.
@@ -42,6 +53,12 @@ impl Workload {
     pub(crate) fn claims(&self, rendering: &Rendering) -> Claims {
         Claims::of(&rendering.manifest.values, &self.section())
     }
+}
+
+/// Returns the StatefulSet and the ordinal of the pod behind a Service named `POD-outside`.
+pub(crate) fn served_pod(service: &dyn Object) -> Option<(&str, usize)> {
+    let (set, ordinal) = service.name().strip_suffix("-outside")?.rsplit_once('-')?;
+    Some((set, ordinal.parse().ok()?))
 }
 
 /// The revision whose manifests are in the cluster.
@@ -97,11 +114,32 @@ impl Rollout {
     pub fn scope(&self) -> Scope {
         Scope {
             cluster: self.desired.full_name.clone(),
-            has_services: self.desired.values.get("brokers").is_some(),
+            has_services: self.desired.values.get("brokers").is_some()
+                || self.announces_hostnames(),
             has_revisions: self.rendering.keeps_pods,
             owners: self.rendering.owners.clone(),
             jobs: self.rendering.disabled_jobs.clone(),
         }
+    }
+
+    /// Whether this revision, or the one that it replaces, sets `shards.announceHostnames`.
+    fn announces_hostnames(&self) -> bool {
+        let mut renderings = self
+            .applied
+            .iter()
+            .map(|applied| &applied.rendering)
+            .chain([&self.rendering]);
+        renderings.any(|rendering| rendering.values.shards.announce_hostnames)
+    }
+
+    /// Whether the revision renders this StatefulSet, or this Service of a StatefulSet or of a pod.
+    pub(crate) fn renders(&self, object: &dyn Object) -> bool {
+        let Some((set, ordinal)) = served_pod(object) else {
+            return self.workload(object).is_some();
+        };
+        self.workloads.iter().any(|workload| {
+            workload.has_pod_services && workload.name == set && ordinal < workload.replicas
+        })
     }
 
     /// The desired StatefulSet with this object's name, unless the revision removes it.

@@ -17,7 +17,7 @@ use crate::objects::{Object, REVISION, spec, template};
 pub struct Scope {
     /// The full name of the release.
     pub cluster: String,
-    /// Whether to read the Services of individual RocketMQ brokers.
+    /// Whether to read the Services of individual RocketMQ brokers and Redis Cluster servers.
     pub has_services: bool,
     /// Whether the pod templates of outdated pods are needed.
     pub has_revisions: bool,

@@ -32,7 +32,7 @@ pub enum Kind {
     Pod,
     /// A server's PVC.
     Claim,
-    /// The Service of a single RocketMQ broker.
+    /// The Service of a single RocketMQ broker or Redis Cluster server.
     Service,
     /// A Job that the release no longer needs.
     Job,

@@ -13,7 +13,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
 use midships_model::redis::replication::Role;
 use midships_operations_guards::Workload;
-use midships_operations_redis::{Desired, Server, Shown, cluster_standby, release};
+use midships_operations_redis::{Desired, Outside, Server, Shown, cluster_standby, release};
 use serde_json::Value;
 
 use super::adapter::RedisAdapter;
@@ -88,6 +88,7 @@ impl Release for Desired {
                 self.stateful_set(shard.number),
                 shard.servers.len(),
             )
+            .with_pod_services(self.outside != Outside::Closed)
         });
         servers
             .chain(

@@ -31,9 +31,8 @@ pub async fn read(client: &Client, scope: &Scope) -> Result<Snapshot, Error> {
     live.pods = client.list(&format!("{selector},{REVISION}")).await?;
     live.claims = client.list(&selector).await?;
     if scope.has_services {
-        live.services = client.list(&format!("{selector},midships/group")).await?;
-        live.services
-            .retain(|service| !service.name().ends_with("-outside"));
+        live.services = client.list(&selector).await?;
+        live.services.retain(midships_operations_guards::is_guarded);
     }
     let revisions: BTreeSet<_> = live
         .outdated()

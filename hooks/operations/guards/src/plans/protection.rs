@@ -6,10 +6,11 @@
 //! live object in an upgrade, but from the manifest in an uninstall, so the hook sets it on the
 //! live object.
 
+use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
 use crate::objects::Object;
-use crate::rollout::Rollout;
+use crate::rollout::{Rollout, served_pod};
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};
 
@@ -75,6 +76,21 @@ fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<Own
     others.chain(own).cloned().collect()
 }
 
+/// Whether the guards protect a Service of the release. One that is reachable from outside must
+/// not outlive the values that expose it, unless it was protected before it was exposed.
+#[doc(hidden)]
+#[must_use]
+pub fn is_guarded(service: &Service) -> bool {
+    if served_pod(service).is_none() || service.label("midships/shard").is_empty() {
+        return !service.label("midships/group").is_empty()
+            && !service.name().ends_with("-outside");
+    }
+    let kind = service.spec.as_ref().and_then(|spec| spec.type_.as_deref());
+    kind == Some("ClusterIP")
+        || !service.annotation(KEPT).is_empty()
+        || service.annotation(SYNC_OPTIONS).contains(NO_PRUNE)
+}
+
 /// Protects the StatefulSets and Services of shards and brokers from deletion. Once the manifests
 /// are applied, objects that the revision removes are skipped, so that the deployment tool can
 /// delete them.
@@ -84,7 +100,7 @@ fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<Own
 /// ConfigMap, so that deleting all objects of one kind does not delete the servers.
 pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let due = objects(live).filter(|(_, object)| {
-        is_member(*object) && (rollout.applied.is_some() || rollout.workload(*object).is_some())
+        is_member(*object) && (rollout.applied.is_some() || rollout.renders(*object))
     });
     let targets = due.map(|(kind, object)| {
         let mut target = Target::new(kind, object);
@@ -121,7 +137,7 @@ pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         .as_str()
         .is_some_and(|options| options.contains(NO_PRUNE));
     let removed = objects(live).filter(|(_, object)| {
-        rollout.workload(*object).is_none()
+        !rollout.renders(*object)
             && (is_member(*object) || object.annotation(SYNC_OPTIONS).contains(NO_PRUNE))
     });
     let targets = removed.map(|(kind, object)| {
@@ -143,15 +159,19 @@ fn surplus<'a>(
 ) -> impl Iterator<Item = &'a dyn Object> {
     objects(live)
         .filter(move |(kind, object)| {
-            *kind == wanted && is_member(*object) && rollout.workload(*object).is_none()
+            *kind == wanted && is_member(*object) && !rollout.renders(*object)
         })
         .map(|(_, object)| object)
 }
 
-/// Returns the Services of removed brokers, which Helm no longer tracks. The step keeps those whose
-/// StatefulSet still exists.
+/// Returns the Services of removed brokers and servers, which Helm no longer tracks. Those of an
+/// undrained shard still serve its keys. The step keeps those of a broker whose StatefulSet exists.
 pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
-    let services = surplus(rollout, live, Kind::Service).filter(|service| is_from_helm(*service));
+    let undrained = undrained(rollout, live);
+    let services = surplus(rollout, live, Kind::Service).filter(|service| {
+        is_from_helm(*service)
+            && served_pod(*service).is_none_or(|(set, _)| !undrained.contains(&set))
+    });
     services
         .map(|service| Target::new(Kind::Service, service))
         .collect()

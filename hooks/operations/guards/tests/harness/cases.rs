@@ -187,6 +187,51 @@ fn no_cleanup_of_hook_objects_collects_a_server_after_a_release_of_0_2_0_is_upgr
 }
 
 #[test]
+fn the_service_of_a_server_stays_until_its_shard_is_drained() {
+    let named = |shards: usize, has_services| {
+        let Rollout {
+            desired, rendering, ..
+        } = revision(shards, 1, &json!({}));
+        let workloads = (0..shards).map(|shard| {
+            Workload::new("server", format!("r-{shard}"), 1).with_pod_services(has_services)
+        });
+        Rollout::new(desired, rendering, workloads.collect())
+    };
+    let kept = |cluster: &Cluster| -> Vec<bool> {
+        let services = cluster.live.services.iter();
+        services
+            .map(|service| service.annotation(KEEP) == "keep")
+            .collect()
+    };
+    let mut start = running(2, 1);
+    for service in &mut start.live.services {
+        service.metadata.name = Some(format!("{}-0-outside", service.name()));
+    }
+    let mut protected = run(
+        Stage::Protect,
+        &named(2, true),
+        start,
+        &["members_protected"],
+        &[],
+    );
+    assert_eq!(kept(&protected), [true, true]);
+
+    // An apply without hooks has removed the second shard from the values.
+    let smaller = named(1, true);
+    let finish = Guard::new(Stage::Finish, &smaller, &protected.live, "run");
+    assert_eq!(finish.steps(&protected.live).len(), 0);
+    protected.live.sets.pop();
+    protected.precious = protected.uids();
+    run(
+        Stage::Finish,
+        &smaller,
+        protected,
+        &["services_deleted"],
+        &["Service/r-1"],
+    );
+}
+
+#[test]
 fn argo_cd_and_the_users_own_policy_get_no_owner() {
     let rollout = revision(2, 1, &json!({}));
     let mut start = running(2, 1);

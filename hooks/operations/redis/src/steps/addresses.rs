@@ -121,6 +121,25 @@ impl<'a> AnnounceSettings<'a> {
     }
 }
 
+/// The commands that make those of `servers` that redirect by name use IP addresses instead.
+///
+/// # Errors
+/// Fails if a server did not respond.
+pub(crate) fn redirect_by_ip<'a>(
+    servers: impl Iterator<Item = &'a Server>,
+    view: View<'_>,
+) -> Result<Vec<Command>, Unanswered> {
+    let mut commands = Vec::new();
+    for server in servers {
+        if AnnounceSettings::by(server, view)?.announcement().by_name {
+            let (name, value) = (KIND.to_owned(), ADDRESSES.to_owned());
+            let request = Request::Configure { name, value };
+            commands.push(Command::redis(&server.address, request));
+        }
+    }
+    Ok(commands)
+}
+
 /// Changes the announced address of one server.
 pub(crate) struct AddressAnnounced<'a> {
     pub shards: &'a [Shard],

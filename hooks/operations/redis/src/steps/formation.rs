@@ -5,6 +5,7 @@ use midships_engine::remedy::Remedy::Rollback;
 use midships_engine::step::{Limits, Memory, Problem, Progress, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
+use super::addresses;
 use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
@@ -237,7 +238,11 @@ impl Condition for NodesForgotten<'_> {
 
     fn queries(&self, _: &Observation) -> Vec<Query> {
         let keys = members(self.leaving).map(|server| Query::redis(&server.address, Request::Keys));
-        ask_nodes(self.leaving).chain(keys).collect()
+        let announced = members(self.leaving).map(addresses::ask);
+        ask_nodes(self.leaving)
+            .chain(keys)
+            .chain(announced)
+            .collect()
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
@@ -286,6 +291,14 @@ impl Condition for NodesForgotten<'_> {
             return Ok(wait(format!(
                 "{pods} still list slots on the servers to remove"
             )));
+        }
+        if !commands.is_empty() {
+            // A server stops sending its hostname to a node that it has forgotten. That node would then redirect clients to the host `?`.
+            let switches = addresses::redirect_by_ip(members(self.leaving), view)?;
+            if !switches.is_empty() {
+                let why = "making the servers to remove redirect clients by IP address";
+                return Ok(act(switches, why.to_owned()));
+            }
         }
         let count = commands.len();
         let why = format!("removing servers from the cluster ({count} CLUSTER FORGET commands)");

@@ -215,6 +215,27 @@ fn what_servers_are_known_by_changes_while_both_ways_work() {
 }
 
 #[test]
+fn only_the_removed_servers_stop_redirecting_by_name() {
+    let named = |shards, replicas| {
+        let mut named = desired(shards, replicas);
+        named.outside = Outside::Balanced;
+        named
+    };
+    let before = named(4, 2);
+    for after in [named(3, 2), named(4, 1)] {
+        let (outcome, told, cluster) =
+            run_desired(Cluster::standing(&before), &after, Phase::Before);
+        assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
+        for server in before.servers() {
+            let stays = after.servers().any(|other| other == server);
+            let kind = cluster.setting_of(&server.pod, "cluster-preferred-endpoint-type");
+            let expected = if stays { "hostname" } else { "ip" };
+            assert_eq!(kind, Some(expected), "{}", server.pod);
+        }
+    }
+}
+
+#[test]
 fn old_servers_keep_the_ports_of_nodes_that_they_announce() {
     let before = at_nodes(30_000);
     let start = Cluster::standing(&before).without_setting("cluster-announce-hostname");

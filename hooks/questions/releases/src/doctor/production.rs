@@ -35,7 +35,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         let advice = "If all clients resolve cluster DNS names, announce names. No pod restarts.";
         found.add(
             Kind::PodIpRedirects,
-            "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6, cannot connect",
+            "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6.5, cannot connect",
             seen.set_value(advice, "shards.announceHostnames", "true"),
         );
     }

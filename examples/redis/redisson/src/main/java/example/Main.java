@@ -7,6 +7,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisException;
 import org.redisson.config.Config;
+import org.redisson.config.SslVerificationMode;
 
 /** Writes five keys per second with Redisson. The argument is standalone, sentinel or cluster. */
 public class Main {
@@ -16,7 +17,8 @@ public class Main {
     String address = scheme + getenv("REDIS_host") + ":" + getenv("REDIS_port");
     switch (topology) {
       case "cluster" -> config.useClusterServers().addNodeAddress(address);
-      case "sentinel" -> config.useSentinelServers().setMasterName(getenv("REDIS_masterName"))
+      case "sentinel" -> config.setSslVerificationMode(SslVerificationMode.CA_ONLY)
+          .useSentinelServers().setMasterName(getenv("REDIS_masterName"))
           .setSentinelUsername(getenv("REDIS_username")).setSentinelPassword(getenv("REDIS_password"))
           .addSentinelAddress((scheme + getenv("REDIS_sentinels").replace(",", "," + scheme)).split(","));
       default -> config.useSingleServer().setAddress(address);
