@@ -5,7 +5,7 @@ use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::{Refusal, nodes};
 use midships_engine::journal::Journal;
 use midships_engine::step::Problem;
-use midships_engine::world::Stored;
+use midships_engine::world::StoredJournal;
 
 /// The prefix of the names of the operations that perform rolling restarts.
 pub const RESTARTS: &str = "restart_";
@@ -15,7 +15,7 @@ pub const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
 /// Returns an error if the journal has an unfinished operation, because that operation may depend
 /// on which pods are masters. Operations whose names start with `own` are ignored.
 #[must_use]
-pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
+pub fn open_plan(journal: &StoredJournal, own: Option<&str>) -> Option<Problem> {
     let journal = match Journal::verify(journal) {
         Ok(journal) => journal,
         Err(error) => {

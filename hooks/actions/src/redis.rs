@@ -17,7 +17,7 @@ use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
 use midships_client_redis::connection::add;
 use midships_client_redis::{CallError, Connection};
-use midships_questions_redis::clients::{Connected, ConnectionKind, tabulate};
+use midships_questions_redis::clients::{ClientConnection, ConnectionKind, tabulate};
 use redis::{Pipeline, Value};
 use serde::Serialize;
 use serde_json::json;
@@ -55,7 +55,7 @@ pub struct Selector {
 }
 
 impl Selector {
-    fn matches(&self, client: &Connected) -> bool {
+    fn matches(&self, client: &ClientConnection) -> bool {
         let is_at = |address: &String| {
             *address == client.address
                 || ip(client).is_some_and(|ip| address.trim_matches(['[', ']']).parse() == Ok(ip))
@@ -66,7 +66,7 @@ impl Selector {
     }
 }
 
-fn ip(client: &Connected) -> Option<IpAddr> {
+fn ip(client: &ClientConnection) -> Option<IpAddr> {
     let (host, _) = client.address.rsplit_once(':')?;
     Some(
         host.trim_matches(['[', ']'])
@@ -123,7 +123,7 @@ impl Protection {
         own
     }
 
-    fn reason_to_skip(&self, client: &Connected) -> Option<&'static str> {
+    fn reason_to_skip(&self, client: &ClientConnection) -> Option<&'static str> {
         if matches!(
             client.kind,
             ConnectionKind::Replica | ConnectionKind::Master
@@ -144,7 +144,7 @@ impl Protection {
     /// Whether the release itself may have paused the server. A terminating master pauses writes so
     /// that its switchover loses none, and a backup Job pauses them so that the shards are
     /// consistent.
-    fn may_have_paused(&self, server: &str, clients: &[Connected]) -> bool {
+    fn may_have_paused(&self, server: &str, clients: &[ClientConnection]) -> bool {
         server
             .split(':')
             .next()
@@ -312,7 +312,10 @@ async fn is_paused(mut connection: Connection) -> bool {
     !matches!(response.await, Ok(Ok(_)))
 }
 
-async fn clients(server: &str, connection: &mut Connection) -> Result<Vec<Connected>, CallError> {
+async fn clients(
+    server: &str,
+    connection: &mut Connection,
+) -> Result<Vec<ClientConnection>, CallError> {
     let own = match connection.ask(&["CLIENT", "ID"]).await? {
         Value::Int(id) => id,
         _ => 0,

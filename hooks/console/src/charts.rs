@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
-use midships_generate::{Answer, Changes, Finding};
+use midships_generate::{ChangePreview, Changes, Finding};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -105,15 +105,15 @@ pub async fn changes(
     };
     let answer = tokio::task::spawn_blocking(asked).await;
     match answer.map_err(Problem::bug)?.map_err(Problem::bug)? {
-        Answer::Changes(changes) => Ok(Json(Preview {
+        ChangePreview::Changes(changes) => Ok(Json(Preview {
             changes: Some(changes),
             findings: Vec::new(),
         })),
-        Answer::Refused(midships_generate::Side::New, findings) => Ok(Json(Preview {
+        ChangePreview::Refused(midships_generate::Side::New, findings) => Ok(Json(Preview {
             changes: None,
             findings: findings.iter().map(Wrong::from).collect(),
         })),
-        Answer::Refused(midships_generate::Side::Old, findings) => {
+        ChangePreview::Refused(midships_generate::Side::Old, findings) => {
             let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
             let why = format!("old: the current values are invalid: {}", told.join("; "));
             Err(Problem::malformed(why))

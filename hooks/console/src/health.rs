@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use midships_questions_releases::doctor::{Diagnosis, examine};
 use midships_questions_releases::inventory::{self, Inventory};
-use midships_questions_releases::summaries::{Check, Summaries, summarize};
+use midships_questions_releases::summaries::{ServerCheck, Summaries, summarize};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -39,7 +39,11 @@ pub(crate) async fn releases(
         QueryParameters(Where { namespace }),
     )
     .await?;
-    let check = if check { Check::IfFast } else { Check::Never };
+    let check = if check {
+        ServerCheck::IfFast
+    } else {
+        ServerCheck::Never
+    };
     on_own_thread(move || async move {
         Json(summarize(&shared.cluster().asked_by(&caller), listed, check).await)
     })

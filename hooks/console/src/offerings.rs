@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use midships_generate::{Finding, Icon, Offering, OfferingError, Reading, icon_of};
+use midships_generate::{Finding, Icon, Offering, OfferingError, OfferingReadResult, icon_of};
 use snafu::{ResultExt, Snafu};
 
 use crate::mounted;
@@ -43,8 +43,8 @@ pub fn read(directory: &Path) -> Result<Vec<Offering>, Error> {
     let offerings = texts.into_iter().map(|(name, text)| {
         let read = parse(&text, directory);
         match read.context(BugSnafu { name: &name })? {
-            Reading::Offering(offering) => Ok(*offering),
-            Reading::Refused(findings) => {
+            OfferingReadResult::Offering(offering) => Ok(*offering),
+            OfferingReadResult::Refused(findings) => {
                 let told: Vec<String> = findings.iter().map(Finding::to_string).collect();
                 let findings = told.join("; ");
                 RefusedSnafu { name, findings }.fail()
@@ -63,15 +63,15 @@ pub fn read_file(path: &Path) -> Result<Offering, String> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| format!("unable to read `{name}`: {error}"))?;
     match parse(&text, path.parent().unwrap_or(path)).map_err(|error| error.to_string())? {
-        Reading::Offering(offering) => Ok(*offering),
-        Reading::Refused(findings) => {
+        OfferingReadResult::Offering(offering) => Ok(*offering),
+        OfferingReadResult::Refused(findings) => {
             let errors = midships_generate::render(&findings, &text, &name, false);
             Err(format!("invalid offering file\n{errors}"))
         }
     }
 }
 
-fn parse(text: &str, directory: &Path) -> Result<Reading, OfferingError> {
+fn parse(text: &str, directory: &Path) -> Result<OfferingReadResult, OfferingError> {
     let icon = icon_of(text).and_then(|name| {
         let bytes = std::fs::read(directory.join(&name)).ok()?;
         Some(Icon { name, bytes })

@@ -14,7 +14,7 @@ use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
 use midships_engine::journal::{Journal, hexadecimal};
 use midships_engine::step::Step;
-use midships_engine::world::Stored;
+use midships_engine::world::StoredJournal;
 use midships_model::desired::Desired;
 use midships_model::redis::cluster_standby::{Record, Stream};
 use midships_model::{
@@ -77,7 +77,7 @@ fn assert_preserved(stored: &Value, opened: &Value, path: &str) {
 fn assert_journals_open<S: Step>(directory: &str) {
     for path in fixtures(directory) {
         let name = path.display().to_string();
-        let stored = Stored {
+        let stored = StoredJournal {
             version: "1".to_owned(),
             data: read(&path),
         };
@@ -209,7 +209,7 @@ fn released_copy_journals_open() {
 #[test]
 fn released_task_checkpoints_survive() {
     let data = read(Path::new("tests/released/2b5d7e4/journals/tasks.json"));
-    let stored = Stored {
+    let stored = StoredJournal {
         version: "1".to_owned(),
         data,
     };

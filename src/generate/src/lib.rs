@@ -85,7 +85,9 @@ pub use lint::{LintError, lint};
 pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
 pub use midships_model::risk::{Risk, RiskKind};
-pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
+pub use midships_model::rules::{
+    Finding, Place, Related, RelatedLocation, Release, Severity, SourceSpan, Suggestion,
+};
 /// The former name of [`OfferingReadResult`].
 pub use offering::OfferingReadResult as Reading;
 pub use offering::{

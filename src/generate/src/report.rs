@@ -1,7 +1,7 @@
 //! Formats findings as compiler-style diagnostics, or as JSON.
 
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Patch, Renderer, Snippet};
-use midships_model::rules::{Finding, Place, Severity};
+use midships_model::rules::{Finding, Severity, SourceSpan};
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::Serialize;
 use serde_json::Value;
@@ -82,7 +82,7 @@ fn groups<'a>(finding: &'a Finding, text: &'a str, file: &'a str) -> Vec<Group<'
         }
         return vec![group];
     };
-    let Place { start, end, .. } = suggestion.place;
+    let SourceSpan { start, end, .. } = suggestion.place;
     let patch = Patch::new(start..end, suggestion.text.as_str());
     let fix = Level::HELP
         .secondary_title(finding.hint.as_str())
@@ -207,7 +207,7 @@ impl<'a> Report<'a> {
 }
 
 impl Range {
-    fn of(place: Option<Place>) -> Self {
+    fn of(place: Option<SourceSpan>) -> Self {
         Self {
             line: place.map(|place| place.line),
             column: place.map(|place| place.column),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_generate::{Offering, Portal, PortalForm, Reading, charts, validate};
+use midships_generate::{Offering, OfferingReadResult, Portal, PortalForm, charts, validate};
 
 const PORTALS: [Portal; 4] = [
     Portal::OpenShift,
@@ -17,8 +17,8 @@ fn offering(chart: &str, rest: &str) -> Offering {
         "chart: {chart}\nname: plan\nversion: 1.0.0\ntitle: Plan\ndescription: A plan.\n{rest}"
     );
     match Offering::read(&text, None, &[]).unwrap() {
-        Reading::Offering(offering) => *offering,
-        Reading::Refused(findings) => panic!("{findings:#?}"),
+        OfferingReadResult::Offering(offering) => *offering,
+        OfferingReadResult::Refused(findings) => panic!("{findings:#?}"),
     }
 }
 

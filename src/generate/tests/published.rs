@@ -2,7 +2,7 @@
 
 #![cfg(test)]
 
-use midships_generate::{Chart, DocsUrl, Offering, Reading, published_charts};
+use midships_generate::{Chart, DocsUrl, Offering, OfferingReadResult, published_charts};
 use midships_model::{rabbitmq, redis};
 
 const DOCS: &str = "https://git.test/midships/docs";
@@ -76,8 +76,8 @@ fn an_offering_gets_the_hosted_runbook_unless_it_sets_its_own() {
             "{{chart: redis, name: cache, version: 1.0.0, title: A, description: B, {rest}}}"
         );
         let offering = match Offering::read_with_docs(&file, None, &[], Some(&docs)).unwrap() {
-            Reading::Offering(offering) => offering,
-            Reading::Refused(findings) => panic!("{findings:?}"),
+            OfferingReadResult::Offering(offering) => offering,
+            OfferingReadResult::Refused(findings) => panic!("{findings:?}"),
         };
         let values = offering.complete(offering.description().defaults());
         assert_eq!(values["alerts"]["runbookUrl"], expected, "{rest}");

@@ -35,7 +35,7 @@ fn protection() -> Protection {
     }))
 }
 
-fn ids(is_wanted: impl Fn(&Connected) -> bool) -> Vec<u64> {
+fn ids(is_wanted: impl Fn(&ClientConnection) -> bool) -> Vec<u64> {
     let clients = tabulate("server", CLIENTS, 0).into_iter();
     clients
         .filter(is_wanted)

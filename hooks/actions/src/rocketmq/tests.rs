@@ -15,7 +15,7 @@ use midships_engine::step::Problem;
 use midships_questions_rocketmq::Scope;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
 use midships_questions_rocketmq::masters::Brokers;
-use midships_questions_rocketmq::search::{Consumption, Found, Messages, Search};
+use midships_questions_rocketmq::search::{Consumption, FoundMessage, Messages, Search};
 
 use super::destination::ConsumerType;
 use super::resend::{JobControl, Resend, ResendCheckpoint};
@@ -124,7 +124,7 @@ impl Broker {
         }
     }
 
-    fn find(&self, id: Option<&str>, key: Option<&str>) -> Vec<Found> {
+    fn find(&self, id: Option<&str>, key: Option<&str>) -> Vec<FoundMessage> {
         let mut search = Search::default();
         (search.id, search.key) = (id.map(str::to_owned), key.map(str::to_owned));
         search.limit = 50;

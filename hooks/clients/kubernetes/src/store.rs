@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::jiff::{Timestamp, Unit};
-use midships_engine::world::{LeaseRecord, StoreFault, Stored};
+use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 
 use crate::client::Client;
 use crate::error::{Error, Result};
@@ -70,7 +70,7 @@ impl CachedConfigMap {
         format!("ConfigMap {}", self.name)
     }
 
-    async fn read(&mut self, client: &Client) -> Result<Stored, StoreFault> {
+    async fn read(&mut self, client: &Client) -> Result<StoredJournal, StoreFault> {
         let read: core::ConfigMap = client
             .resources()
             .get(&self.name)
@@ -87,7 +87,7 @@ impl CachedConfigMap {
         client: &Client,
         version: &str,
         data: impl FnOnce(&ConfigMapData) -> Result<ConfigMapData>,
-    ) -> Result<Stored, StoreFault> {
+    ) -> Result<StoredJournal, StoreFault> {
         if self
             .seen
             .as_ref()
@@ -174,9 +174,9 @@ impl Store {
     /// # Errors
     /// [`StoreFault::Missing`] if the ConfigMap does not exist. Other faults depend on the API's
     /// response.
-    pub async fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    pub async fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         let whole = self.journal.read(&self.client).await?;
-        Ok(Stored {
+        Ok(StoredJournal {
             data: section_of(whole.data, self.section),
             ..whole
         })
@@ -187,7 +187,7 @@ impl Store {
     /// # Errors
     /// [`StoreFault::Conflict`] if the version has changed. Other faults depend on the API's
     /// response.
-    pub async fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    pub async fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         let written = self
             .journal
             .replace(&self.client, &journal.version, |whole| {
@@ -298,15 +298,15 @@ fn with_section(whole: &ConfigMapData, prefix: &str, section: &ConfigMapData) ->
     next
 }
 
-fn stored(object: &core::ConfigMap) -> Stored {
-    Stored {
+fn stored(object: &core::ConfigMap) -> StoredJournal {
+    StoredJournal {
         version: object.metadata.resource_version.clone().unwrap_or_default(),
         data: object.data.clone().unwrap_or_default(),
     }
 }
 
 /// Parses the stored lease into the engine's record.
-fn record(name: &str, stored: &Stored) -> Result<LeaseRecord> {
+fn record(name: &str, stored: &StoredJournal) -> Result<LeaseRecord> {
     Ok(LeaseRecord {
         version: stored.version.clone(),
         holder: stored
@@ -384,12 +384,12 @@ mod tests {
 
     fn read(data: ConfigMapData) -> Result<LeaseRecord> {
         let version = "7".to_owned();
-        record("a-operations", &Stored { version, data })
+        record("a-operations", &StoredJournal { version, data })
     }
 
     #[test]
     fn a_section_is_invisible_to_the_main_journal_and_survives_its_writes() {
-        use midships_engine::journal::{Journal, Note};
+        use midships_engine::journal::{Journal, ProgressNote};
 
         let section = ConfigMapData::from([("plan".to_owned(), "of a later version".to_owned())]);
         let data = with_section(
@@ -397,13 +397,13 @@ mod tests {
             "guards.",
             &section,
         );
-        let main = Journal::verify(&Stored {
+        let main = Journal::verify(&StoredJournal {
             version: String::new(),
             data,
         })
         .unwrap();
         assert_eq!(main.open(), None);
-        let note = Note {
+        let note = ProgressNote {
             step: String::new(),
             undoing: false,
             why: String::new(),

@@ -12,7 +12,7 @@ use midships_backup::retention::Retention;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
-use midships_engine::world::Stored;
+use midships_engine::world::StoredJournal;
 use midships_model::backup as values;
 use midships_model::redis::cluster_standby;
 use midships_model::redis::replication::Role;
@@ -49,8 +49,12 @@ pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
     let (settings, access) = (ReleaseSettings::read(path)?, &arguments.place.access);
     if arguments.before_restore {
         return succeeded(TASK.run_detached(&|control| {
-            let request =
-                BackupRequest::of_release(&settings, access, &Stored::default(), BEFORE_RESTORE)?;
+            let request = BackupRequest::of_release(
+                &settings,
+                access,
+                &StoredJournal::default(),
+                BEFORE_RESTORE,
+            )?;
             // Retention could delete the backup that is about to be restored.
             BackupRequest {
                 retention: None,
@@ -184,7 +188,7 @@ impl BackupRequest {
     fn of_release(
         settings: &ReleaseSettings,
         access: &SecretMounts,
-        journal: &Stored,
+        journal: &StoredJournal,
         trigger: &'static str,
     ) -> Result<Self, Problem> {
         let backup = settings.backup()?;

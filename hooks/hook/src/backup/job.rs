@@ -7,11 +7,11 @@ use std::time::Duration;
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::store::Store;
 use midships_client_kubernetes::{self as kubernetes, Answer, Claim, Client, Query};
-use midships_engine::journal::{Ending, FORMAT, Journal, Plan, PlannedStep};
+use midships_engine::journal::{FORMAT, Journal, Plan, PlanOutcome, PlannedStep};
 use midships_engine::report::Outcome;
 use midships_engine::step::{Limits, Moment, Problem};
 use midships_engine::task::{Control, Task, Work};
-use midships_engine::world::{Interrupted, Stored, World};
+use midships_engine::world::{Interrupted, StoredJournal, World};
 use midships_model::redis::backup::ClusterBackup;
 use midships_model::{backup as values, redis, redis_cluster, redis_sentinel};
 use serde::de::DeserializeOwned;
@@ -148,13 +148,13 @@ impl ReleaseHandle {
     }
 
     /// The ConfigMap `FULLNAME-SUFFIX`.
-    pub fn config_map(&self, suffix: &str) -> Result<Option<Stored>, Problem> {
+    pub fn config_map(&self, suffix: &str) -> Result<Option<StoredJournal>, Problem> {
         let query = Query::ConfigMap {
             name: format!("{}-{suffix}", self.full_name),
         };
         Ok(
             match self.request(async |client| client.ask(&query).await)? {
-                Answer::ConfigMap(Some(map)) => Some(Stored {
+                Answer::ConfigMap(Some(map)) => Some(StoredJournal {
                     version: map.version,
                     data: map.data,
                 }),
@@ -192,7 +192,7 @@ impl ReleaseHandle {
     }
 
     /// The journal; empty if there is none.
-    pub fn journal(&self) -> Result<Stored, Problem> {
+    pub fn journal(&self) -> Result<StoredJournal, Problem> {
         Ok(self.config_map("journal")?.unwrap_or_default())
     }
 
@@ -240,7 +240,7 @@ impl ReleaseHandle {
                 .map_err(|fault| format!("{fault:?}"))?;
             let next = Journal::verify(&stored)
                 .and_then(|journal| journal.with_plan(plan.clone()))
-                .and_then(|journal| journal.closed(0, Clock::start().now(), Ending::Done))
+                .and_then(|journal| journal.closed(0, Clock::start().now(), PlanOutcome::Done))
                 .map_err(|error| error.to_string())?;
             store
                 .write_journal(next.stored())

@@ -6,7 +6,7 @@ use indicatif::HumanBytes;
 use midships_answers::Column::{Number, Text};
 use midships_answers::{or_nothing, table};
 use midships_backup::source::Source;
-use midships_backup_redis::key_report::{Group, Large, Report};
+use midships_backup_redis::key_report::{Group, LargeKey, Report};
 use serde_json::json;
 
 use super::arguments::KeysArguments;
@@ -95,7 +95,7 @@ fn text(report: &Report) -> String {
             &rows,
         )
     };
-    let row = |key: &Large| {
+    let row = |key: &LargeKey| {
         [
             key.kind.to_owned(),
             size(key.memory_bytes),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::Servers;
-use midships_backup_redis::live::{Activity, Live};
+use midships_backup_redis::live::{self, Activity};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis_restore::LiveSource;
@@ -25,7 +25,7 @@ pub fn address(values: &LiveSource) -> String {
 pub struct LiveCopy<'a> {
     control: &'a Control,
     values: &'a LiveSource,
-    servers: Live,
+    servers: live::LiveSource,
     /// The source's write counters before the snapshot.
     pub activity: Activity,
 }
@@ -38,7 +38,7 @@ impl<'a> LiveCopy<'a> {
     ) -> Result<Self, Problem> {
         let client = source::client("liveSource", &values.authentication)?;
         admission::wait(&[address(values)]);
-        let servers = Live::discover(control, client, &address(values), target).map_err(|Problem { object, why, .. }| Problem::new(
+        let servers = live::LiveSource::discover(control, client, &address(values), target).map_err(|Problem { object, why, .. }| Problem::new(
             "liveSource", format!("{object}: {why}"),
             "check its host, port, authentication and tlsSecretName, and that the Job can reach every master"))?;
         Ok(Self {

@@ -181,7 +181,8 @@ pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
         settings.set_write_once(arguments.write_once);
         settings
     };
-    let brokers: Option<Box<dyn messages::Site>> = match (&values, arguments.group_size) {
+    let brokers: Option<Box<dyn messages::BrokerDiscovery>> = match (&values, arguments.group_size)
+    {
         (Some(values), _) if !values.is_redis() => Some(Box::new(ReleaseBrokers::follow(
             values,
             &arguments.place.access,

@@ -6,7 +6,7 @@ use midships_backup_redis::restore::{KEEP_DATA, Overwrite};
 use midships_engine::journal::{Record, hash};
 use midships_engine::step::Problem;
 use midships_engine::task::Task;
-use midships_engine::world::Stored;
+use midships_engine::world::StoredJournal;
 use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
 use serde_json::json;
@@ -31,12 +31,12 @@ pub const ON_DEMAND: Task = Task {
     ..AT_INSTALL
 };
 
-fn checkpoint(journal: &Stored, task: &Task) -> Checkpoint {
+fn checkpoint(journal: &StoredJournal, task: &Task) -> Checkpoint {
     Record::checkpoint(journal, task.name).unwrap_or_default()
 }
 
 /// Whether the release still waits for its restore at install time.
-pub fn is_pending(settings: &ReleaseSettings, journal: &Stored) -> Result<bool, Problem> {
+pub fn is_pending(settings: &ReleaseSettings, journal: &StoredJournal) -> Result<bool, Problem> {
     let is_restored = [AT_INSTALL, ON_DEMAND]
         .iter()
         .any(|task| checkpoint(journal, task).result.is_some());
@@ -44,12 +44,12 @@ pub fn is_pending(settings: &ReleaseSettings, journal: &Stored) -> Result<bool, 
 }
 
 /// Whether a `redis-restore` release or `backup restore` has begun to write and has not finished.
-pub fn is_interrupted(journal: &Stored) -> bool {
+pub fn is_interrupted(journal: &StoredJournal) -> bool {
     checkpoint(journal, &ON_DEMAND).is_unfinished()
 }
 
 /// The backups that interrupted restores need in order to resume.
-pub fn backups_in_use(journal: &Stored) -> Vec<String> {
+pub fn backups_in_use(journal: &StoredJournal) -> Vec<String> {
     let checkpoints = [AT_INSTALL, ON_DEMAND].map(|task| checkpoint(journal, &task));
     checkpoints
         .into_iter()

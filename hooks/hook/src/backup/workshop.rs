@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use midships_backup_redis::continuous::replay::{Choices, Workshop};
+use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions};
 use midships_backup_redis::drill::Release;
 use midships_backup_redis::sandbox;
 use midships_engine::step::Problem;
@@ -48,7 +48,7 @@ pub fn serve_sandbox() -> Result<(), Failure> {
     served?.map_err(|error| Failure::Crash(format!("{SOCKET}: {error}")))
 }
 
-/// Owns the paths and the configuration that a [`Workshop`] borrows to start temporary servers.
+/// Owns the paths and the configuration that a [`ReplayEnvironment`] borrows to start temporary servers.
 pub struct TemporaryServerSetup {
     program: PathBuf,
     scratch: PathBuf,
@@ -78,19 +78,19 @@ impl TemporaryServerSetup {
     }
 
     /// Returns the replay options. A Job uses the sandbox container if its chart provides one.
-    pub fn choices(&self) -> Choices<'static> {
-        let mut choices = Choices::default();
+    pub fn choices(&self) -> ReplayOptions<'static> {
+        let mut choices = ReplayOptions::default();
         choices.sandbox =
             (self.release.is_some() && Path::new(SANDBOX).exists()).then_some(Path::new(SOCKET));
         choices
     }
 
-    pub fn workshop(&self) -> Workshop<'_> {
+    pub fn workshop(&self) -> ReplayEnvironment<'_> {
         let release = self
             .release
             .as_ref()
             .map(|(configuration, shards)| Release::new(configuration, *shards));
-        Workshop {
+        ReplayEnvironment {
             program: &self.program,
             scratch: &self.scratch,
             release,

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use clap::Args;
 use futures::{StreamExt, stream};
 use midships_actions::probe;
-use midships_answers::{Column, Problem, Told, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, table, with_problems};
 use midships_client_kubernetes::Client;
 use midships_model::desired::Desired;
 use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
@@ -97,7 +97,7 @@ struct DiagnosisWithSites<T> {
     hint: &'static str,
 }
 
-impl<T: Told> Told for DiagnosisWithSites<T> {
+impl<T: QueryResult> QueryResult for DiagnosisWithSites<T> {
     fn text(&self) -> String {
         format!(
             "{}\n{}{}",
@@ -112,7 +112,7 @@ impl<T: Told> Told for DiagnosisWithSites<T> {
     }
 }
 
-impl Told for ClusterReleases<Diagnosis> {
+impl QueryResult for ClusterReleases<Diagnosis> {
     fn text(&self) -> String {
         let text = table(COLUMNS.map(Column::Text), &rows(self)) + &explanations("", self);
         with_problems(text, &self.problems)

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use futures::future::join_all;
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_model::model::release_reference;
 use midships_questions_releases::operations::{Counted, Operations};
 use midships_questions_releases::releases::Unknown;
-use midships_questions_releases::summaries::{Check, Summary, summarize};
+use midships_questions_releases::summaries::{ServerCheck, Summary, summarize};
 use midships_questions_releases::{self as questions, Place, releases};
 use serde::Serialize;
 
@@ -122,7 +122,7 @@ fn release_rows(found: &ClusterReleases<Summary>) -> Vec<[String; 7]> {
     rows.collect()
 }
 
-impl Told for ClusterReleases<Summary> {
+impl QueryResult for ClusterReleases<Summary> {
     fn text(&self) -> String {
         with_problems(
             table(RELEASE_COLUMNS.map(Column::Text), &release_rows(self)),
@@ -142,9 +142,9 @@ pub(super) fn problem(Unknown { part, why }: Unknown) -> Problem {
 /// Lists the releases of a namespace, or of all.
 pub fn list(arguments: &ListArguments, contexts: &[String]) -> Exit {
     let check = match (arguments.check, arguments.quick) {
-        (true, _) => Check::Always,
-        (_, true) => Check::Never,
-        _ => Check::IfFast,
+        (true, _) => ServerCheck::Always,
+        (_, true) => ServerCheck::Never,
+        _ => ServerCheck::IfFast,
     };
     let query = async |context: Option<&str>| {
         let (member, listed) = found(&arguments.releases, context).await?;
@@ -171,7 +171,7 @@ fn report<R: Serialize + Send>(
     table: impl Fn(&[ContextResponse<ClusterReleases<R>>]) -> String,
 ) -> Exit
 where
-    ClusterReleases<R>: Told,
+    ClusterReleases<R>: QueryResult,
 {
     match contexts::select(named, whole.all_contexts) {
         Err(why) => contexts::unusable(&why),
@@ -240,7 +240,7 @@ fn operation_rows(found: &ClusterReleases<ReleaseOperations>) -> Vec<[String; 6]
         .collect()
 }
 
-impl Told for ClusterReleases<ReleaseOperations> {
+impl QueryResult for ClusterReleases<ReleaseOperations> {
     fn text(&self) -> String {
         with_problems(
             table(OPERATION_COLUMNS.map(Column::Text), &operation_rows(self)),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use midships_engine::journal::{Ending, Finished, Journal, Note, Open};
+use midships_engine::journal::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
 use midships_engine::step::{Moment, Problem, Progress};
 use tokio::time::{Instant, sleep};
 
@@ -84,11 +84,11 @@ async fn follow(arguments: &WatchArguments) -> Result<Exit, Box<dyn std::error::
     Ok(exit)
 }
 
-fn exit_for(ending: Ending) -> Exit {
+fn exit_for(ending: PlanOutcome) -> Exit {
     match ending {
-        Ending::Done => Exit::Done,
-        Ending::Unwound => Exit::Unwound,
-        Ending::Superseded => Exit::Superseded,
+        PlanOutcome::Done => Exit::Done,
+        PlanOutcome::Unwound => Exit::Unwound,
+        PlanOutcome::Superseded => Exit::Superseded,
     }
 }
 
@@ -103,7 +103,10 @@ struct WatchedJournal {
 
 impl WatchedJournal {
     /// Returns the plans that have finished since the last poll. The first call returns none.
-    fn newly_finished<'a>(&mut self, journal: &'a Journal) -> impl Iterator<Item = &'a Finished> {
+    fn newly_finished<'a>(
+        &mut self,
+        journal: &'a Journal,
+    ) -> impl Iterator<Item = &'a FinishedPlan> {
         let last = journal.history().last().map_or(0, |last| last.ended);
         let told = self.told.replace(last).unwrap_or(last);
         let history = journal.history().iter();
@@ -141,7 +144,7 @@ impl ProgressDisplay {
         }
     }
 
-    fn show(&mut self, open: &Open, note: Option<Note>) {
+    fn show(&mut self, open: &OpenPlan, note: Option<ProgressNote>) {
         let (text, progress, moment) = describe_progress(open, note);
         let is_new = text != self.last.0;
         if let Some(bar) = &self.bar {
@@ -170,7 +173,7 @@ impl ProgressDisplay {
 
 /// Returns the current activity, its progress and the time of that report. If the runner reports no
 /// progress, the finished steps are counted.
-fn describe_progress(open: &Open, note: Option<Note>) -> (String, Progress, Moment) {
+fn describe_progress(open: &OpenPlan, note: Option<ProgressNote>) -> (String, Progress, Moment) {
     let total = open.plan.steps.len();
     let steps = Progress {
         done: (0..total)

@@ -7,7 +7,7 @@ use std::future::Future;
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::deleted_files;
 use midships_client_kubernetes::{self as kubernetes, Client};
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem, Unanswered};
 use midships_engine::world::CommandFault;
 
@@ -91,7 +91,7 @@ pub struct PhaseOperations<S> {
     /// The lossless repairs that self-healing runs. Each plans nothing on a healthy release.
     pub repairs: Operations<S>,
     /// Whether the operations are planned in turn, or all before the first one runs.
-    pub surveys: Surveys,
+    pub surveys: PlanningTime,
 }
 
 /// An error from a call to a server, which can be converted to the engine's fault types.

@@ -1,10 +1,10 @@
 //! Runs the operations of one phase and turns their outcome into the Job's result.
 
 use midships_engine::journal::Journal;
-use midships_engine::repair::{self, Healing};
+use midships_engine::repair::{self, HealingOutcome};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::step::{Planning, Step};
+use midships_engine::step::{PlanningOutcome, Step};
 use midships_engine::world::{Interrupted, Priority, World};
 
 use super::adapter::{Adapter, Operations, PhaseOperations};
@@ -166,9 +166,9 @@ impl<'a> PhaseExecution<'a> {
         }
         let repairs: Vec<_> = repairs.iter().map(AsRef::as_ref).collect();
         match repair::heal(world, &repairs, identity)? {
-            Healing::Ran(outcome) => return Ok(outcome),
-            Healing::Healthy => self.log("self-healing: nothing to repair"),
-            Healing::Skipped(why) => self.log(&format!("self-healing skipped: {why}")),
+            HealingOutcome::Ran(outcome) => return Ok(outcome),
+            HealingOutcome::Healthy => self.log("self-healing: nothing to repair"),
+            HealingOutcome::Skipped(why) => self.log(&format!("self-healing skipped: {why}")),
         }
         Ok(Outcome::Done { changed: false })
     }
@@ -189,12 +189,14 @@ where
 {
     for operation in operations {
         match runner::plan_only(world, operation.as_ref())?.planning {
-            Planning::Refused(problem)
-            | Planning::Wait {
+            PlanningOutcome::Refused(problem)
+            | PlanningOutcome::Wait {
                 otherwise: problem, ..
             } => return Ok(Some(Outcome::Refused(problem))),
-            Planning::Steps(steps) if !steps.is_empty() => return Ok(None),
-            Planning::Steps(_) | Planning::Nothing { .. } | Planning::Absent { .. } => {}
+            PlanningOutcome::Steps(steps) if !steps.is_empty() => return Ok(None),
+            PlanningOutcome::Steps(_)
+            | PlanningOutcome::Nothing { .. }
+            | PlanningOutcome::Absent { .. } => {}
         }
     }
     Ok(Some(Outcome::Done { changed: false }))

@@ -1,7 +1,7 @@
 //! Prints the plans of a release's operations.
 
 use midships_engine::runner;
-use midships_engine::step::{Operation, Planning, Step};
+use midships_engine::step::{Operation, PlanningOutcome, Step};
 use midships_engine::world::{Interrupted, World};
 
 use super::adapter::Adapter;
@@ -44,7 +44,7 @@ where
         let mut planning = runner::plan_once(world, operation.as_ref())?;
         // Planning can discover servers, such as a transfer's brokers, whose network policies do
         // not admit this pod yet.
-        while matches!(planning, Planning::Wait { .. }) && world.elapsed() < patience {
+        while matches!(planning, PlanningOutcome::Wait { .. }) && world.elapsed() < patience {
             world.pause(operation.limits().poll_milliseconds)?;
             planning = runner::plan_once(world, operation.as_ref())?;
         }
@@ -53,19 +53,23 @@ where
             "{name} ({phase}): {}",
             describe_planning(&planning)
         ));
-        if matches!(planning, Planning::Refused(_)) {
+        if matches!(planning, PlanningOutcome::Refused(_)) {
             exit = Exit::Refused;
         }
     }
     Ok(exit)
 }
 
-fn describe_planning<S: Step>(planning: &Planning<S>) -> String {
+fn describe_planning<S: Step>(planning: &PlanningOutcome<S>) -> String {
     match planning {
-        Planning::Nothing { why } | Planning::Absent { why } => format!("nothing to do: {why}"),
-        Planning::Wait { why, .. } => format!("would wait before planning: {why}"),
-        Planning::Refused(problem) => format!("would be refused: {}", format_problem(problem)),
-        Planning::Steps(steps) => {
+        PlanningOutcome::Nothing { why } | PlanningOutcome::Absent { why } => {
+            format!("nothing to do: {why}")
+        }
+        PlanningOutcome::Wait { why, .. } => format!("would wait before planning: {why}"),
+        PlanningOutcome::Refused(problem) => {
+            format!("would be refused: {}", format_problem(problem))
+        }
+        PlanningOutcome::Steps(steps) => {
             let lines = steps.iter().enumerate().map(|(index, step)| {
                 let undoable = if step.undoable() {
                     ""

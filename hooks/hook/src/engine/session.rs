@@ -1,7 +1,7 @@
 //! A connection to a release that hides its family's step and query types from `run` and `plan`.
 
 use midships_engine::runner;
-use midships_engine::step::{Planning, Problem, Step};
+use midships_engine::step::{PlanningOutcome, Problem, Step};
 
 use super::adapter::{Adapter, PhaseOperations};
 use super::execution::PhaseExecution;
@@ -51,7 +51,7 @@ where
                 .ok()?
                 .planning
             {
-                Planning::Refused(problem) => Some(problem),
+                PlanningOutcome::Refused(problem) => Some(problem),
                 _ => None,
             }
         })

@@ -11,7 +11,7 @@ use midships_client_kubernetes::{Client, Store, TIMEOUT};
 use midships_engine::report::Report;
 use midships_engine::step::{Moment, Problem, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
 };
 
 use super::adapter::{Adapter, PodRemoval};
@@ -287,11 +287,11 @@ impl<F: Adapter> World for RealWorld<F> {
         result
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         self.run_to_completion(async |store| store.read_journal().await)
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.run_to_completion(async |store| store.write_journal(journal).await)
     }
 

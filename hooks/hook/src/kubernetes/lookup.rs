@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::world::{LeaseRecord, StoreFault, Stored};
+use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 use midships_questions_releases::access::Access;
 use midships_questions_releases::details::TRANSFER;
 use midships_questions_releases::{Api, Place, Refusal, families};
@@ -78,7 +78,10 @@ pub fn without_manual_transfers(found: &[String]) -> Vec<String> {
 /// # Errors
 ///
 /// The error names the object that cannot be read, and the cause.
-pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseRecord), String> {
+pub async fn read(
+    client: &Client,
+    full_name: &str,
+) -> Result<(StoredJournal, LeaseRecord), String> {
     let mut store = Store::new(client.clone(), full_name);
     let journal = store.read_journal().await;
     let journal = journal.map_err(|fault| unread("journal", &fault))?;

@@ -1,6 +1,6 @@
 //! Prints the response to a query, and derives its exit code.
 
-use midships_answers::Told;
+use midships_answers::QueryResult;
 use midships_engine::step::Problem;
 use serde::Serialize;
 
@@ -16,7 +16,7 @@ pub fn unusable(option: &str, problem: &Problem) -> Exit {
 }
 
 /// Prints a response as text or JSON, and returns its exit code.
-pub fn print(told: &(impl Told + Serialize), output: OutputFormat) -> Exit {
+pub fn print(told: &(impl QueryResult + Serialize), output: OutputFormat) -> Exit {
     match output {
         OutputFormat::Text => log::say(told.text().trim_end()),
         OutputFormat::Json => match serde_json::to_string_pretty(told) {
@@ -31,7 +31,7 @@ pub fn print(told: &(impl Told + Serialize), output: OutputFormat) -> Exit {
 }
 
 /// Prints a topology as a Graphviz DOT graph, and its problems to standard error.
-pub fn draw(graph: &str, topology: &impl Told) -> Exit {
+pub fn draw(graph: &str, topology: &impl QueryResult) -> Exit {
     log::say(graph.trim_end());
     for problem in topology.problems() {
         log::complain(&format!("problem: {problem}"));
@@ -40,7 +40,7 @@ pub fn draw(graph: &str, topology: &impl Told) -> Exit {
 }
 
 /// The exit code for a response: a failure if it reports any problem.
-fn end(told: &impl Told) -> Exit {
+fn end(told: &impl QueryResult) -> Exit {
     if told.problems().is_empty() {
         Exit::Done
     } else {
@@ -59,7 +59,7 @@ mod tests {
         problems: Vec<Problem>,
     }
 
-    impl Told for Answer {
+    impl QueryResult for Answer {
         fn text(&self) -> String {
             "told\n".to_owned()
         }

@@ -13,8 +13,8 @@ use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::Stranded;
 use midships_client_kubernetes::{Apply, Error, Reason};
 use midships_engine::remedy::Deployment;
-use midships_engine::step::{Moment, Planning};
-use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_engine::step::{Moment, PlanningOutcome};
+use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::{Guard, Scope, Snapshot};
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::{Value, json};
@@ -86,7 +86,7 @@ pub trait Kubernetes {
     ) -> Result<Vec<Stranded>, Error>;
 
     /// A section of the release's journal.
-    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault>;
+    fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault>;
 }
 
 /// The part of a strategic merge patch that replaces all owners.
@@ -203,7 +203,7 @@ pub trait Environment: Kubernetes {
         &self,
         members: MemberAdapter,
         operation: &MemberOperation,
-    ) -> Result<Planning<MemberStep>, Failure>;
+    ) -> Result<PlanningOutcome<MemberStep>, Failure>;
 
     /// The state of the groups with these names, as far as they respond.
     fn observe_members(

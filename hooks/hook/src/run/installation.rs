@@ -21,7 +21,7 @@ use midships_model::description::Description;
 use midships_model::desired::Desired;
 use midships_model::model::Model;
 use midships_operations_guards::objects::Object;
-use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled, volumes};
+use midships_operations_guards::{AppliedRevision, Rollout, Snapshot, assume_relabeled, volumes};
 use serde_json::{Value, json};
 
 use super::consent::RunOrigin;
@@ -117,7 +117,7 @@ impl Installation {
                 .get::<ConfigMap>(&rollout.object("after"))?
                 .and_then(|map| map.data)
                 .unwrap_or_default();
-            let applied = rollout.applied.insert(Applied::default());
+            let applied = rollout.applied.insert(AppliedRevision::default());
             if let Ok(Some(file)) = DesiredFile::applied("", &data) {
                 was_reconciled = env.mark(RECONCILED) == Some(file.digest);
                 (applied.desired, applied.rendering, applied_revision) =
@@ -494,7 +494,7 @@ mod tests {
     /// The result for revision 2, which names the Secret `mine`, given the applied revision and its Secret.
     fn verdict(running: Option<(u64, &str)>, password: Option<&str>) -> &'static str {
         let mut rollout = Rollout::new(desired("mine"), Rendering::default(), Vec::new());
-        rollout.applied.insert(Applied::default()).desired =
+        rollout.applied.insert(AppliedRevision::default()).desired =
             running.map(|(_, secret)| desired(secret));
         rollout.is_rollback = running.is_some_and(|(revision, _)| revision > 2);
         let installation = Installation {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 
 use crate::objects::Object;
 use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
@@ -162,17 +162,17 @@ impl Operation for Guard<'_> {
         Limits::default()
     }
 
-    fn observe(&self, _: &Seen<Scope, Arc<Snapshot>>) -> Vec<Scope> {
+    fn observe(&self, _: &Responses<Scope, Arc<Snapshot>>) -> Vec<Scope> {
         vec![self.rollout.scope()]
     }
 
-    fn plan(&self, seen: &Seen<Scope, Arc<Snapshot>>) -> Planning<GuardStep> {
+    fn plan(&self, seen: &Responses<Scope, Arc<Snapshot>>) -> PlanningOutcome<GuardStep> {
         match observed(&self.rollout.scope(), seen).map(|snapshot| self.steps(snapshot)) {
-            Ok(steps) if steps.is_empty() => Planning::Nothing {
+            Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {
                 why: "no object needs a change".to_owned(),
             },
-            Ok(steps) => Planning::Steps(steps),
-            Err(why) => Planning::Wait {
+            Ok(steps) => PlanningOutcome::Steps(steps),
+            Err(why) => PlanningOutcome::Wait {
                 otherwise: Problem::new("Kubernetes API", &why, Reapply),
                 why,
             },

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::Claim;
 use midships_client_kubernetes::inventory::Volume;
-use midships_engine::step::{Direction, Limits, Seen, Step, Verdict};
+use midships_engine::step::{Direction, Limits, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
@@ -303,7 +303,7 @@ fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
 /// Returns the snapshot that was read for `scope`, or the reason why there is none.
 pub(crate) fn observed<'a>(
     scope: &Scope,
-    seen: &'a Seen<Scope, Arc<Snapshot>>,
+    seen: &'a Responses<Scope, Arc<Snapshot>>,
 ) -> Result<&'a Snapshot, String> {
     match seen.answer(scope) {
         Some(Ok(snapshot)) => Ok(snapshot),
@@ -324,11 +324,11 @@ impl Step for GuardStep {
             .to_owned()
     }
 
-    fn observe(&self, _: Direction, _: &Seen<Scope, Arc<Snapshot>>) -> Vec<Scope> {
+    fn observe(&self, _: Direction, _: &Responses<Scope, Arc<Snapshot>>) -> Vec<Scope> {
         vec![self.scope.clone()]
     }
 
-    fn assess(&self, _: Direction, seen: &Seen<Scope, Arc<Snapshot>>) -> Verdict<Command> {
+    fn assess(&self, _: Direction, seen: &Responses<Scope, Arc<Snapshot>>) -> Verdict<Command> {
         let snapshot = match observed(&self.scope, seen) {
             Ok(snapshot) => snapshot,
             Err(why) => return wait(why),

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::time::{Duration, Instant};
 
-use midships_client_redis::migration::{Moved, Tally, carry};
+use midships_client_redis::migration::{MigrationProgress, Tally, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
 use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
 use midships_model::redis::persistence::Flush;
@@ -102,7 +102,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         }),
     };
     let begun = Instant::now();
-    let mut moved = Moved::default();
+    let mut moved = MigrationProgress::default();
     let mut refusals = 0;
     loop {
         let seen = look(&client, &step).await;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::migration::{Party, Task};
+use midships_client_redis::migration::{MigrationPeer, Task};
 use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait_with};
@@ -36,9 +36,9 @@ impl ShardMaster<'_> {
         &self.master.myself().slots
     }
 
-    fn party(&self) -> Party {
+    fn party(&self) -> MigrationPeer {
         let myself = self.master.myself();
-        Party {
+        MigrationPeer {
             id: myself.id.clone(),
             address: self.master.server.address.clone(),
             host: myself.host.clone(),

@@ -1,7 +1,7 @@
 //! The interface through which a product family plugs into the console and the release queries.
 
 use futures::future::LocalBoxFuture;
-use midships_answers::{Problem, Told, with_problems};
+use midships_answers::{Problem, QueryResult, with_problems};
 use midships_model::desired::Desired;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -79,7 +79,7 @@ pub struct Report {
 }
 
 impl Report {
-    pub(crate) fn of(result: &(impl Told + Serialize)) -> Result<Self> {
+    pub(crate) fn of(result: &(impl QueryResult + Serialize)) -> Result<Self> {
         Ok(Self {
             json: serde_json::to_value(result)
                 .map_err(|error| Refusal::unusable(error.to_string()))?,
@@ -112,7 +112,7 @@ impl Serialize for Report {
     }
 }
 
-impl Told for Report {
+impl QueryResult for Report {
     fn text(&self) -> String {
         self.text.clone()
     }

@@ -3,9 +3,9 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ConfigMap;
-use midships_engine::journal::{Ending, Finished, Journal, Note, Open};
+use midships_engine::journal::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
 use midships_engine::step::{Moment, Problem as Trouble};
-use midships_engine::world::Stored;
+use midships_engine::world::StoredJournal;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -129,15 +129,15 @@ pub(crate) async fn read(api: &dyn DynApi, place: &Place) -> Result<Operations> 
     Ok(parse_journal(&stored(journal?), holder))
 }
 
-pub(crate) fn stored(map: ConfigMap) -> Stored {
-    Stored {
+pub(crate) fn stored(map: ConfigMap) -> StoredJournal {
+    StoredJournal {
         version: map.metadata.resource_version.unwrap_or_default(),
         data: map.data.unwrap_or_default(),
     }
 }
 
 /// Parses a stored journal. A parse error is returned in the field `unreadable`.
-pub(crate) fn parse_journal(stored: &Stored, holder: Option<String>) -> Operations {
+pub(crate) fn parse_journal(stored: &StoredJournal, holder: Option<String>) -> Operations {
     match Journal::verify(stored) {
         Ok(journal) => Operations {
             open: journal.open().map(|open| plan(open, journal.note())),
@@ -153,7 +153,7 @@ pub(crate) fn parse_journal(stored: &Stored, holder: Option<String>) -> Operatio
     }
 }
 
-fn plan(open: &Open, note: Option<Note>) -> Plan {
+fn plan(open: &OpenPlan, note: Option<ProgressNote>) -> Plan {
     let steps = open
         .plan
         .steps
@@ -184,14 +184,14 @@ fn plan(open: &Open, note: Option<Note>) -> Plan {
     }
 }
 
-fn past(finished: &Finished) -> Past {
+fn past(finished: &FinishedPlan) -> Past {
     Past {
         operation: finished.operation.clone(),
         phase: finished.phase.clone(),
         ending: match finished.ending {
-            Ending::Done => "Done",
-            Ending::Unwound => "Unwound",
-            Ending::Superseded => "Superseded",
+            PlanOutcome::Done => "Done",
+            PlanOutcome::Unwound => "Unwound",
+            PlanOutcome::Superseded => "Superseded",
         },
         steps: finished.steps,
         made: instant(finished.made),

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use midships_generate::{
-    Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown,
+    Change, ChangePreview, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown,
 };
 use snafu::{ResultExt, ensure};
 
@@ -30,7 +30,7 @@ pub fn run(
     let (new_name, new) = new_values(options, &old)?;
     let target = TargetChart::of(&options.target, printer)?;
     match target.change(&old, &new)? {
-        Answer::Refused(side, findings) => {
+        ChangePreview::Refused(side, findings) => {
             let (file, text) = match side {
                 Side::Old => (options.old.display().to_string(), &old),
                 Side::New => (new_name, &new),
@@ -45,7 +45,7 @@ pub fn run(
             ));
             Ok(Verdict::Refused)
         }
-        Answer::Changes(changes) => {
+        ChangePreview::Changes(changes) => {
             if options.json || options.format == Format::Json {
                 let text = serde_json::to_string_pretty(&changes).context(JsonSnafu)?;
                 printer.data(text).context(OutputSnafu)?;

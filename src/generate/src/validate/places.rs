@@ -1,6 +1,6 @@
 //! The paths of findings, and their positions in the text.
 
-use midships_model::rules::{Finding, Place, Related};
+use midships_model::rules::{Finding, RelatedLocation, SourceSpan};
 use serde_json::Value;
 
 use crate::yaml::{LookupResult, Node};
@@ -43,7 +43,7 @@ pub(super) fn with_positions(mut finding: Finding, root: &Node, defaults: &Value
     if let Some(label) = absent(&finding.path).filter(|_| found.is_none()) {
         let path = finding.path.clone();
         let place = None;
-        related.insert(0, Related { path, place, label });
+        related.insert(0, RelatedLocation { path, place, label });
     }
     finding.place = found;
     finding.related = related;
@@ -52,7 +52,7 @@ pub(super) fn with_positions(mut finding: Finding, root: &Node, defaults: &Value
 
 /// Returns the position to report for a value. That is its key if the value is empty or starts on a
 /// later line.
-pub(crate) fn place_of(found: LookupResult<'_>) -> Place {
+pub(crate) fn place_of(found: LookupResult<'_>) -> SourceSpan {
     match found.entry {
         Some(entry) if found.node.value().is_null() => entry.place,
         Some(entry)

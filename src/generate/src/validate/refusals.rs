@@ -5,7 +5,7 @@ use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use midships_model::description::OF_PARENTS;
 use midships_model::fields::quantity::{BYTES_OR_ZERO_PATTERN, BYTES_PATTERN, CPU_PATTERN};
-use midships_model::rules::{Finding, Place, Suggestion, containers};
+use midships_model::rules::{Finding, SourceSpan, Suggestion, containers};
 use serde_json::Value;
 
 use super::nearest::{is_alike, nearest};
@@ -211,7 +211,7 @@ impl SchemaErrorReporter<'_> {
         self.root.at(steps)
     }
 
-    fn scalar(&self, steps: &[String]) -> Option<(&Scalar, Place)> {
+    fn scalar(&self, steps: &[String]) -> Option<(&Scalar, SourceSpan)> {
         let node = self.found(steps)?.node;
         node.scalar().map(|scalar| (scalar, node.place))
     }
@@ -232,7 +232,7 @@ impl SchemaErrorReporter<'_> {
     }
 
     /// Returns the source position of the value at `steps`, or of its nearest parent in the file.
-    fn place(&self, steps: &[String]) -> Option<Place> {
+    fn place(&self, steps: &[String]) -> Option<SourceSpan> {
         (1..=steps.len())
             .rev()
             .find_map(|length| self.found(&steps[..length]).map(place_of))
@@ -593,7 +593,7 @@ fn image_hint(group: &str, name: &str) -> Option<String> {
     }
 }
 
-fn null_finding(path: String, allowed: String, place: Option<Place>) -> Finding {
+fn null_finding(path: String, allowed: String, place: Option<SourceSpan>) -> Finding {
     Finding {
         path,
         rule: "yaml-null".to_owned(),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::rules::{Finding, Place, Related, Suggestion};
+use midships_model::rules::{Finding, RelatedLocation, SourceSpan, Suggestion};
 use serde_json::Value;
 use serde_yaml::granit_parser::{
     Event, Parser, ScalarStyle, ScanError, Span, StructureStyle, options,
@@ -182,14 +182,14 @@ impl DocumentBuilder<'_> {
         null_node(place)
     }
 
-    fn scalar_place(&self, start: usize, end: usize, style: ScalarStyle) -> Place {
+    fn scalar_place(&self, start: usize, end: usize, style: ScalarStyle) -> SourceSpan {
         match style {
             ScalarStyle::Literal | ScalarStyle::Folded => self.lines.rest_of_line(start),
             _ => self.lines.place(start, end),
         }
     }
 
-    fn collection_place(&self, style: StructureStyle, start: usize, end: usize) -> Place {
+    fn collection_place(&self, style: StructureStyle, start: usize, end: usize) -> SourceSpan {
         match style {
             StructureStyle::Flow => self.lines.place(start, end),
             StructureStyle::Block => self.lines.rest_of_line(start),
@@ -202,7 +202,7 @@ impl DocumentBuilder<'_> {
         style: ScalarStyle,
         tag: Option<&str>,
         path: &str,
-        place: Place,
+        place: SourceSpan,
     ) -> Scalar {
         let is_plain = style == ScalarStyle::Plain && tag.is_none();
         let is_resolved =
@@ -235,7 +235,7 @@ impl DocumentBuilder<'_> {
     fn entries(&mut self, path: &str) -> Option<(Vec<MappingEntry>, usize)> {
         let mut entries = MappingEntries::default();
         // Merged keys may be overridden; only keys written in this mapping can be duplicates.
-        let mut explicit: BTreeMap<String, (String, Place)> = BTreeMap::new();
+        let mut explicit: BTreeMap<String, (String, SourceSpan)> = BTreeMap::new();
         loop {
             let (event, span) = self.events.next()?;
             if matches!(event, Event::MappingEnd) {
@@ -285,7 +285,7 @@ impl DocumentBuilder<'_> {
 
     /// Expands a merge key (`<<`) in place, as Helm does: merged entries replace earlier entries
     /// with the same key.
-    fn merge(&mut self, entries: &mut MappingEntries, node: Node, path: &str, place: Place) {
+    fn merge(&mut self, entries: &mut MappingEntries, node: Node, path: &str, place: SourceSpan) {
         let mappings = match node.content {
             NodeContent::List(nodes) => nodes,
             _ => vec![node],
@@ -311,7 +311,7 @@ impl DocumentBuilder<'_> {
         }
     }
 
-    fn no_key(&mut self, path: &str, place: Place) {
+    fn no_key(&mut self, path: &str, place: SourceSpan) {
         self.is_broken = true;
         let found = self.text.get(place.start..place.end).unwrap_or_default();
         let found = match found {
@@ -361,7 +361,7 @@ fn key_of(node: &Node) -> Option<String> {
     }
 }
 
-fn null_node(place: Place) -> Node {
+fn null_node(place: SourceSpan) -> Node {
     Node {
         place,
         content: NodeContent::Scalar(Scalar {
@@ -372,7 +372,12 @@ fn null_node(place: Place) -> Node {
     }
 }
 
-fn duplicate_key(path: &str, first: &str, first_place: Place, second: &MappingEntry) -> Finding {
+fn duplicate_key(
+    path: &str,
+    first: &str,
+    first_place: SourceSpan,
+    second: &MappingEntry,
+) -> Finding {
     let found = if first == second.written {
         format!("duplicate key `{}`", second.written)
     } else {
@@ -388,7 +393,7 @@ fn duplicate_key(path: &str, first: &str, first_place: Place, second: &MappingEn
         allowed: "unique keys".to_owned(),
         hint: "remove one of them; Helm silently uses the last".to_owned(),
         place: Some(second.place),
-        related: vec![Related {
+        related: vec![RelatedLocation {
             path: path.to_owned(),
             place: Some(first_place),
             label: "first defined here".to_owned(),
@@ -405,7 +410,7 @@ fn bytes(span: &Span) -> (usize, usize) {
 /// Web pages and chat programs indent with this character, which YAML reads as text.
 const NO_BREAK_SPACE: char = '\u{a0}';
 
-fn no_break_space(place: Place) -> Finding {
+fn no_break_space(place: SourceSpan) -> Finding {
     Finding {
         rule: "yaml-syntax".to_owned(),
         found: "a non-breaking space (U+00A0)".to_owned(),
@@ -422,7 +427,7 @@ fn syntax_finding(text: &str, lines: &LineIndex<'_>, error: &ScanError) -> Findi
     let at = error.marker().byte_offset().unwrap_or(text.len());
     let place = lines.character(at);
     let tabs = tabs(text, lines);
-    let is_near = |tab: &Place| tab.line == place.line || tab.line + 1 == place.line;
+    let is_near = |tab: &SourceSpan| tab.line == place.line || tab.line + 1 == place.line;
     if let Some((first, others)) = tabs.split_first()
         && tabs.iter().any(is_near)
     {
@@ -434,7 +439,7 @@ fn syntax_finding(text: &str, lines: &LineIndex<'_>, error: &ScanError) -> Findi
             place: Some(*first),
             related: others
                 .iter()
-                .map(|place| Related {
+                .map(|place| RelatedLocation {
                     path: String::new(),
                     place: Some(*place),
                     label: "another tab".to_owned(),
@@ -484,7 +489,7 @@ fn syntax_finding(text: &str, lines: &LineIndex<'_>, error: &ScanError) -> Findi
 }
 
 /// Returns the positions of tabs in the indentation of lines that are not blank or comments.
-fn tabs(text: &str, lines: &LineIndex<'_>) -> Vec<Place> {
+fn tabs(text: &str, lines: &LineIndex<'_>) -> Vec<SourceSpan> {
     let mut start = 0;
     let mut places = Vec::new();
     for line in text.split_inclusive('\n') {

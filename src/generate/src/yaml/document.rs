@@ -1,13 +1,13 @@
 //! A parsed YAML document that keeps the source position of each key and value.
 
-use midships_model::rules::Place;
+use midships_model::rules::SourceSpan;
 use serde_json::{Map, Value};
 
 /// A YAML value with its source position and original spelling.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     /// The source position. For a multi-line block, it covers only the first line.
-    pub place: Place,
+    pub place: SourceSpan,
     pub content: NodeContent,
 }
 
@@ -41,7 +41,7 @@ pub(crate) struct MappingEntry {
     /// The key as it is written.
     pub written: String,
     /// The source position of the key.
-    pub place: Place,
+    pub place: SourceSpan,
     pub node: Node,
 }
 
@@ -174,12 +174,12 @@ impl<'a> LineIndex<'a> {
     }
 
     /// Returns the source position of a byte range.
-    pub(crate) fn place(&self, start: usize, end: usize) -> Place {
+    pub(crate) fn place(&self, start: usize, end: usize) -> SourceSpan {
         let end = end.max(start).min(self.text.len());
         let start = start.min(end);
         let (line, column) = self.position(start);
         let (end_line, end_column) = self.position(end);
-        Place {
+        SourceSpan {
             start,
             end,
             line,
@@ -191,7 +191,7 @@ impl<'a> LineIndex<'a> {
 
     /// Returns the position from `start` to the end of its line, without trailing spaces and
     /// comments.
-    pub(crate) fn rest_of_line(&self, start: usize) -> Place {
+    pub(crate) fn rest_of_line(&self, start: usize) -> SourceSpan {
         let rest = self.text.get(start..).unwrap_or_default();
         let line = rest.lines().next().unwrap_or_default();
         let line = line.split(" #").next().unwrap_or_default();
@@ -200,7 +200,7 @@ impl<'a> LineIndex<'a> {
 
     /// Returns the position of the character at byte `start`. It is empty at the end of a line or
     /// of the text.
-    pub(crate) fn character(&self, start: usize) -> Place {
+    pub(crate) fn character(&self, start: usize) -> SourceSpan {
         let rest = self.text.get(start..).unwrap_or_default();
         let length = match rest.chars().next() {
             Some('\r' | '\n') | None => 0,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::rules::{Finding, Place, Suggestion};
+use midships_model::rules::{Finding, SourceSpan, Suggestion};
 use serde_json::Value;
 
 use super::compose::compose;
@@ -14,7 +14,7 @@ use super::quote;
 pub struct ValuesFiles {
     text: String,
     /// The file index and original place of each key and value, by its offset in `text`.
-    origins: BTreeMap<usize, (usize, Place)>,
+    origins: BTreeMap<usize, (usize, SourceSpan)>,
     last: usize,
 }
 
@@ -60,7 +60,7 @@ impl ValuesFiles {
     /// Maps a finding in [`Self::text`] to a file index and to places in that file. One without a place goes to the last file.
     #[must_use]
     pub fn locate(&self, mut finding: Finding) -> (usize, Finding) {
-        let origin = |place: Place| self.origins.get(&place.start).copied();
+        let origin = |place: SourceSpan| self.origins.get(&place.start).copied();
         let primary = finding
             .place
             .or_else(|| finding.related.iter().find_map(|related| related.place));

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use midships_generate::{Icon, Offering, Reading, icon_of};
+use midships_generate::{Icon, Offering, OfferingReadResult, icon_of};
 use serde_json::Value;
 
 fn directory() -> PathBuf {
@@ -37,8 +37,8 @@ pub fn value(text: &str) -> Value {
 #[allow(dead_code, reason = "not all tests have texts of their own")]
 pub fn sound(text: &str) -> Offering {
     match Offering::read(text, None, &[]).unwrap() {
-        Reading::Offering(offering) => *offering,
-        Reading::Refused(findings) => panic!("{text}\n{findings:#?}"),
+        OfferingReadResult::Offering(offering) => *offering,
+        OfferingReadResult::Refused(findings) => panic!("{text}\n{findings:#?}"),
     }
 }
 
@@ -50,8 +50,8 @@ pub fn all() -> Vec<Offering> {
             name,
         });
         match Offering::read(&text, icon.as_ref(), &[]).unwrap() {
-            Reading::Offering(offering) => *offering,
-            Reading::Refused(findings) => panic!("{}: {findings:#?}", path.display()),
+            OfferingReadResult::Offering(offering) => *offering,
+            OfferingReadResult::Refused(findings) => panic!("{}: {findings:#?}", path.display()),
         }
     };
     texts().into_iter().map(read).collect()

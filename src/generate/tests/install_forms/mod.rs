@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use midships_generate::{Offering, Reading, Release, Severity, outputs, review};
+use midships_generate::{Offering, OfferingReadResult, Release, Severity, outputs, review};
 use midships_model::description::Description;
 use serde_json::{Value, json};
 
@@ -42,7 +42,7 @@ fn errors(chart: &str, values: &Value, before: Option<&str>) -> Vec<String> {
 #[test]
 fn a_short_form_is_a_valid_offering_that_opens_with_at_most_ten_inputs_and_those_about_the_disks() {
     for chart in SERVERS {
-        if let Reading::Refused(findings) =
+        if let OfferingReadResult::Refused(findings) =
             Offering::read(text(chart, "short.offering.yaml"), None, &[]).unwrap()
         {
             panic!("{chart}: {findings:#?}");

@@ -6,7 +6,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Trimming, microseconds};
+use midships_backup::continuous::recorder::{RetentionSchedule, microseconds};
 use midships_backup::continuous::{Base, now};
 use midships_backup::metadata::{self, Document, Export};
 use midships_backup::waiting::{locked, poll};
@@ -32,7 +32,7 @@ pub(super) fn run(session: &RecorderSession) {
         yields: false,
         log: settings.log,
     };
-    let (mut newest, mut trimming) = (writer.newest_base, Trimming::default());
+    let (mut newest, mut trimming) = (writer.newest_base, RetentionSchedule::default());
     // A new recorder process always creates a base, because it does not know which accounts the
     // earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
@@ -84,7 +84,7 @@ pub(super) fn run(session: &RecorderSession) {
             .outcome("base", &outcome.problem().cloned().map_or(Ok(()), Err));
         if let Some((ready, origin)) = taken.into_inner() {
             writer.queue.state().ready.get_or_insert(ready);
-            (newest, trimming) = (Some(ready), Trimming::default());
+            (newest, trimming) = (Some(ready), RetentionSchedule::default());
             last = Some(BaseDocument {
                 groups: Vec::new(),
                 ..origin

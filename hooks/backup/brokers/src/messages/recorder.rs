@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Host, Pacing, Reporter, Writer};
+use midships_backup::continuous::recorder::{FullCopyBackoff, Host, Reporter, Writer};
 use midships_backup::continuous::{Head, now};
 use midships_engine::task::Control;
 
@@ -20,7 +20,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// retried.
 pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
     let reporter = Reporter::new(host);
-    let (mut may_resume, mut pacing) = (true, Pacing::new(reporter.settings().tick));
+    let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(reporter.settings().tick));
     while !reporter.is_stopping() {
         // Each new chain copies all retained messages again, so back off after repeated
         // interruptions.
@@ -57,7 +57,7 @@ pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
     }
 }
 
-fn start<'a>(reporter: &'a Reporter, resumed: Option<&mut Pacing>) -> Result<Writer<'a>> {
+fn start<'a>(reporter: &'a Reporter, resumed: Option<&mut FullCopyBackoff>) -> Result<Writer<'a>> {
     if let Some(pacing) = resumed
         && let Some(writer) = Writer::resume(reporter, pacing)?
     {

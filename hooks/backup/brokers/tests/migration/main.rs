@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use midships_backup::metadata::{Document, Metadata};
-use midships_backup_brokers::migration::{self, Mounts};
+use midships_backup_brokers::migration::{self, SourceSecretMounts};
 use midships_backup_brokers::rabbitmq::Rabbitmq;
 use midships_client_rabbitmq::INTERNAL_USER;
 use midships_client_rabbitmq::definitions::Id;
@@ -62,7 +62,7 @@ impl Pair {
 
     /// Runs the migration, and checks its outcome, its report, and that it leaves no shovel.
     fn expect(&self, outcome: &str, phrases: &[&str]) {
-        let mut mounts = Mounts::default();
+        let mut mounts = SourceSecretMounts::default();
         mounts.login = self.source.directory.path().into();
         mounts.tls = self.source.directory.path().into();
         let report = Mutex::new(String::new());

@@ -5,16 +5,16 @@ use std::sync::Mutex;
 use midships_backup::Result;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
-use midships_backup_redis::live::Live;
+use midships_backup_redis::live::LiveSource;
 use midships_backup_redis::restore::{Options, Overwrite, Restore};
 use midships_client_redis::Client;
 
 use crate::filled;
 use crate::support::{Server, cluster, in_task, restore, servers, until};
 
-fn discover(source: &Server, target: &Server) -> Result<Live> {
+fn discover(source: &Server, target: &Server) -> Result<LiveSource> {
     in_task(|control| {
-        Live::discover(
+        LiveSource::discover(
             control,
             Client::default(),
             &source.address(),
@@ -23,7 +23,7 @@ fn discover(source: &Server, target: &Server) -> Result<Live> {
     })
 }
 
-fn capture(live: &Live, target: &Server) -> Source {
+fn capture(live: &LiveSource, target: &Server) -> Source {
     in_task(|control| {
         live.capture(
             control,

@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::{Encoding, Identities};
-use midships_backup::continuous::recorder::{Host, Pacing, Reporter, Settings, Status, Writer};
+use midships_backup::continuous::recorder::{
+    FullCopyBackoff, Host, Reporter, Settings, Status, Writer,
+};
 use midships_backup::continuous::{Archive, Base, Chain, Cursor, Head, now};
 use midships_backup::draft::Destination;
 use midships_backup::store::Store;
@@ -54,7 +56,7 @@ fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &Writer) +
         store: store.clone(),
         is_stopping: is_stopping.clone(),
     });
-    let resumed = Writer::resume(&reporter, &mut Pacing::new(Duration::ZERO)).unwrap();
+    let resumed = Writer::resume(&reporter, &mut FullCopyBackoff::new(Duration::ZERO)).unwrap();
     let writer = resumed.unwrap_or_else(|| {
         let mut head = Head::default();
         (head.installation, head.cursors) = ("a".to_owned(), vec![Cursor::default()]);

@@ -12,7 +12,7 @@ use indicatif::HumanBytes;
 use midships_backup::codec::Identities;
 use midships_backup::store::Store;
 use midships_backup_brokers::messages::{
-    Brokers, GroupPlan, Ledger, Plan, Point, Recording, Site, Tables,
+    BrokerDiscovery, Brokers, GroupPlan, MessageCounts, Plan, Point, Recording, Tables,
 };
 use midships_backup_redis::continuous::point::Moment;
 use midships_client_rocketmq::ProductVersion;
@@ -50,7 +50,7 @@ fn write(
     (plan, point): (&Plan<'_>, Point),
     groups: Range<usize>,
     directory: &Path,
-) -> Result<(String, Vec<Ledger>), Problem> {
+) -> Result<(String, Vec<MessageCounts>), Problem> {
     let runtime = fill::runtime()?;
     let target = |number| GroupTarget {
         places: Vec::from_iter(
@@ -274,7 +274,7 @@ fn compare(
     control: &Control,
     broker: &mut TemporaryBroker,
     plan: &GroupPlan,
-    ledger: &Ledger,
+    ledger: &MessageCounts,
 ) -> Result<(), Problem> {
     let failed = |why: String| {
         Problem::new(

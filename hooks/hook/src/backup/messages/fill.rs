@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use indicatif::HumanBytes;
-use midships_backup_brokers::messages::{GroupPlan, Ledger, Plan, Point, Recording, Tables};
+use midships_backup_brokers::messages::{GroupPlan, MessageCounts, Plan, Point, Recording, Tables};
 use midships_backup_redis::continuous::point::Moment;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
@@ -95,7 +95,7 @@ impl StoreWriter<'_> {
 
     /// Stages all stores. Returns a summary and, for each group, the counts of restored, deleted
     /// and expired messages.
-    pub fn run(&self) -> Result<(String, Vec<Ledger>), Problem> {
+    pub fn run(&self) -> Result<(String, Vec<MessageCounts>), Problem> {
         let (groups, stage) = (&self.plan.groups, self.stage());
         let pending: Result<Vec<_>, _> = (0..groups.len())
             .map(|number| self.runtime.block_on(self.open(number)))
@@ -154,7 +154,7 @@ impl StoreWriter<'_> {
         Ok((summary, ledgers))
     }
 
-    fn report(&self, number: usize, ledger: &Ledger) {
+    fn report(&self, number: usize, ledger: &MessageCounts) {
         self.control.log(&format!(
             "group {number}: {} restored, {} deleted with their topics, {} expired",
             ledger.restored,

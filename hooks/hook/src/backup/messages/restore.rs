@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::metadata::{Document, Metadata};
-use midships_backup_brokers::messages::{Brokers, GroupPlan, Member, Plan, Point, Recording};
+use midships_backup_brokers::messages::{BrokerStatus, Brokers, GroupPlan, Plan, Point, Recording};
 use midships_backup_brokers::rocketmq::Rocketmq;
 use midships_backup_redis::continuous::point::Moment;
 use midships_client_kubernetes::{Answer, Client, Query};
@@ -139,7 +139,7 @@ pub fn run(
     })
 }
 
-fn not_empty(member: &Member, earlier: Option<Point>) -> Problem {
+fn not_empty(member: &BrokerStatus, earlier: Option<Point>) -> Problem {
     match earlier {
         Some(point) => Problem::new(
             &member.address,
@@ -157,7 +157,7 @@ fn not_empty(member: &Member, earlier: Option<Point>) -> Problem {
     }
 }
 
-fn require_fit(plan: &[GroupPlan], groups: &[Vec<Member>]) -> Result<(), Problem> {
+fn require_fit(plan: &[GroupPlan], groups: &[Vec<BrokerStatus>]) -> Result<(), Problem> {
     if plan.len() != groups.len() {
         let why = format!(
             "the recording has {} broker groups at that time, but this release has {}",
@@ -289,14 +289,14 @@ impl RestoreJob<'_> {
         ))
     }
 
-    fn members(&self) -> Vec<Vec<Result<Member, Problem>>> {
+    fn members(&self) -> Vec<Vec<Result<BrokerStatus, Problem>>> {
         self.runtime.block_on(join_all(
             (0..self.brokers.groups.len()).map(|group| self.brokers.members(group)),
         ))
     }
 
     /// The members of each group, if all respond and none has a client's message. `earlier` is the point of a finished restore.
-    fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<Member>>, Problem> {
+    fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<BrokerStatus>>, Problem> {
         let groups: Vec<Vec<_>> = self
             .members()
             .into_iter()
@@ -324,7 +324,7 @@ impl RestoreJob<'_> {
             properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
         };
         let set = |(number, members): (usize, &Vec<_>)| {
-            let address = &Member::master(members, number)?.address;
+            let address = &BrokerStatus::master(members, number)?.address;
             let answer = self
                 .runtime
                 .block_on(self.brokers.client.call(address, &request));
@@ -361,7 +361,7 @@ impl RestoreJob<'_> {
     ) -> Result<StagedStores, Problem> {
         let mut targets = Vec::new();
         for ((number, members), places) in self.members().iter().enumerate().zip(self.places()) {
-            let master = Member::master(members, number)?;
+            let master = BrokerStatus::master(members, number)?;
             targets.push(GroupTarget {
                 places,
                 tables: self.runtime.block_on(self.brokers.tables(master))?,
@@ -447,7 +447,7 @@ impl RestoreJob<'_> {
                 )));
             }
             let is_complete = |(number, group): (usize, &Vec<Result<_, _>>)| {
-                group.iter().all(Result::is_ok) && Member::master(group, number).is_ok()
+                group.iter().all(Result::is_ok) && BrokerStatus::master(group, number).is_ok()
             };
             if groups.iter().enumerate().all(is_complete) && self.are_ready() {
                 return Ok(None);

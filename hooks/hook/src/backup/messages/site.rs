@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use midships_backup::waiting::locked;
-use midships_backup_brokers::messages::{Brokers, Site};
+use midships_backup_brokers::messages::{BrokerDiscovery, Brokers};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 
@@ -75,7 +75,7 @@ impl<'a> ReleaseBrokers<'a> {
     }
 }
 
-impl Site for ReleaseBrokers<'_> {
+impl BrokerDiscovery for ReleaseBrokers<'_> {
     fn brokers(&self) -> Result<Brokers, Problem> {
         let brokers = backup::brokers(&locked(&self.file), self.access)?;
         let problem = locked(&self.failure).clone();
@@ -94,7 +94,7 @@ impl Site for ReleaseBrokers<'_> {
 /// The addresses of each group of brokers that have neither ACLs nor TLS.
 pub struct PlaintextBrokers(pub Vec<Vec<String>>);
 
-impl Site for PlaintextBrokers {
+impl BrokerDiscovery for PlaintextBrokers {
     fn brokers(&self) -> Result<Brokers, Problem> {
         Ok(Brokers::new(
             Client::reusing_connections(Timeouts::default()),

@@ -5,7 +5,7 @@ use std::io;
 
 use futures::future::join_all;
 use futures::{StreamExt, stream};
-use midships_answers::Told;
+use midships_answers::QueryResult;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::resources::ListParams;
 use midships_client_kubernetes::{Resources, Store};

@@ -12,7 +12,9 @@ use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
-use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
+use midships_operations_rabbitmq::{
+    Answer, Command, CommandActivity, Inspection, Query, Read, Write,
+};
 
 use super::nodes::NodeClient;
 use crate::engine::adapter::{self, Adapter, PodRemoval};
@@ -55,14 +57,14 @@ impl RabbitmqAdapter {
         }
     }
 
-    async fn activity(&self) -> Activity {
+    async fn activity(&self) -> CommandActivity {
         if let Some(mut write) = self.slow_write.take() {
             match write.result().await {
                 Some(result) => *self.late_failure.borrow_mut() = result.err(),
                 None => *self.slow_write.borrow_mut() = Some(write),
             }
         }
-        Activity {
+        CommandActivity {
             is_busy: self.slow_write.borrow().is_some(),
             rebalances: self.rebalances.get(),
         }

@@ -19,7 +19,7 @@ use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, MAX_REPLICAS};
 use midships_operations_rabbitmq::agent::{Mode, Order, Record, Report, Role, Server};
 use midships_operations_rabbitmq::cli::ACCESS_FILE;
-use midships_operations_rabbitmq::formation::{Decision, Situation};
+use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 use midships_operations_rabbitmq::topology::full_access;
 use midships_operations_rabbitmq::{Names, compatibility};
 use secrecy::{ExposeSecret, SecretString};
@@ -356,7 +356,7 @@ impl Agent {
             .trim()
             .parse()
             .map_err(io::Error::other)?;
-        let decision = Situation {
+        let decision = FormationInputs {
             names: &self.names,
             ordinal: self.ordinal,
             replicas,

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use midships_backup_brokers::migration::{self, Mounts};
+use midships_backup_brokers::migration::{self, SourceSecretMounts};
 use midships_engine::task::Task;
 use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::{Desired, Values};
@@ -58,7 +58,7 @@ fn migrate(arguments: &JobInput) -> Result<(), Failure> {
         migration::run(
             control,
             (&target, &file.values),
-            &Mounts::default(),
+            &SourceSecretMounts::default(),
             deadline,
             &publish,
         )

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem};
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
@@ -226,7 +226,7 @@ impl Release for RabbitmqRelease {
                     .map(boxed)
                     .collect(),
                 repairs: release::repairs(&desired).into_iter().map(boxed).collect(),
-                surveys: phase.map_or(Surveys::InTurn, release::surveys),
+                surveys: phase.map_or(PlanningTime::InTurn, release::surveys),
             }
         })
     }

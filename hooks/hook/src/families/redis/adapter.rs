@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
-use midships_client_redis::migration::{Moved, Tally, Task, carry};
+use midships_client_redis::migration::{MigrationProgress, Tally, Task, carry};
 use midships_client_redis::site_role;
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
@@ -41,7 +41,7 @@ struct SlotMigrationProgress {
 
 impl SlotMigrationProgress {
     /// Adds the result of one migration command. Returns a progress line if one is due.
-    fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
+    fn add(&mut self, tasks: &[Task], moved: &MigrationProgress) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
         self.keys += moved.keys;
         self.bytes += moved.bytes;
@@ -142,7 +142,7 @@ impl RedisAdapter {
     }
 
     /// Records the progress of a slot migration, and logs it periodically.
-    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
+    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &MigrationProgress) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = progress.get_or_insert(SlotMigrationProgress {
             begun,

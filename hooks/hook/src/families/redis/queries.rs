@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
 use midships_questions_redis::big_keys::Sample;
-use midships_questions_redis::keys::Wanted;
+use midships_questions_redis::keys::KeySearch;
 use midships_questions_redis::value::Limits;
 use midships_questions_redis::{
-    BigKeys, Bytes, Change, Changed, Changing, Clients, Distribution, Keys, Looked, Network, Rate,
-    Scope, SlowLog, Topology, Value,
+    BigKeys, Bytes, Change, ChangeOutcome, Clients, Distribution, Keys, Network, Rate,
+    ScanProgress, Scope, SlowLog, Topology, Value, WritableServers,
 };
 use midships_questions_releases::families::redis::connect_with;
 
@@ -92,7 +92,7 @@ pub(super) fn network(
 }
 
 async fn run_query(
-    network: &impl Changing,
+    network: &impl WritableServers,
     scope: &Scope,
     question: &QueryCommand,
     key: Bytes,
@@ -124,14 +124,14 @@ async fn run_query(
             limit,
             pace,
         } => {
-            let wanted = Wanted {
+            let wanted = KeySearch {
                 pattern: pattern.clone(),
                 kind: kind.clone(),
                 limit: *limit,
                 rate: Rate::of(pace.rate),
                 time: Duration::MAX,
             };
-            let progress = ScanProgress::new();
+            let progress = ProgressPrinter::new();
             let keys = Keys::ask(network, scope, &wanted, &|looked| progress.update(looked)).await;
             progress.end();
             print(&keys, common.output)
@@ -165,7 +165,7 @@ async fn run_query(
                 separator: separators.as_ref().unwrap_or(prefix_separator).clone(),
                 limit: *limit,
             };
-            let progress = ScanProgress::new();
+            let progress = ProgressPrinter::new();
             let told = |looked| progress.update(looked);
             let big = BigKeys::ask(network, scope, &sample, &told).await;
             progress.end();
@@ -194,7 +194,7 @@ async fn run_query(
 }
 
 async fn apply_change(
-    network: &impl Changing,
+    network: &impl WritableServers,
     scope: &Scope,
     change: &Change,
     is_wanted: bool,
@@ -206,16 +206,16 @@ async fn apply_change(
         );
         return Exit::Refused;
     }
-    print(&Changed::make(network, scope, change).await, output)
+    print(&ChangeOutcome::make(network, scope, change).await, output)
 }
 
 /// Shows the progress of a key scan on a terminal.
-struct ScanProgress {
+struct ProgressPrinter {
     is_shown: bool,
     told: Cell<Option<Instant>>,
 }
 
-impl ScanProgress {
+impl ProgressPrinter {
     fn new() -> Self {
         Self {
             is_shown: std::io::stderr().is_terminal(),
@@ -223,11 +223,11 @@ impl ScanProgress {
         }
     }
 
-    fn update(&self, looked: Looked) {
+    fn update(&self, looked: ScanProgress) {
         let is_due = |told: Instant| told.elapsed() >= PROGRESS_EVERY;
         if self.is_shown && self.told.get().is_none_or(is_due) {
             self.told.set(Some(Instant::now()));
-            let Looked { keys, of } = looked;
+            let ScanProgress { keys, of } = looked;
             log::progress(&format!("scanned {keys} of {of} keys"));
         }
     }

@@ -8,12 +8,12 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::fields::has_condition;
 use midships_client_redis::CallError;
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
 use midships_model::redis::replication::Role;
 use midships_operations_guards::Workload;
-use midships_operations_redis::{Desired, Server, Shown, cluster_standby, release};
+use midships_operations_redis::{Desired, ProvidedPasswords, Server, cluster_standby, release};
 use serde_json::Value;
 
 use super::adapter::RedisAdapter;
@@ -238,17 +238,19 @@ impl Release for Desired {
                     cluster_standby::operations(&desired, &replication, phase)
                 }),
                 repairs: cluster_standby::repairs(&desired),
-                surveys: phase.map_or(Surveys::InTurn, release::surveys),
+                surveys: phase.map_or(PlanningTime::InTurn, release::surveys),
             }
         })
     }
 }
 
 /// Which passwords the Job can authenticate with: none, the current one, or also the previous one.
-fn available_passwords(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
+fn available_passwords(
+    credentials: Option<&midships_client_redis::Credentials>,
+) -> ProvidedPasswords {
     match credentials.map(|credentials| &credentials.previous) {
-        None => Shown::Nothing,
-        Some(None) => Shown::Alone,
-        Some(Some(_)) => Shown::WithPrevious,
+        None => ProvidedPasswords::Nothing,
+        Some(None) => ProvidedPasswords::Alone,
+        Some(Some(_)) => ProvidedPasswords::WithPrevious,
     }
 }

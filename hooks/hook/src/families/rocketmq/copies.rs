@@ -10,7 +10,7 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::copies::comparison::Mismatch;
 use midships_operations_rocketmq::{Broker, Desired};
-use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
+use midships_operations_workloads::discard::{self, Lineage, LogRange, Risk};
 use midships_questions_releases::commit_log::{self, CommitLog};
 use midships_questions_releases::long_stop;
 
@@ -58,8 +58,8 @@ impl LogComparisons {
     }
 
     /// The part of the retained messages that a broker holds.
-    pub fn extent(&self, log: &CommitLog) -> Extent {
-        Extent::new(
+    pub fn extent(&self, log: &CommitLog) -> LogRange {
+        LogRange::new(
             log.retained_start(self.retention, Clock::start().now()),
             log.end,
         )

@@ -12,7 +12,7 @@ use midships_model::rocketmq::access_control::{
     SECRET_KEY_MARKS, SHORTEST_OF_ACCOUNTS, is_credential,
 };
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::transfer_topic::wish::{Selection, Wish};
+use midships_operations_rocketmq::transfer_topic::wish::{Selection, TransferRequest};
 
 use super::wanted::DesiredRelease;
 
@@ -168,9 +168,10 @@ pub async fn refusal(
             file.desired().brokers,
             is_before && file.values.access_control.enforced,
         ),
-        DesiredRelease::TopicTransfer(file) => {
-            (masters_of(client, &Wish::of(file, false)).await, false)
-        }
+        DesiredRelease::TopicTransfer(file) => (
+            masters_of(client, &TransferRequest::of(file, false)).await,
+            false,
+        ),
     };
     let asked = brokers.iter().map(|broker| async move {
         let answer = client
@@ -187,7 +188,7 @@ pub async fn refusal(
 }
 
 /// The masters of a transfer that a name server lists.
-pub async fn masters_of(client: &Client, wish: &Wish) -> Vec<Broker> {
+pub async fn masters_of(client: &Client, wish: &TransferRequest) -> Vec<Broker> {
     let asked = wish
         .name_servers
         .iter()

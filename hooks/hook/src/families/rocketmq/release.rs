@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
 
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
@@ -16,7 +16,7 @@ use midships_operations_rocketmq::copies::Task;
 use midships_operations_rocketmq::release;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
-use midships_operations_rocketmq::transfer_topic::wish::Wish;
+use midships_operations_rocketmq::transfer_topic::wish::TransferRequest;
 use midships_questions_releases::long_stop;
 use serde_json::Value;
 
@@ -327,7 +327,7 @@ fn work(
     let mut work = PhaseOperations {
         operations: Vec::new(),
         repairs: Vec::new(),
-        surveys: Surveys::InTurn,
+        surveys: PlanningTime::InTurn,
     };
     match (wanted, phase.around_an_upgrade()) {
         (DesiredRelease::Rocketmq { file }, Some(phase)) => {
@@ -354,9 +354,9 @@ fn work(
             };
         }
         (DesiredRelease::TopicTransfer(file), _) if phase != Phase::Before => {
-            let wishes = Wish::each(file, phase == Phase::Delete);
+            let wishes = TransferRequest::each(file, phase == Phase::Delete);
             if wishes.len() > 1 {
-                work.surveys = Surveys::First;
+                work.surveys = PlanningTime::First;
             }
             work.operations.extend(
                 wishes

@@ -8,7 +8,7 @@ use midships_client_rocketmq::{CallError, Client, Encryption, Request};
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::transfer_topic::wish::Wish;
+use midships_operations_rocketmq::transfer_topic::wish::TransferRequest;
 use rustls::SignatureAlgorithm;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::PrivateKeyDer;
@@ -116,7 +116,7 @@ pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) 
             .concat()
         }
         DesiredRelease::TopicTransfer(file) => {
-            let wish = Wish::of(file, false);
+            let wish = TransferRequest::of(file, false);
             let masters = masters_of(client, &wish).await;
             [
                 each(&Request::ClusterInfo, wish.name_servers),

@@ -11,7 +11,7 @@ use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::Stranded;
 use midships_client_kubernetes::{Apply, Client, Error, Reason, Store};
-use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::{Scope, Snapshot};
 use midships_operations_members::Group;
 use serde_json::Value;
@@ -125,7 +125,7 @@ impl Kubernetes for JobRuntime {
         self.request(async |client| client.stranded(pods, claims).await)
     }
 
-    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault> {
+    fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault> {
         self.request(async |client| {
             let mut store = Store::new(client.clone(), &self.full_name).section(section);
             Ok(store.read_journal().await)

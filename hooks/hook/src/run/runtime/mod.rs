@@ -12,7 +12,7 @@ use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::{Error, Store};
 use midships_engine::remedy::Deployment;
 use midships_engine::runner;
-use midships_engine::step::{Moment, Planning};
+use midships_engine::step::{Moment, PlanningOutcome};
 use midships_engine::world::World;
 use midships_model::desired::Desired;
 use midships_operations_guards::Guard;
@@ -183,7 +183,7 @@ impl Environment for JobRuntime {
         &self,
         members: MemberAdapter,
         operation: &MemberOperation,
-    ) -> Result<Planning<MemberStep>, Failure> {
+    ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         let mut world = self.members_world(members)?;
         world.glance();
         runner::plan_once(&mut world, operation).map_err(|stop| Failure::Crash(stop.why))

@@ -8,7 +8,7 @@ use midships_client_kubernetes::Error;
 use midships_engine::remedy::Deployment;
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::step::{Moment, Planning};
+use midships_engine::step::{Moment, PlanningOutcome};
 use midships_operations_guards::Guard;
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 
@@ -138,7 +138,7 @@ impl Environment for Rc<Process> {
         &self,
         members: MemberAdapter,
         operation: &MemberOperation,
-    ) -> Result<Planning<MemberStep>, Failure> {
+    ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         self.release.checks_admission.set(members.checks_admission);
         runner::plan_once(&mut Stage::<world::Members>::new(self), operation)
             .map_err(|stop| Failure::Crash(stop.why))

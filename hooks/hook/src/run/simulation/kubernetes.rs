@@ -11,7 +11,7 @@ use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::nodes::Stranded;
 use midships_client_kubernetes::{Apply, Error, Reason};
-use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Scope, Snapshot};
 use midships_operations_members::Group;
@@ -153,7 +153,7 @@ impl Kubernetes for Rc<Process> {
         Ok(self.release.servers().stranded())
     }
 
-    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault> {
+    fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault> {
         Ok(self.release.journal(section))
     }
 }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Problem};
-use midships_engine::world::{LeaseRecord, Stored};
+use midships_engine::world::{LeaseRecord, StoredJournal};
 use midships_operations_members::Kind;
 use serde_json::{Value, json};
 
@@ -173,7 +173,7 @@ pub struct Release {
     pub lease: RefCell<LeaseRecord>,
     pub marks: RefCell<BTreeMap<String, String>>,
     /// The journal's sections.
-    pub journal: RefCell<BTreeMap<&'static str, Stored>>,
+    pub journal: RefCell<BTreeMap<&'static str, StoredJournal>>,
     pub accident: RefCell<Option<(usize, Accident)>>,
     pub other: RefCell<Other>,
     /// Whether the pre-upgrade Job exists and is unfinished.
@@ -359,7 +359,7 @@ impl Release {
         self.applied.replace(revision.clone());
     }
 
-    pub fn journal(&self, section: &str) -> Stored {
+    pub fn journal(&self, section: &str) -> StoredJournal {
         self.journal
             .borrow()
             .get(section)

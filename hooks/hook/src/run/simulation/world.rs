@@ -10,13 +10,15 @@ use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
 use midships_engine::step::{Moment, Operation, Problem, Step, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
 };
 use midships_operations_guards::checks::admission::Successor;
 use midships_operations_guards::{self as guards, Snapshot};
 use midships_operations_members as members;
 use midships_operations_rocketmq::Broker;
-use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Unready};
+use midships_operations_rocketmq::restore_masters::vocabulary::{
+    Answer, Command, Query, UnreadyMaster,
+};
 
 use super::release::{Accident, Release};
 use super::servers::{Pod, Server, Servers, declined};
@@ -198,7 +200,7 @@ impl Vocabulary for Stores {
             let unready = servers
                 .down()
                 .filter(|it| it.is_master)
-                .map(|master| Unready {
+                .map(|master| UnreadyMaster {
                     pod: broker_pod(master),
                     has_new_volume: master.is_blank,
                 });
@@ -310,11 +312,11 @@ impl<V: Vocabulary> World for Stage<'_, V> {
         performed
     }
 
-    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+    fn read_journal(&mut self) -> Result<StoredJournal, StoreFault> {
         Ok(self.process.release.journal(self.section))
     }
 
-    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+    fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         self.process.request().map_err(StoreFault::Interrupted)?;
         self.process
             .release

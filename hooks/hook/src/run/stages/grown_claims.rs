@@ -10,7 +10,7 @@ use midships_client_kubernetes::{Claim, Error, nodes};
 use midships_engine::world::CommandFault;
 use midships_operations_guards::Snapshot;
 use midships_operations_guards::objects::Object;
-use midships_operations_guards::volumes::Shape;
+use midships_operations_guards::volumes::VolumeClassAndSize;
 use midships_operations_members::Group;
 
 use crate::run::environment::Environment;
@@ -61,12 +61,12 @@ fn sizes(live: &Snapshot, groups: &[Group], pods: &[String]) -> PvcSizes {
             .iter()
             .filter_map(|it| nodes::data_claim(&it.pod, &live.claims));
         let largest = claims
-            .filter_map(Shape::of_claim)
+            .filter_map(VolumeClassAndSize::of_claim)
             .map(|it| it.mebibytes)
             .max()?;
         let (name, _) = pod.rsplit_once('-')?;
         let set = live.sets.iter().find(|set| set.name() == name)?;
-        (largest > Shape::of_template(set)?.mebibytes).then(|| (pod.clone(), largest))
+        (largest > VolumeClassAndSize::of_template(set)?.mebibytes).then(|| (pod.clone(), largest))
     };
     pods.iter().filter_map(size).collect()
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use midships_actions::ACTION_JOURNAL;
 use midships_engine::journal::Journal;
-use midships_engine::step::Planning;
+use midships_engine::step::PlanningOutcome;
 use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Request, Role};
 
 use super::checks::unfinished;
@@ -190,7 +190,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
     }
 
     /// Plans a request without taking the lease or changing anything.
-    pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
+    pub fn preview(&self, request: &Request) -> Result<PlanningOutcome<MemberStep>, Failure> {
         for (pod, _) in request.claims() {
             self.examine(&[DataInspection::SoleData(pod)])?;
         }
@@ -213,7 +213,7 @@ impl<'a, E: Environment> MemberControl<'a, E> {
                 .open()
                 .is_some_and(|open| open.plan.fingerprint.contains('/'))
         });
-        if is_interrupted || matches!(self.preview(&Request::Reopen)?, Planning::Steps(_)) {
+        if is_interrupted || matches!(self.preview(&Request::Reopen)?, PlanningOutcome::Steps(_)) {
             self.run(&Request::Reopen)?;
         }
         Ok(())

@@ -9,7 +9,7 @@ use midships_client_kubernetes::Error;
 use midships_client_kubernetes::fields::condition;
 use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 use midships_operations_guards::objects::Object;
 use midships_operations_members::{MemberStep, Request};
 
@@ -75,7 +75,7 @@ fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<Stranded>, Erro
 /// reason for each that it may not.
 fn dispensable(
     stranded: &[Stranded],
-    preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
+    preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
     skip: impl Fn(&str),
 ) -> Result<BTreeMap<String, String>, Failure> {
     let (nodes, mut claims): (BTreeSet<_>, _) = (
@@ -102,8 +102,8 @@ fn dispensable(
     } else {
         for Stranded { pod, claim, .. } in stranded {
             match preview(&Request::Discard(pod.clone(), claim.clone()))? {
-                Planning::Refused(problem)
-                | Planning::Wait {
+                PlanningOutcome::Refused(problem)
+                | PlanningOutcome::Wait {
                     otherwise: problem, ..
                 } => skip(&format_problem(&problem)),
                 _ => drop(claims.insert(pod.clone(), claim.clone())),
@@ -191,7 +191,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
         for round in 0.. {
             let is_refilled = matches!(
                 members.preview(&Request::Refill(pod.clone()))?,
-                Planning::Nothing { .. }
+                PlanningOutcome::Nothing { .. }
             );
             // Some repairs, such as new queue replicas, are possible only once the pod is ready.
             run.require_lease()?;
@@ -257,7 +257,11 @@ mod tests {
             let mut stranded = [Stranded::new("a", "claim", "node", true)];
             stranded[0].is_absent = true;
             doubt_absences(&mut stranded, &[serde_json::from_value(pod).unwrap()], now);
-            let claims = dispensable(&stranded, |_| Ok(Planning::Steps(Vec::new())), |_| {});
+            let claims = dispensable(
+                &stranded,
+                |_| Ok(PlanningOutcome::Steps(Vec::new())),
+                |_| {},
+            );
             assert_eq!(claims.ok().map(|it| it.len()), Some(expected), "{since:?}");
         }
     }

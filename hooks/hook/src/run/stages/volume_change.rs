@@ -9,7 +9,7 @@ use midships_client_kubernetes::{Apply, Error};
 use midships_engine::step::Problem;
 use midships_operations_guards::Stage;
 use midships_operations_guards::objects::Object;
-use midships_operations_guards::volumes::{Move, moves, new_templates};
+use midships_operations_guards::volumes::{VolumeReplacement, moves, new_templates};
 use midships_operations_members::Role;
 use serde_json::json;
 
@@ -26,7 +26,9 @@ const POLL: Duration = Duration::from_millis(500);
 const POLLS: u32 = 40;
 
 /// The PVCs that the revision replaces. It is refused if it changes a StorageClass without `replaceVolumes`.
-fn due(Installation { rollout, live, .. }: &Installation) -> Result<Vec<Move>, Problem> {
+fn due(
+    Installation { rollout, live, .. }: &Installation,
+) -> Result<Vec<VolumeReplacement>, Problem> {
     new_templates(rollout, live)?;
     Ok(moves(rollout, live))
 }
@@ -115,7 +117,7 @@ pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(),
 /// has begun are checked only when their turn comes, because a member may be down.
 fn check_copies(
     members: &MemberControl<'_, impl Environment>,
-    moves: &[Move],
+    moves: &[VolumeReplacement],
     chart: &str,
 ) -> Result<(), Failure> {
     let unchecked = || moves.iter().filter(|one| !one.is_marked);
@@ -147,7 +149,7 @@ fn check_copies(
 }
 
 /// Refuses a volume for which a pod has too much data. NFS and local volumes can hold more than their nominal size.
-fn check_fit(run: &Run<'_, impl Environment>, one: &Move) -> Result<(), Failure> {
+fn check_fit(run: &Run<'_, impl Environment>, one: &VolumeReplacement) -> Result<(), Failure> {
     let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
     // The Role allows listing pods, but not getting one.
     let selector = format!("statefulset.kubernetes.io/pod-name={pod}");

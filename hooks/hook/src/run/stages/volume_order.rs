@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use midships_engine::step::{Planning, Problem};
+use midships_engine::step::{PlanningOutcome, Problem};
 use midships_operations_members::{Group, Kind, MemberStep, Request, Role};
 
 use crate::output::failure::Failure;
@@ -23,10 +23,10 @@ pub fn discard((pod, claim): &PodVolume) -> Request {
 }
 
 /// Why a discard cannot start, if it cannot.
-pub fn obstacle(planning: Planning<MemberStep>) -> Option<Problem> {
+pub fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
     match planning {
-        Planning::Refused(mut problem)
-        | Planning::Wait {
+        PlanningOutcome::Refused(mut problem)
+        | PlanningOutcome::Wait {
             otherwise: mut problem,
             ..
         } => {
@@ -54,7 +54,7 @@ pub fn await_quorum(
     env: &impl Environment,
     volume: &PodVolume,
     groups: &[Group],
-    preview: impl Fn(&Request) -> Result<Planning<MemberStep>, Failure>,
+    preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
 ) -> Result<(), Failure> {
     let started = env.now();
     let votes = |group: &Group| group.kind == Kind::Voters && group.member(&volume.0).is_some();

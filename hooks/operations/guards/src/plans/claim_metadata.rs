@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::fields::Passed;
+use midships_model::fields::PassThroughObject;
 
 use super::claims::of_members;
 use crate::objects::Object;
@@ -17,7 +17,7 @@ const OWN_ANNOTATIONS: &str = "midships/annotations";
 
 /// Returns the declared labels or annotations, plus a `None` value for each key in the
 /// comma-separated `previous` list that is no longer declared.
-fn entries(declared: &Passed, previous: &str) -> BTreeMap<String, Option<String>> {
+fn entries(declared: &PassThroughObject, previous: &str) -> BTreeMap<String, Option<String>> {
     let removed = previous.split_terminator(',').map(|key| (key, None));
     let wanted = declared.iter().map(|(key, value)| (&**key, value.as_str()));
     removed
@@ -27,7 +27,7 @@ fn entries(declared: &Passed, previous: &str) -> BTreeMap<String, Option<String>
         .collect()
 }
 
-fn keys(declared: &Passed) -> Option<String> {
+fn keys(declared: &PassThroughObject) -> Option<String> {
     let keys: Vec<_> = declared.keys().map(String::as_str).collect();
     (!keys.is_empty()).then(|| keys.join(","))
 }

@@ -2,7 +2,7 @@
 //! new template at their next restart.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
-use midships_model::input::Legacy;
+use midships_model::input::LegacyDifferences;
 use serde_json::Value;
 
 use crate::objects::{DIGEST, Object, REVISION, is_ready, template};
@@ -69,7 +69,7 @@ fn ignore_chart_version(spec: &mut PodSpec) {
 
 /// Removes the registry prefixes and pull Secrets that newer charts add through fully qualified
 /// image names and `global` values.
-fn ignore_new_defaults(spec: &mut PodSpec, legacy: &Legacy, values: &Value) {
+fn ignore_new_defaults(spec: &mut PodSpec, legacy: &LegacyDifferences, values: &Value) {
     let registry = values["imageRegistry"]
         .as_str()
         .filter(|_| legacy.values.contains_key("/imageRegistry"));
@@ -249,7 +249,7 @@ mod tests {
     #[test]
     fn new_defaults_restart_nothing_but_new_values_do() {
         let mut rollout = example(1, &json!({"imageRegistry": "mirror"}));
-        rollout.rendering.legacy = Some(Legacy::default());
+        rollout.rendering.legacy = Some(LegacyDifferences::default());
         assert!(same(
             pod("redis:7", ""),
             pod("docker.io/library/redis:7", ""),

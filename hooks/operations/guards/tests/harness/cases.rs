@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
-use midships_engine::step::{Direction, Memory, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
+use midships_engine::step::{Direction, Memory, Responses, Step, Verdict};
 use midships_operations_guards::objects::{Object, REVISION};
 use midships_operations_guards::rendering::Rendering;
 use midships_operations_guards::steps::GuardStep;
-use midships_operations_guards::{Applied, Guard, Rollout, Stage, Workload, undrained};
+use midships_operations_guards::{AppliedRevision, Guard, Rollout, Stage, Workload, undrained};
 use serde_json::{Value, json};
 
 use crate::simulator::{Cluster, object, owner, parse};
@@ -38,7 +38,7 @@ pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
 }
 
 pub fn before(mut rollout: Rollout) -> Rollout {
-    rollout.applied.insert(Applied::default()).desired = Some(rollout.desired.clone());
+    rollout.applied.insert(AppliedRevision::default()).desired = Some(rollout.desired.clone());
     rollout
 }
 
@@ -108,7 +108,7 @@ pub fn run(
     if let Err(failure) = exercise_sampled(scenario) {
         panic!("{failure}");
     }
-    let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(start.clone())));
     assert_eq!(
         runner::run(&mut SimulatedWorld::new(&ground, "run"), &guard, "run"),
         Ok(Outcome::Done { changed: true })
@@ -137,7 +137,7 @@ fn annotate(cluster: &mut Cluster, uid: &str, key: &str, value: &str) {
 
 /// Whether a step that was planned earlier still acts on a cluster.
 fn acts(step: &GuardStep, rollout: &Rollout, cluster: &Cluster) -> bool {
-    let mut seen = Seen::new(0, Memory::new());
+    let mut seen = Responses::new(0, Memory::new());
     seen.answers
         .insert(rollout.scope(), Ok(Arc::new(cluster.live.clone())));
     matches!(step.assess(Direction::Doing, &seen), Verdict::Act { .. })

@@ -5,7 +5,7 @@ use midships_client_redis::site_role::Order;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    DRAINED, Dataset, HANDOVER, Holder, INTENT, PROMOTED, PROMOTION, SEALED, STATUS, STOP,
+    DRAINED, Dataset, HANDOVER, INTENT, PROMOTED, PROMOTION, SEALED, STATUS, STOP, ShardServer,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -76,7 +76,7 @@ pub(super) fn handover_recorded(
             .iter()
             .filter_map(|shard| landscape.owner(shard))
         {
-            let mut holder = Holder::default();
+            let mut holder = ShardServer::default();
             (holder.pod, holder.slots) =
                 (master.server.pod.clone(), master.myself().slots.to_string());
             holder.keys = site

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::Order;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Dataset, Holder, INTENT, ORIGIN, PROMOTION, Record, STOP, Stop, StopResponse,
+    ANNOUNCED, Dataset, INTENT, ORIGIN, PROMOTION, Record, STOP, ShardServer, Stop, StopResponse,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -24,8 +24,8 @@ const LAST_SERVER_SECONDS: i64 = SERVER_SECONDS + BACK_OFF_SECONDS.cast_signed()
 /// The seconds that a recorder may take to announce a promotion.
 const RECORDER_SECONDS: i64 = 30;
 
-fn holder(one: Member, slots: String) -> Holder {
-    let mut holder = Holder::default();
+fn holder(one: Member, slots: String) -> ShardServer {
+    let mut holder = ShardServer::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
     holder.keys = one.permanent_keys();
     // An offset is a position in a recording chain, so a server that has replicated no chain gets 0.
@@ -41,7 +41,7 @@ fn of_chain(
     chain: &str,
     offsets: &[u64],
     seen: &Observation,
-) -> Vec<Option<Holder>> {
+) -> Vec<Option<ShardServer>> {
     let members = || {
         site.members(seen)
             .filter(|one| one.stream().is_some_and(|it| it.chain == chain))
@@ -71,7 +71,7 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
 }
 
 /// Whether a standby server has all the data recorded in `holder`, judging by its offset in `chain` or else by its key count.
-fn has_data(one: Member, chain: &str, holder: &Holder) -> bool {
+fn has_data(one: Member, chain: &str, holder: &ShardServer) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
         None => {
@@ -116,7 +116,7 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
             return Some(copy);
         }
     }
-    let old = |old: &Holder| {
+    let old = |old: &ShardServer| {
         let mut candidates = site
             .member(&old.pod, seen)
             .into_iter()
@@ -160,7 +160,7 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
             site.discards_lost_slots
         }
     };
-    let fill = |(shard, found): (usize, Option<Holder>)| {
+    let fill = |(shard, found): (usize, Option<ShardServer>)| {
         let other = site
             .members(seen)
             .filter(|one| one.shard as usize == shard && is_usable(one))

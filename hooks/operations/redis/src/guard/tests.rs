@@ -1,6 +1,6 @@
 //! Tests of what must not happen to a cluster whatever an operation is at, on a simulated one: each a look or two.
 
-use midships_client_redis::migration::{Party, Task};
+use midships_client_redis::migration::{MigrationPeer, Task};
 use midships_client_redis::{Failover, Request, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{
@@ -156,7 +156,7 @@ fn nobody_forgets_a_server_that_has_slots_as_far_as_it_knows() {
     let party = |shard: usize| {
         let server = &all.shards[shard].servers[0];
         let myself = &View::new(&seen).nodes(server).unwrap().myself;
-        let party = Party {
+        let party = MigrationPeer {
             id: myself.id.clone(),
             address: server.address.clone(),
             host: myself.host.clone(),

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use midships_client_redis::SLOTS;
 use midships_engine::report::Outcome;
 use midships_engine::runner::{self, PlanningTime};
-use midships_engine::simulation::{Fault, Shared, SharedState, SimulatedWorld, locked};
+use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 
 use super::platform::{Platform, Topology, UNSCHEDULABLE, Values};
@@ -22,7 +22,7 @@ const PATIENT: usize = usize::MAX - 1;
 
 /// A release, driven as Helm drives it.
 struct Helm {
-    ground: Shared<Platform>,
+    ground: SharedStateHandle<Platform>,
     deployed: Values,
     log: Vec<String>,
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use midships_client_redis::migration::{Party, Tally, Task, carry};
+use midships_client_redis::migration::{MigrationPeer, Tally, Task, carry};
 use midships_client_redis::{Client, Credentials, Request, Slots};
 use midships_engine::simulation::locked;
 use serde::Deserialize;
@@ -174,8 +174,8 @@ fn client() -> Client {
     }
 }
 
-fn party(address: &str) -> Party {
-    Party {
+fn party(address: &str) -> MigrationPeer {
+    MigrationPeer {
         id: "0".repeat(40).parse().unwrap(),
         address: address.to_owned(),
         host: "192.0.2.1".to_owned(),

@@ -2,7 +2,7 @@
 
 use std::fmt::{Display, Write};
 
-use midships_answers::{Problem, Told};
+use midships_answers::{Problem, QueryResult};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -282,7 +282,7 @@ pub(super) const UNDO: &str = "Undo the change. To keep it, put it in the values
 /// The name of the check without which a release cannot be called healthy.
 pub(super) const SERVERS: &str = "servers";
 
-impl Told for Diagnosis {
+impl QueryResult for Diagnosis {
     fn text(&self) -> String {
         let verdict = match self
             .findings

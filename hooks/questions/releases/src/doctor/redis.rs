@@ -7,7 +7,7 @@ use midships_actions::stop_risk::StopRisk;
 use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{CallError, Information, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
-use midships_questions_redis::topology::{Part, Server};
+use midships_questions_redis::topology::{ReplicationRole, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{Kind, Severity};
@@ -103,7 +103,7 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
         .topology
         .servers
         .iter()
-        .filter(|server| server.part == Part::Replica)
+        .filter(|server| server.part == ReplicationRole::Replica)
     {
         replica(seen, server, found);
     }

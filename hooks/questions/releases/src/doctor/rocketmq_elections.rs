@@ -61,7 +61,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use midships_client_rocketmq::{self as rocketmq, ElectedBroker, Election, Reply};
-    use midships_engine::step::Seen;
+    use midships_engine::step::Responses;
     use midships_operations_rocketmq::view::{ask_elections, settings_query};
     use midships_operations_rocketmq::{Answer, Desired};
     use serde_json::json;
@@ -91,7 +91,7 @@ mod tests {
             };
             (query, Ok(Answer::Rocketmq(answer)))
         });
-        let mut observed = Seen::new(0, BTreeMap::new());
+        let mut observed = Responses::new(0, BTreeMap::new());
         observed.answers.extend(answers);
         let survey = ClusterSnapshot {
             answers: observed,
@@ -130,7 +130,7 @@ mod tests {
                 version: rocketmq::ProductVersion(0),
                 reply: Reply::Configuration(settings.into()),
             };
-            let mut answers = Seen::new(0, BTreeMap::new());
+            let mut answers = Responses::new(0, BTreeMap::new());
             let query = settings_query(&desired.brokers[1]);
             answers.answers.insert(query, Ok(Answer::Rocketmq(answer)));
             let survey = ClusterSnapshot {

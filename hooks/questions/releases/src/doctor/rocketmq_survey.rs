@@ -7,7 +7,7 @@ use futures::{StreamExt, stream};
 use kube::ResourceExt;
 use midships_client_rocketmq::system::DEAD_LETTER_PREFIX;
 use midships_client_rocketmq::{CallError, Request};
-use midships_engine::step::{Operation, Seen, Unanswered};
+use midships_engine::step::{Operation, Responses, Unanswered};
 use midships_model::rocketmq::PROXY_REMOTING_PORT;
 use midships_model::rocketmq::controllers::CONTROLLER_PORT;
 use midships_operations_rocketmq::declare_topics::DeclareTopics;
@@ -29,7 +29,7 @@ const MAX_TOPICS: usize = 32;
 /// The desired state of a RocketMQ release, and the responses of its name servers and brokers.
 pub(super) struct ClusterSnapshot {
     pub desired: Desired,
-    pub answers: Seen<Query, Answer>,
+    pub answers: Responses<Query, Answer>,
     /// The certificates of the controllers and proxies, by pod.
     pub certificates: BTreeMap<String, CertificateDer<'static>>,
 }
@@ -99,7 +99,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Cluster
     let (pods, _) = connect(access)?;
     let mut survey = ClusterSnapshot {
         desired: Desired::named(&seen.typed()?, seen.naming, None),
-        answers: Seen::new(0, BTreeMap::new()),
+        answers: Responses::new(0, BTreeMap::new()),
         certificates: BTreeMap::new(),
     };
     let is_ready = |address: &str| {

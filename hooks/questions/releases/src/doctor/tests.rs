@@ -1,6 +1,6 @@
 //! Judges constructed observations. The scenario `on-call` covers real faults.
 
-use midships_answers::Told;
+use midships_answers::QueryResult;
 use midships_client_kubernetes::diagnosis;
 use midships_client_redis::Information;
 use midships_questions_rabbitmq::Status;

@@ -143,7 +143,7 @@ impl of_redis::Servers for RedisPods {
     }
 }
 
-impl of_redis::Changing for RedisPods {
+impl of_redis::WritableServers for RedisPods {
     async fn change(
         &self,
         address: &str,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use midships_backup::continuous::{Base, Chain};
 use midships_backup::manifest::Object;
 use midships_client_redis::size::Size;
-use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Trouble};
+use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
 
 use super::observation::{DatasetState, Observation};
 use crate::backup::PERMANENT_KEYS;
@@ -20,7 +20,7 @@ pub(super) struct ChainChoice<'a> {
     /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
     /// Why a newer chain is not followed.
-    pub declined: Option<Trouble>,
+    pub declined: Option<StandbyProblem>,
     /// Whether a newer chain cannot be checked, because servers do not respond.
     pub is_undecided: bool,
 }
@@ -90,7 +90,7 @@ enum BaseVerdict {
     Passed,
     Irrelevant,
     Undecided,
-    Failed(Trouble),
+    Failed(StandbyProblem),
 }
 
 /// Decides whether `base` may replace the servers' data.
@@ -168,16 +168,25 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
         "{keep}, set replication.role to Primary and replication.forcePromotion to true. To discard it, set \
          replication.discardLocalData to {again}true"
     );
-    let mut trouble = Trouble::new(Cause::Declined, "replication", why, remedy);
+    let mut trouble = StandbyProblem::new(Cause::Declined, "replication", why, remedy);
     trouble.chain.clone_from(&chain.id);
     BaseVerdict::Failed(trouble)
 }
 
 /// Returns the reason why the servers cannot load a base, if any: its mode, its shard count or its version.
-fn base_incompatibility(seen: &Observation, base: &Base, is_first_sync: bool) -> Option<Trouble> {
+fn base_incompatibility(
+    seen: &Observation,
+    base: &Base,
+    is_first_sync: bool,
+) -> Option<StandbyProblem> {
     let (contents, own) = (&base.manifest.contents, seen.settings().shards());
     let misconfigured = |field, why: String, remedy: String| {
-        Some(Trouble::new(Cause::Misconfigured, field, why, remedy))
+        Some(StandbyProblem::new(
+            Cause::Misconfigured,
+            field,
+            why,
+            remedy,
+        ))
     };
     if contents
         .objects

@@ -2,7 +2,7 @@
 
 use midships_backup::continuous::{Archive, Chain, shown};
 use midships_engine::step::Problem;
-use midships_model::redis::cluster_standby::{Cause, Status, Trouble};
+use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Status};
 use midships_model::redis::other_site::CHECK_SOURCE;
 
 use super::choice::{ChainChoice, end, is_live};
@@ -88,7 +88,7 @@ pub(super) fn applied(seen: &Observation, chain: &str) -> Option<i64> {
     confirmed.or(seen.status.applied.filter(|_| !chain.is_empty()))
 }
 
-fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<Trouble> {
+fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<StandbyProblem> {
     if seen.recording.problem.is_some() {
         return Some(unreadable(seen));
     }
@@ -125,17 +125,17 @@ fn is_own(seen: &Observation) -> bool {
     seen.recording.chains.iter().any(|it| Some(&it.id) == own)
 }
 
-fn interrupted(object: &str, why: String, remedy: &str) -> Trouble {
-    Trouble::new(Cause::Interrupted, object, why, remedy)
+fn interrupted(object: &str, why: String, remedy: &str) -> StandbyProblem {
+    StandbyProblem::new(Cause::Interrupted, object, why, remedy)
 }
 
-pub(super) fn unreadable(seen: &Observation) -> Trouble {
+pub(super) fn unreadable(seen: &Observation) -> StandbyProblem {
     match &seen.recording.problem {
         Some(Problem {
             object,
             why,
             remedy,
-        }) => Trouble::new(
+        }) => StandbyProblem::new(
             Cause::Misconfigured,
             SOURCE,
             format!("cannot read {object}: {why}"),
@@ -150,9 +150,9 @@ pub(super) fn unreadable(seen: &Observation) -> Trouble {
 }
 
 /// Why there is no chain to follow.
-pub(super) fn without_chain(seen: &Observation) -> Trouble {
+pub(super) fn without_chain(seen: &Observation) -> StandbyProblem {
     let misconfigured =
-        |why: String, remedy: &str| Trouble::new(Cause::Misconfigured, SOURCE, why, remedy);
+        |why: String, remedy: &str| StandbyProblem::new(Cause::Misconfigured, SOURCE, why, remedy);
     if let Some(Problem {
         object,
         why,
@@ -197,7 +197,7 @@ pub(super) fn without_chain(seen: &Observation) -> Trouble {
 }
 
 /// Why a link cannot send the recording.
-pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<Trouble> {
+pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
     let (server, problem) = seen
         .servers
         .iter()
@@ -208,7 +208,7 @@ pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<Trouble> {
         .map(|base| offset_in(base, server.member.shard));
     Some(if midships_backup::codec::lacks_key(problem) {
         let why = format!("the recording is {}", problem.why);
-        Trouble::new(
+        StandbyProblem::new(
             Cause::Misconfigured,
             "replication.identitySecretName",
             why,
@@ -241,7 +241,7 @@ pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<Trouble> {
     })
 }
 
-pub(super) fn diverged(seen: &Observation) -> Option<Trouble> {
+pub(super) fn diverged(seen: &Observation) -> Option<StandbyProblem> {
     let server = seen.servers.iter().find(|it| it.link.diverged.is_some())?;
     Some(interrupted(
         &format!("pod {}", server.member.pod),
@@ -251,7 +251,7 @@ pub(super) fn diverged(seen: &Observation) -> Option<Trouble> {
     ))
 }
 
-fn ended(seen: &Observation, chain: &Chain) -> Option<Trouble> {
+fn ended(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
     let (start, _) = chain.window()?;
     if start > seen.delayed()
         && Archive::start_of(&chain.id).is_some_and(|began| began < seen.delayed() - FIRST_BASE)

@@ -5,7 +5,7 @@ use std::time::Instant;
 use jiff::Timestamp;
 use midships_backup::continuous::{Chain, shown};
 use midships_engine::step::Problem;
-use midships_model::redis::cluster_standby::{Cause, Stop, Stopped, Trouble};
+use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Stop, StopResponse};
 use midships_model::redis::other_site::{self, Following};
 
 use super::choice::{ChainChoice, choose, end};
@@ -17,7 +17,7 @@ const PATIENCE: u32 = 5;
 const FORCE: &str =
     "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
 
-enum StopResponse<'a> {
+enum StopDecision<'a> {
     /// The stop request cannot be decided yet.
     Waiting,
     /// The request is accepted, and the shards must first apply this chain up to its goal time.
@@ -26,15 +26,15 @@ enum StopResponse<'a> {
     AsTheyAre,
 }
 
-fn refusal(field: &str, why: String, remedy: &str) -> Trouble {
-    Trouble::new(Cause::Declined, field, why, remedy)
+fn refusal(field: &str, why: String, remedy: &str) -> StandbyProblem {
+    StandbyProblem::new(Cause::Declined, field, why, remedy)
 }
 
 /// Returns the chain that the links follow at this tick, and the response to the stop request, which was first seen at `since`.
 pub(super) fn decide<'a>(
     seen: &Observation<'a>,
     since: Option<Instant>,
-) -> (ChainChoice<'a>, Option<Stopped>) {
+) -> (ChainChoice<'a>, Option<StopResponse>) {
     let Some((stop, since)) = seen.record.stop.as_ref().zip(since) else {
         return (choose(seen, seen.delayed()), None);
     };
@@ -42,15 +42,15 @@ pub(super) fn decide<'a>(
     stopped.id = stop.id;
     if !stopped.is_final {
         match respond(seen, stop, stopped.time, since) {
-            Ok(StopResponse::Waiting) => return (ChainChoice::default(), Some(stopped)),
-            Ok(StopResponse::Approaching(choice)) => {
+            Ok(StopDecision::Waiting) => return (ChainChoice::default(), Some(stopped)),
+            Ok(StopDecision::Approaching(choice)) => {
                 stopped.time = Some(choice.goal);
                 complete_at_goal(seen, &choice, &mut stopped);
                 if !stopped.is_final {
                     return (choice, Some(stopped));
                 }
             }
-            Ok(StopResponse::AsTheyAre) => {
+            Ok(StopDecision::AsTheyAre) => {
                 (stopped.is_final, stopped.time) =
                     (true, status::applied(seen, &seen.status.chain));
             }
@@ -79,7 +79,7 @@ fn respond<'a>(
     stop: &Stop,
     pinned: Option<i64>,
     since: Instant,
-) -> Result<StopResponse<'a>, Trouble> {
+) -> Result<StopDecision<'a>, StandbyProblem> {
     let invalid = |error: jiff::Error| {
         refusal(
             "replication.promoteAt",
@@ -93,10 +93,10 @@ fn respond<'a>(
         .map_err(invalid)?;
     let named = named.map(Timestamp::as_microsecond);
     let is_late = since.elapsed() > seen.settings().tick * PATIENCE;
-    let unless_forced = |mut trouble: Trouble| {
+    let unless_forced = |mut trouble: StandbyProblem| {
         // A forced promotion accepts the loss of unreplicated writes, but a requested time must be reached exactly.
         if stop.is_forced && named.is_none() {
-            return Ok(StopResponse::AsTheyAre);
+            return Ok(StopDecision::AsTheyAre);
         }
         if trouble.cause != Cause::Declined {
             let way_out = if stop.is_forced {
@@ -112,7 +112,7 @@ fn respond<'a>(
         return if is_late {
             unless_forced(status::unreadable(seen))
         } else {
-            Ok(StopResponse::Waiting)
+            Ok(StopDecision::Waiting)
         };
     }
     // A delayed standby must not catch up for a request that is then refused.
@@ -124,12 +124,12 @@ fn respond<'a>(
         }
     }
     if choice.is_undecided && !(is_late && stop.is_forced) {
-        return Ok(StopResponse::Waiting);
+        return Ok(StopDecision::Waiting);
     }
     let Some(chain) = choice.chain else {
         let is_demoted = seen.record.handover.is_some() && seen.held().is_none();
         return if is_demoted && named.is_none() {
-            Ok(StopResponse::AsTheyAre)
+            Ok(StopDecision::AsTheyAre)
         } else {
             unless_forced(status::without_chain(seen))
         };
@@ -146,19 +146,19 @@ fn respond<'a>(
         .is_some_and(|all| all.iter().all(|it| it.time >= choice.goal));
     match (0..chain.head.cursors.len()).find(|shard| is_late && !is_reached && is_blocked(*shard)) {
         Some(shard) => unless_forced(status::failure(seen, chain).unwrap_or_else(|| {
-            Trouble::new(
+            StandbyProblem::new(
                 Cause::Interrupted,
                 "servers",
                 format!("no server of shard {shard} is connected to the feeder"),
                 "check its pods",
             )
         })),
-        None => Ok(StopResponse::Approaching(choice)),
+        None => Ok(StopDecision::Approaching(choice)),
     }
 }
 
 /// Refuses the promotion unless the other site is a standby, and the chosen chain has all of its writes.
-fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), Trouble> {
+fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), StandbyProblem> {
     let recording = seen.recording;
     let newest = recording.chains.last();
     let is_whole = |chain: &Chain| {
@@ -203,7 +203,7 @@ fn check_time(
     chain: &Chain,
     time: i64,
     choice: &ChainChoice,
-) -> Result<(), Trouble> {
+) -> Result<(), StandbyProblem> {
     let reached = seen
         .servers
         .iter()
@@ -230,7 +230,7 @@ fn check_time(
 }
 
 /// Completes the response once each shard has a server at the goal.
-fn complete_at_goal(seen: &Observation, choice: &ChainChoice, stopped: &mut Stopped) {
+fn complete_at_goal(seen: &Observation, choice: &ChainChoice, stopped: &mut StopResponse) {
     let Some(chain) = choice.chain else {
         return;
     };

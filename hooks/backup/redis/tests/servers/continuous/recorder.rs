@@ -17,7 +17,7 @@ use midships_backup_redis::Servers;
 use midships_backup_redis::continuous::Recording;
 use midships_backup_redis::continuous::point::Moment;
 use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
-use midships_backup_redis::continuous::replay::{Choices, Replayed, Workshop};
+use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, Replayed};
 use midships_backup_redis::drill::Release;
 use midships_backup_redis::restore::Overwrite::Never;
 use midships_model::redis::cluster_standby::Record;
@@ -187,7 +187,7 @@ impl Recorder {
     }
 
     pub fn replay(&self, moment: &Moment) -> Result<Replayed> {
-        self.replay_with(moment, None, Choices::default())
+        self.replay_with(moment, None, ReplayOptions::default())
     }
 
     /// Replays with the `redis.conf` of a release.
@@ -195,10 +195,10 @@ impl Recorder {
         &self,
         moment: &Moment,
         configuration: Option<&str>,
-        choices: Choices,
+        choices: ReplayOptions,
     ) -> Result<Replayed> {
         let (recording, program) = (self.recording(), program());
-        let workshop = Workshop {
+        let workshop = ReplayEnvironment {
             program: Path::new(&program),
             scratch: self.directory.path(),
             release: configuration.map(|text| Release::new(text, 1)),

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use midships_backup_redis::continuous::replay::Choices;
+use midships_backup_redis::continuous::replay::ReplayOptions;
 use midships_backup_redis::restore::Overwrite::{Everything, Never};
 use midships_backup_redis::sandbox;
 
@@ -23,14 +23,14 @@ fn a_failed_command_fails_the_replay_and_names_its_keys() {
     let (moment, lacking) = (recorder.settle(), Some("rename-command LPOP other"));
 
     let refusal = recorder
-        .replay_with(&moment, lacking, Choices::default())
+        .replay_with(&moment, lacking, ReplayOptions::default())
         .err()
         .unwrap();
     let keys = r#"4 recorded commands failed in the replay (INCR, LPOP), so these keys may be wrong: "late" in database 2, "list", "queue" in database 2"#;
     assert_eq!(refusal.why, keys);
     assert!(refusal.remedy.contains("--skip-failed-commands"));
 
-    let (mut choices, target) = (Choices::default(), Server::start(""));
+    let (mut choices, target) = (ReplayOptions::default(), Server::start(""));
     choices.skip_failed_commands = true;
     let replayed = recorder.replay_with(&moment, lacking, choices).unwrap();
     assert_eq!(replayed.skipped().unwrap(), keys);
@@ -80,7 +80,7 @@ fn large_commands_are_replayed_in_pieces_in_a_sandbox() {
     let (moment, socket) = (recorder.settle(), server.directory.path().join("socket"));
     let path = socket.clone();
     std::thread::spawn(move || sandbox::serve(&path, Path::new(&program())));
-    let mut choices = Choices::default();
+    let mut choices = ReplayOptions::default();
     choices.sandbox = Some(&socket);
     // The second server starts after the first has ended.
     for _ in 0..2 {

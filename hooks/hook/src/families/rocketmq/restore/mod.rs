@@ -13,8 +13,8 @@ use std::time::Duration;
 use midships_client_kubernetes::Store;
 use midships_engine::journal::Journal;
 use midships_engine::remedy::Remedy::Upgrade;
-use midships_engine::runner::{self, Surveys};
-use midships_engine::step::{Operation, Planning, Problem, Step};
+use midships_engine::runner::{self, PlanningTime};
+use midships_engine::step::{Operation, PlanningOutcome, Problem, Step};
 use midships_engine::world::{StoreFault, World};
 use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
@@ -130,7 +130,7 @@ where
     !matches!(open_operation(&mut world), Ok(None))
         || !matches!(
             runner::plan_once(&mut world, operation),
-            Ok(Planning::Nothing { .. })
+            Ok(PlanningOutcome::Nothing { .. })
         )
 }
 
@@ -155,7 +155,7 @@ where
     let work = PhaseOperations::<O::Step> {
         operations: boxed(),
         repairs: boxed(),
-        surveys: Surveys::InTurn,
+        surveys: PlanningTime::InTurn,
     };
     execution.carry_out(world, &work)
 }
@@ -342,7 +342,7 @@ impl StoreOperations {
         let work = PhaseOperations {
             operations,
             repairs: Vec::new(),
-            surveys: Surveys::InTurn,
+            surveys: PlanningTime::InTurn,
         };
         execution.carry_out(world, &work)
     }

@@ -13,7 +13,7 @@ use midships_backup::continuous::now;
 use midships_backup::store::Store;
 use midships_backup_redis::continuous::standby::{self, Link, Member, Settings, Site};
 use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, Status, Stop, Stopped, Trouble};
+use midships_model::redis::cluster_standby::{Record, StandbyProblem, Status, Stop, StopResponse};
 
 use crate::continuous::recorder::Recorder;
 use crate::support::{Server, cluster, in_task, until};
@@ -167,7 +167,7 @@ impl Pair {
             .unwrap_or_default()
     }
 
-    pub fn await_trouble(&self, text: &str) -> Trouble {
+    pub fn await_trouble(&self, text: &str) -> StandbyProblem {
         let mut found = None;
         until(|| {
             found = self.status().trouble.filter(|it| it.why.contains(text));
@@ -203,7 +203,7 @@ impl Pair {
     }
 
     /// Asks for a promotion, and returns the final response.
-    pub fn request_stop(&self, is_forced: bool, time: Option<i64>) -> Stopped {
+    pub fn request_stop(&self, is_forced: bool, time: Option<i64>) -> StopResponse {
         let mut stop = Stop::default();
         (stop.id, stop.is_forced) = (fastrand::u64(..), is_forced);
         stop.time = time
