@@ -9,7 +9,7 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
-use midships_client_kubernetes::{Apply, Client, DynApi, Place, Refusal};
+use midships_client_kubernetes::{Apply, Client, DynApi, Refusal, ReleaseRef};
 use midships_model::desired::Desired;
 use midships_model::input::Input;
 use schemars::JsonSchema;
@@ -50,7 +50,7 @@ pub enum Action {
 /// depend on the servers' state run later, in the Job.
 pub fn start<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
     action: Action,
     pods: &'a [&str],
     accepts_loss: bool,
@@ -60,7 +60,7 @@ pub fn start<'a>(
 
 async fn launch(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     action: Action,
     names: &[&str],
     accepts_loss: bool,
@@ -159,7 +159,7 @@ async fn launch(
 /// exists.
 async fn create_job_with(
     client: &Client,
-    place: &Place,
+    place: &ReleaseRef,
     arguments: Vec<String>,
     (need, rules): ExtraRbacRules,
 ) -> Result<String> {
@@ -227,7 +227,7 @@ fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<ExtraRbacRul
 /// secret.
 pub fn start_task<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
     request: &'a Value,
 ) -> BoxFuture<'a, Result<String>> {
     Box::pin(async move {
@@ -240,12 +240,12 @@ pub fn start_task<'a>(
     })
 }
 
-fn client(api: &dyn DynApi, place: &Place) -> Result<Client> {
+fn client(api: &dyn DynApi, place: &ReleaseRef) -> Result<Client> {
     api.client(&place.namespace)
         .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))
 }
 
-async fn create_job(client: &Client, place: &Place, arguments: Vec<String>) -> Result<Job> {
+async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>) -> Result<Job> {
     let cron_job = format!("{}-after", place.full_name);
     let job = client.start_resumable_job(&cron_job, arguments).await?;
     job.ok_or_else(|| {
@@ -290,7 +290,7 @@ async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec
 
 /// Refuses an action while the pre-upgrade Job runs. The action's Job checks this too, but this
 /// check runs before any pod is marked, and also protects releases with an older hook.
-async fn require_no_upgrade(client: &Client, place: &Place) -> Result<()> {
+async fn require_no_upgrade(client: &Client, place: &ReleaseRef) -> Result<()> {
     let name = format!("{}-before", place.full_name);
     if client
         .job(&name)
@@ -323,7 +323,7 @@ fn ends_upgrade(status: &str, created: Option<u64>, started: u64) -> bool {
 }
 
 /// Finds a pod by its name, with or without the release's prefix.
-fn find_pod<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
+fn find_pod<'a>(pods: &'a [Pod], place: &ReleaseRef, name: &str) -> Result<&'a Pod> {
     let names = [name.to_owned(), place.pod_name(name)];
     pods.iter()
         .find(|pod| names.contains(&pod.name_any()))

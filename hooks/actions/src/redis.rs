@@ -79,7 +79,7 @@ fn ip(client: &ClientConnection) -> Option<IpAddr> {
 /// The release's own connections and pauses, which an intervention must skip. Replication links are
 /// always skipped, and the default value protects nothing else.
 #[derive(Debug, Default)]
-pub struct Protection {
+pub struct ProtectedClients {
     is_on: bool,
     /// The IPs of the release's pods. `jobs` is the subset that belongs to Jobs.
     pods: BTreeSet<IpAddr>,
@@ -87,7 +87,10 @@ pub struct Protection {
     terminating: BTreeSet<String>,
 }
 
-impl Protection {
+/// The former name of [`ProtectedClients`].
+pub use self::ProtectedClients as Protection;
+
+impl ProtectedClients {
     /// Protects the connections of Sentinels, and of all processes in the release's `pods`.
     #[must_use]
     pub fn of(pods: &[Pod]) -> Self {
@@ -187,7 +190,7 @@ impl Intervention {
         &'a self,
         servers: &'a [String],
         connect: Connect<'a>,
-        protection: &'a Protection,
+        protection: &'a ProtectedClients,
     ) -> LocalBoxFuture<'a, Plan> {
         let examine = move |name: &'a String| async move {
             let mut connection = connect(name)
@@ -232,7 +235,7 @@ impl Intervention {
         server: &'a str,
         connection: &mut Connection,
         connect: Connect<'a>,
-        protection: &Protection,
+        protection: &ProtectedClients,
     ) -> Result<ServerFindings, CallError> {
         let (mut targets, mut skipped) = ServerFindings::default();
         let mut target = |description: String, command: &[&str]| {

@@ -10,7 +10,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::caller::{DynApi, Result};
 use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
-use midships_client_kubernetes::{Client, Place, Refusal, Resources, Store};
+use midships_client_kubernetes::{Client, Refusal, ReleaseRef, Resources, Store};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
 use midships_model::desired::Desired;
@@ -23,7 +23,7 @@ use crate::successors::check_eviction;
 /// Refuses a restart while a PVC is being deleted or an operation is unfinished. The Job checks
 /// this too, but a refused restart must not leave pods annotated. For the same reason, a failed
 /// read is a refusal.
-pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
+pub(crate) async fn check(client: &Client, place: &ReleaseRef, pods: &[Pod]) -> Result<()> {
     let claims = client
         .list(&format!("{CLUSTER_LABEL}={}", place.full_name))
         .await?;
@@ -55,7 +55,7 @@ pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Resul
 /// or the dry run is inconclusive.
 pub fn check_admission<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
     named: &'a (dyn Fn(&str) -> bool + Sync),
 ) -> BoxFuture<'a, Result<()>> {
     Box::pin(async move {
@@ -68,7 +68,7 @@ pub fn check_admission<'a>(
 
 async fn denial(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     named: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Option<Problem>> {
     let is_on = place.applied(api).await?.rendering.checks_admission();

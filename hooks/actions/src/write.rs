@@ -2,7 +2,7 @@
 //! connections.
 
 use midships_client_kubernetes::caller::Result;
-use midships_client_kubernetes::{DynApi, Place, Refusal, Store};
+use midships_client_kubernetes::{DynApi, Refusal, ReleaseRef, Store};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -55,7 +55,7 @@ impl Preview {
     ///
     /// # Errors
     /// When the Event cannot be created.
-    pub async fn record(&self, api: &dyn DynApi, place: &Place) -> Result<()> {
+    pub async fn record(&self, api: &dyn DynApi, place: &ReleaseRef) -> Result<()> {
         let client = api
             .client(&place.namespace)
             .ok_or_else(|| Refusal::unusable("this connection cannot create Events"))?;

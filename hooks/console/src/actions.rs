@@ -8,10 +8,10 @@ use serde::Deserialize;
 
 use crate::caller::Caller;
 use crate::problem::Result;
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{JsonBody, Name, PathParameters};
-use crate::starting::Carried;
-use crate::state::Shared;
+use crate::starting::OperationResponse;
+use crate::state::SharedState;
 
 /// An action request.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -24,13 +24,13 @@ pub(crate) struct ActionRequest {
 }
 
 pub(crate) async fn start(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<ActionRequest>,
-) -> Result<Json<Carried>> {
+) -> Result<Json<OperationResponse>> {
     let (api, place) = (shared.cluster().asked_by(&caller), which.place());
     let pod = request.pod.as_ref().map(Name::as_str);
     let job = midships_actions::start(&api, &place, request.action, pod.as_slice(), false).await?;
-    Ok(Json(Carried { job, plan: None }))
+    Ok(Json(OperationResponse { job, plan: None }))
 }

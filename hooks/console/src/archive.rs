@@ -19,10 +19,10 @@ use tar::{Builder, Header};
 use crate::caller::Caller;
 use crate::cluster;
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::PathParameters;
-use crate::rotated::{LogDirectory, Rotated};
-use crate::state::{Shared, StreamPermit};
+use crate::rotated::{LogDirectory, RotatedLogName};
+use crate::state::{SharedState, StreamPermit};
 
 /// The number of lines that are taken from the end of each log.
 const LINES: i64 = 50_000;
@@ -55,7 +55,7 @@ enum PendingEntry {
     Log(LogSelector),
     /// A container whose rotated log files have yet to be listed on its node.
     Older(LogDirectory),
-    Rotated(LogDirectory, Rotated),
+    Rotated(LogDirectory, RotatedLogName),
 }
 
 /// The containers of a release whose nodes may have older logs.
@@ -97,9 +97,9 @@ fn logs(details: &Details) -> Vec<LogSelector> {
 
 /// An archive that is streamed while it is built, so that it is never held in memory as a whole.
 struct Archive {
-    shared: Shared,
+    shared: SharedState,
     caller: Caller,
-    which: Which,
+    which: ReleasePath,
     builder: Builder<GzEncoder<Vec<u8>>>,
     left: VecDeque<PendingEntry>,
     _place: StreamPermit,
@@ -140,7 +140,7 @@ impl Archive {
         cluster::text(answer.await?).await
     }
 
-    async fn read_rotated(&self, source: &LogDirectory, file: &Rotated) -> Result<Vec<u8>> {
+    async fn read_rotated(&self, source: &LogDirectory, file: &RotatedLogName) -> Result<Vec<u8>> {
         let cluster = self.shared.cluster();
         let answer = source.read(cluster, &self.caller, file).await?;
         cluster::bytes(answer, LONGEST_LOG as usize).await
@@ -196,9 +196,9 @@ impl Archive {
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
 pub async fn archive(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Response> {
     let place = shared.watcher()?;
     let found = {

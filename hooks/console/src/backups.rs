@@ -10,7 +10,7 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::LogParams;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::api::path;
 use midships_questions_releases::backup_jobs::{BackupAction, subcommand};
 use midships_questions_releases::details::{JobState, state_of};
@@ -22,9 +22,9 @@ use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{JsonBody, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The container that runs `midships-hook backup`.
 const CONTAINER: &str = "hook";
@@ -56,13 +56,13 @@ pub(crate) struct BackupRun {
     /// The action that the Job performs.
     action: BackupAction,
     #[serde(flatten)]
-    run: Run,
+    run: BackupJob,
 }
 
 /// The state and the output of a backup Job.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(rename = "BackupJob")]
-pub(crate) struct Run {
+pub(crate) struct BackupJob {
     /// Job name.
     job: String,
     /// Job state.
@@ -75,7 +75,7 @@ pub(crate) struct Run {
     result: Option<Map<String, Value>>,
 }
 
-impl Run {
+impl BackupJob {
     /// Reads the Job's log.
     pub(crate) async fn read(
         cluster: &Cluster,
@@ -183,7 +183,7 @@ pub(crate) fn reading_job(
 pub(crate) async fn templates_and_jobs(
     cluster: &Cluster,
     caller: &Caller,
-    place: &Place,
+    place: &ReleaseRef,
 ) -> Result<(Vec<CronJob>, Vec<Job>)> {
     let api = cluster.asked_by(caller);
     Ok(futures::try_join!(
@@ -198,9 +198,9 @@ pub(crate) fn find_by_name<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> 
 
 /// Reports the schedule and the newest Job of each action. It starts nothing.
 pub(crate) async fn status(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Backups>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
@@ -214,7 +214,7 @@ pub(crate) async fn status(
             .filter(|job| !matches!(subcommand(job), Some("history" | "keys")))
             .max_by_key(|job| job.creation_timestamp());
         if let Some(job) = newest {
-            let run = Run::read(cluster, &caller, &place.namespace, job).await;
+            let run = BackupJob::read(cluster, &caller, &place.namespace, job).await;
             runs.push(BackupRun { action, run });
         }
     }
@@ -273,9 +273,9 @@ fn unschedulable(pod: &Pod) -> Option<String> {
 
 /// Starts the Job of an action.
 pub(crate) async fn start(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<BackupRequest>,
 ) -> Result<Json<BackupRun>> {
     request.validate()?;
@@ -289,10 +289,10 @@ pub(crate) async fn start(
 pub(crate) async fn replace(
     cluster: &Cluster,
     caller: &Caller,
-    place: &Place,
+    place: &ReleaseRef,
     action: BackupAction,
     build: impl FnOnce(&CronJob) -> Option<Job>,
-) -> Result<Run> {
+) -> Result<BackupJob> {
     let (templates, jobs) = templates_and_jobs(cluster, caller, place).await?;
     let template_name = action.template(&place.full_name);
     let template = find_by_name(&templates, &template_name).ok_or_else(|| {
@@ -323,5 +323,5 @@ pub(crate) async fn replace(
             .await?;
     }
     let job = cluster.create(caller, &collection, "Jobs", &job).await?;
-    Ok(Run::new(&job, ""))
+    Ok(BackupJob::new(&job, ""))
 }

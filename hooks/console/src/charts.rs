@@ -10,31 +10,43 @@ use serde::{Deserialize, Serialize};
 pub use crate::catalogue::{Catalogue, Chart};
 use crate::problem::{Problem, Result};
 use crate::request::{AuthenticatedCaller, JsonBody, Name, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Selects a form file.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct File {
+#[schemars(rename = "File")]
+pub struct FormFilePath {
     /// File name, from a chart's `files`.
     pub(crate) file: String,
 }
 
+/// The former name of [`FormFilePath`].
+pub use self::FormFilePath as File;
+
 /// Selects a chart.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Which {
+#[schemars(rename = "Which")]
+pub struct ChartPath {
     /// Chart name.
     pub(crate) chart: Name,
 }
 
+/// The former name of [`ChartPath`].
+pub use self::ChartPath as Which;
+
 /// Values before and after a change, each as a values file in YAML or JSON.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Edited {
+#[schemars(rename = "Edited")]
+pub struct ValuesChange {
     /// Current values of the release.
     old: String,
     /// Proposed values.
     new: String,
 }
+
+/// The former name of [`ValuesChange`].
+pub use self::ValuesChange as Edited;
 
 /// The impact of a values change.
 #[derive(Debug, JsonSchema, Serialize)]
@@ -43,19 +55,23 @@ pub struct Preview {
     /// The change report; null if the new values are invalid.
     pub changes: Option<Changes>,
     /// Validation errors in the new values.
-    pub findings: Vec<Wrong>,
+    pub findings: Vec<ValidationError>,
 }
 
 /// A validation error.
 #[derive(Debug, JsonSchema, Serialize)]
-pub struct Wrong {
+#[schemars(rename = "Wrong")]
+pub struct ValidationError {
     /// The field's path, such as `brokers.groups`; empty for the values as a whole.
     pub path: String,
     /// The problem and how to fix it.
     pub why: String,
 }
 
-impl From<&Finding> for Wrong {
+/// The former name of [`ValidationError`].
+pub use self::ValidationError as Wrong;
+
+impl From<&Finding> for ValidationError {
     fn from(finding: &Finding) -> Self {
         Self {
             path: finding.path.clone(),
@@ -69,7 +85,7 @@ impl From<&Finding> for Wrong {
 /// # Errors
 /// When the token is not accepted.
 pub async fn charts(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
 ) -> Result<Json<Vec<Chart>>> {
     shared.catalogue().list().await.map(Json)
@@ -80,9 +96,9 @@ pub async fn charts(
 /// # Errors
 /// When there is no such file, or the token is not accepted.
 pub async fn file(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
-    PathParameters(File { file }): PathParameters<File>,
+    PathParameters(FormFilePath { file }): PathParameters<FormFilePath>,
 ) -> Result<Response> {
     shared.catalogue().file(&file).await
 }
@@ -92,10 +108,10 @@ pub async fn file(
 /// # Errors
 /// When the chart is unknown, the old values are invalid, or the token is rejected.
 pub async fn changes(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
-    PathParameters(Which { chart }): PathParameters<Which>,
-    JsonBody(edited): JsonBody<Edited>,
+    PathParameters(ChartPath { chart }): PathParameters<ChartPath>,
+    JsonBody(edited): JsonBody<ValuesChange>,
 ) -> Result<Json<Preview>> {
     let offering = shared.catalogue().find(chart.as_str())?;
     // Validating large values takes milliseconds, which would block other requests on the single-threaded runtime.
@@ -111,7 +127,7 @@ pub async fn changes(
         })),
         ChangePreview::Refused(midships_generate::Side::New, findings) => Ok(Json(Preview {
             changes: None,
-            findings: findings.iter().map(Wrong::from).collect(),
+            findings: findings.iter().map(ValidationError::from).collect(),
         })),
         ChangePreview::Refused(midships_generate::Side::Old, findings) => {
             let told: Vec<String> = findings.iter().map(ToString::to_string).collect();

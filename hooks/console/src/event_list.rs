@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use crate::caller::Caller;
 use crate::problem::Result;
-use crate::releases::Which;
-use crate::state::Shared;
+use crate::releases::ReleasePath;
+use crate::state::SharedState;
 
 /// The maximum number of Events that are returned.
 const MOST: usize = 200;
@@ -20,7 +20,8 @@ const MOST: usize = 200;
 /// A Kubernetes Event.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Told {
+#[schemars(rename = "Told")]
+pub struct ListedEvent {
     /// Time of the most recent occurrence.
     pub seen: Option<String>,
     /// Whether the Event type is `Warning`.
@@ -37,10 +38,10 @@ pub struct Told {
 
 /// Lists the current Events of a release, newest first.
 pub(crate) async fn list_events(
-    shared: &Shared,
+    shared: &SharedState,
     caller: &Caller,
-    which: &Which,
-) -> Result<Vec<Told>> {
+    which: &ReleasePath,
+) -> Result<Vec<ListedEvent>> {
     let api = shared.cluster().asked_by(caller);
     let namespace = which.namespace.as_str();
     let (all, names) = futures::join!(
@@ -52,7 +53,7 @@ pub(crate) async fn list_events(
 
 /// Selects the Events of objects whose names start with the release's full name, but not with the longer full name of another
 /// release.
-fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<Told> {
+fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<ListedEvent> {
     let begins = |name: &str, full_name: &str| {
         let rest = name.strip_prefix(full_name);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
@@ -64,7 +65,7 @@ fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> V
     let own = all.iter().filter_map(|event| {
         let object = &event.involved_object;
         let name = object.name.as_deref().unwrap_or_default();
-        (is_own(name) && !is_schedule_noise(event, full_name)).then(|| Told {
+        (is_own(name) && !is_schedule_noise(event, full_name)).then(|| ListedEvent {
             seen: event
                 .last_timestamp
                 .as_ref()
@@ -78,7 +79,7 @@ fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> V
             count: event.count.unwrap_or(1),
         })
     });
-    let mut own: Vec<Told> = own.collect();
+    let mut own: Vec<ListedEvent> = own.collect();
     own.sort_by(|one, other| other.seen.cmp(&one.seen));
     own.truncate(MOST);
     own

@@ -6,14 +6,16 @@ use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 
 use crate::caller::Caller;
-pub use crate::event_list::Told;
+pub use crate::event_list::ListedEvent;
+/// The former name of [`ListedEvent`].
+pub use crate::event_list::ListedEvent as Told;
 use crate::event_list::list_events;
 use crate::live;
 use crate::looks::WatchSubject;
 use crate::problem::Result;
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::PathParameters;
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Lists the Events of a release's objects, newest first.
 ///
@@ -22,9 +24,9 @@ use crate::state::Shared;
 /// # Errors
 /// When the caller may not see the Events of the namespace.
 pub async fn events(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     headers: HeaderMap,
 ) -> Result<Response> {
     if live::is_wanted(&headers) {

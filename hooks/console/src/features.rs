@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::request::AuthenticatedCaller;
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The optional features of this console.
 #[derive(Debug, JsonSchema, Serialize)]
@@ -18,7 +18,7 @@ pub(crate) struct Features {
 }
 
 pub(crate) async fn features(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
 ) -> Json<Features> {
     Json(Features {

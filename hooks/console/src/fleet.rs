@@ -21,13 +21,13 @@ pub struct Fleet {
     name: String,
     #[serde(default)]
     site: String,
-    pub(crate) clusters: Vec<Remote>,
+    pub(crate) clusters: Vec<RemoteCluster>,
 }
 
 /// The connection settings of a remote cluster in the fleet.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Remote {
+pub(crate) struct RemoteCluster {
     pub name: String,
     site: String,
     api_server: String,
@@ -100,7 +100,7 @@ impl Fleet {
     }
 }
 
-impl Remote {
+impl RemoteCluster {
     /// The address of the Karmada control plane that proxies this cluster.
     fn control_plane(&self) -> Option<&str> {
         let (address, rest) = self.api_server.split_once(KARMADA)?;

@@ -11,15 +11,15 @@ use serde::Deserialize;
 use crate::caller::Caller;
 use crate::problem::Result;
 use crate::products::on_own_thread;
-use crate::releases::{self, Where, Which};
+use crate::releases::{self, ReleaseFilter, ReleasePath};
 use crate::request::{Label, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Filters releases.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Where")]
-pub(crate) struct Listed {
+pub(crate) struct HealthFilter {
     /// List only the releases in this namespace.
     namespace: Option<Label>,
     /// Confirm the health with the servers, if the list has up to 16 releases. This takes up to 3 seconds.
@@ -29,14 +29,14 @@ pub(crate) struct Listed {
 
 /// Lists the releases that the caller may see.
 pub(crate) async fn releases(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    QueryParameters(Listed { namespace, check }): QueryParameters<Listed>,
+    QueryParameters(HealthFilter { namespace, check }): QueryParameters<HealthFilter>,
 ) -> Result<Json<Summaries>> {
     let Json(listed) = releases::releases(
         State(shared.clone()),
         caller.clone(),
-        QueryParameters(Where { namespace }),
+        QueryParameters(ReleaseFilter { namespace }),
     )
     .await?;
     let check = if check {
@@ -52,9 +52,9 @@ pub(crate) async fn releases(
 
 /// Lists the version, last backup and certificate expiry of the releases that the caller may see.
 pub(crate) async fn inventory(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    asked: QueryParameters<Where>,
+    asked: QueryParameters<ReleaseFilter>,
 ) -> Result<Json<Inventory>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
     on_own_thread(move || async move {
@@ -65,9 +65,9 @@ pub(crate) async fn inventory(
 
 /// Examines a release, as `midships-hook doctor` does.
 pub(crate) async fn diagnosis(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Diagnosis>> {
     let examined = move || async move {
         Box::pin(examine(&shared.cluster().asked_by(&caller), &which.place())).await

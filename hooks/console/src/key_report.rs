@@ -4,18 +4,18 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use k8s_openapi::api::batch::v1::CronJob;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::backup_jobs::BackupAction;
 use midships_questions_releases::details::desired;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::backups::{Run, find_by_name, reading_job, replace, templates_and_jobs};
+use crate::backups::{BackupJob, find_by_name, reading_job, replace, templates_and_jobs};
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{Count, JsonBody, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The last key report.
 #[derive(Debug, JsonSchema, Serialize)]
@@ -24,7 +24,7 @@ pub(crate) struct KeyReport {
     /// Whether the release has `backup.enabled`.
     has_backups: bool,
     /// Its Job; null if none has run in the last hour.
-    run: Option<Run>,
+    run: Option<BackupJob>,
 }
 
 /// Starts a key report.
@@ -35,19 +35,19 @@ pub(crate) struct KeyReportRequest {
     depth: Option<Count<1, 8>>,
 }
 
-fn job_name(place: &Place) -> String {
+fn job_name(place: &ReleaseRef) -> String {
     format!("{}-backup-keys", place.full_name)
 }
 
 pub(crate) async fn status(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<KeyReport>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
     let run = match find_by_name(&jobs, &job_name(&place)) {
-        Some(job) => Some(Run::read(cluster, &caller, &place.namespace, job).await),
+        Some(job) => Some(BackupJob::read(cluster, &caller, &place.namespace, job).await),
         None => None,
     };
     let has_backups =
@@ -56,11 +56,11 @@ pub(crate) async fn status(
 }
 
 pub(crate) async fn start(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<KeyReportRequest>,
-) -> Result<Json<Run>> {
+) -> Result<Json<BackupJob>> {
     let (cluster, place) = (shared.cluster(), which.place());
     if !desired(&cluster.asked_by(&caller), &place)
         .await?

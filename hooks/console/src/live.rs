@@ -17,9 +17,9 @@ use crate::event_list::list_events;
 use crate::looks::{LatestPoll, PollKey, PollResult, WatchSubject};
 pub use crate::looks::{PollCache, PollCache as Looks};
 use crate::problem::Result;
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::PathParameters;
-use crate::state::{Shared, StreamPermit};
+use crate::state::{SharedState, StreamPermit};
 
 /// The interval between two polls.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -41,9 +41,9 @@ pub(crate) fn last_seen(headers: &HeaderMap) -> Option<&str> {
 
 /// The state of one caller's event stream.
 struct WatchStream {
-    shared: Shared,
+    shared: SharedState,
     caller: Caller,
-    which: Which,
+    which: ReleasePath,
     subject: WatchSubject,
     latest: Arc<LatestPoll>,
     /// When the caller's RBAC permissions were last checked.
@@ -56,9 +56,9 @@ struct WatchStream {
 
 /// Reads the caller's RBAC permissions, and returns the poll result that all callers with the same permissions share.
 async fn admit(
-    shared: &Shared,
+    shared: &SharedState,
     caller: &Caller,
-    which: &Which,
+    which: &ReleasePath,
     subject: WatchSubject,
 ) -> Result<Arc<LatestPoll>> {
     let sight = PollKey {
@@ -133,9 +133,9 @@ impl WatchStream {
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
 pub async fn watch(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     headers: HeaderMap,
 ) -> Result<Response> {
     stream_changes(shared, caller, which, WatchSubject::Release, &headers).await
@@ -143,9 +143,9 @@ pub async fn watch(
 
 /// Streams the `subject` of a release whenever it changes.
 pub(crate) async fn stream_changes(
-    shared: Shared,
+    shared: SharedState,
     caller: Caller,
-    which: Which,
+    which: ReleasePath,
     subject: WatchSubject,
     headers: &HeaderMap,
 ) -> Result<Response> {

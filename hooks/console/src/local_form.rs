@@ -10,7 +10,7 @@ use axum::{Json, Router, middleware};
 use tokio::net::TcpListener;
 
 use crate::catalogue::Catalogue;
-use crate::charts::File;
+use crate::charts::FormFilePath;
 use crate::problem::{Problem, Result};
 use crate::request::{JsonBody, PathParameters};
 use crate::{listener, page, review, server};
@@ -66,10 +66,11 @@ pub async fn serve(
 
 fn application(catalogue: Catalogue) -> Router {
     let list = async |State(charts): CatalogueState| charts.list().await.map(Json);
-    let file = async |State(charts): CatalogueState,
-                      PathParameters(File { file }): PathParameters<File>| {
-        charts.file(&file).await
-    };
+    let file =
+        async |State(charts): CatalogueState,
+               PathParameters(FormFilePath { file }): PathParameters<FormFilePath>| {
+            charts.file(&file).await
+        };
     let check = async |State(charts): CatalogueState, PathParameters(which), JsonBody(request)| {
         review::run(&charts, which, request).await
     };

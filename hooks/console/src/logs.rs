@@ -14,10 +14,10 @@ use serde::Deserialize;
 
 use crate::caller::Caller;
 use crate::live::{self, ADMISSION};
-use crate::pods::Whose;
+use crate::pods::PodSelector;
 use crate::problem::{Problem, Result};
 use crate::request::{Count, Label, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The default number of lines from the end of the log.
 const LINES: u32 = 1_000;
@@ -27,7 +27,8 @@ const LONGEST_LINE: usize = 1 << 20;
 /// Log options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Part {
+#[schemars(rename = "Part")]
+pub struct LogOptions {
     /// Container name. Optional if the pod has only one container.
     container: Option<Label>,
     /// Return the log of the previous container instance.
@@ -39,15 +40,18 @@ pub struct Part {
     /// Number of lines from the end of the log. Defaults to 1,000, or to all lines if `since` is set.
     lines: Option<Count<0, 1_000_000>>,
     /// Return lines from this RFC 3339 timestamp onward. Use it to resume after a disconnect.
-    since: Option<Since>,
+    since: Option<LogTimestamp>,
 }
+
+/// The former name of [`LogOptions`].
+pub use self::LogOptions as Part;
 
 /// An RFC 3339 timestamp as in the log lines, such as `2026-01-31T12:00:00.5Z`.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
-struct Since(Timestamp);
+struct LogTimestamp(Timestamp);
 
-impl TryFrom<String> for Since {
+impl TryFrom<String> for LogTimestamp {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
@@ -57,7 +61,7 @@ impl TryFrom<String> for Since {
     }
 }
 
-impl JsonSchema for Since {
+impl JsonSchema for LogTimestamp {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Since".into()
     }
@@ -131,7 +135,12 @@ fn as_events(
 }
 
 /// Completes when the caller loses permission to read the pod's log. The API server checks only when a stream starts.
-async fn refused(shared: Shared, caller: Caller, whose: Whose, container: Option<String>) {
+async fn refused(
+    shared: SharedState,
+    caller: Caller,
+    whose: PodSelector,
+    container: Option<String>,
+) {
     let nothing = LogParams {
         container,
         tail_lines: Some(0),
@@ -148,9 +157,9 @@ async fn refused(shared: Shared, caller: Caller, whose: Whose, container: Option
 
 /// Opens a log stream with the caller's token.
 async fn open_stream(
-    shared: &Shared,
+    shared: &SharedState,
     caller: &Caller,
-    whose: &Whose,
+    whose: &PodSelector,
     parameters: &LogParams,
 ) -> Result<Body> {
     let resource =
@@ -173,14 +182,14 @@ async fn open_stream(
 /// # Errors
 /// When there is no such container, or the caller may not read its log.
 pub async fn log(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(whose): PathParameters<Whose>,
-    QueryParameters(part): QueryParameters<Part>,
+    PathParameters(whose): PathParameters<PodSelector>,
+    QueryParameters(part): QueryParameters<LogOptions>,
     headers: HeaderMap,
 ) -> Result<Response> {
     let seen = live::last_seen(&headers)
-        .map(|id| Since::try_from(id.to_owned()))
+        .map(|id| LogTimestamp::try_from(id.to_owned()))
         .transpose();
     let seen = seen
         .map_err(|why| Problem::malformed(format!("Last-Event-ID: {why}")))?

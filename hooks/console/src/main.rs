@@ -10,7 +10,7 @@ use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
 use midships_console::fleet::Fleet;
-use midships_console::server::{self, Shared};
+use midships_console::server::{self, SharedState};
 use midships_console::{certificate, local_form, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -30,9 +30,9 @@ struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Serve the web console and its API.
-    Serve(Serve),
+    Serve(ServeArguments),
     /// Serve install forms on this machine, without a cluster.
-    Form(Form),
+    Form(FormArguments),
     /// Print the `OpenAPI` document.
     #[command(about = "Print the OpenAPI document")]
     Describe,
@@ -44,7 +44,7 @@ enum Action {
 }
 
 #[derive(Args, Debug)]
-struct Serve {
+struct ServeArguments {
     /// Address to listen on. The default accepts IPv4 and, where available, IPv6
     #[arg(long, value_name = "HOST:PORT", default_value = "[::]:8080")]
     listen: SocketAddr,
@@ -76,7 +76,7 @@ struct Serve {
 }
 
 #[derive(Args, Debug)]
-struct Form {
+struct FormArguments {
     /// Built-in chart to open; omit it to choose in the browser
     #[arg(long, value_name = "NAME", group = "target")]
     chart: Option<String>,
@@ -103,7 +103,7 @@ fn address_in_a_pod() -> String {
     }
 }
 
-fn serve(options: Serve) -> Result<(), String> {
+fn serve(options: ServeArguments) -> Result<(), String> {
     let told = |error: &dyn std::fmt::Display| error.to_string();
     let configuration = match &options.configuration {
         Some(path) => Configuration::read(path).map_err(|error| told(&error))?,
@@ -128,7 +128,7 @@ fn serve(options: Serve) -> Result<(), String> {
     runtime.block_on(async {
         let cluster =
             Cluster::new(&address, &options.api_server_ca).map_err(|error| told(&error))?;
-        let mut shared = Shared::new(cluster, configuration, catalogue, policies)?;
+        let mut shared = SharedState::new(cluster, configuration, catalogue, policies)?;
         if let Some(path) = &options.fleet {
             shared = shared.with_fleet(&Fleet::read(path)?)?;
         }
@@ -146,7 +146,7 @@ fn serve(options: Serve) -> Result<(), String> {
     })
 }
 
-fn form(options: Form) -> Result<(), String> {
+fn form(options: FormArguments) -> Result<(), String> {
     let offering = options
         .offering
         .as_deref()

@@ -10,10 +10,10 @@ use prometheus_client::encoding::text::encode;
 
 pub use crate::metrics::{ServerMetrics, ServerMetrics as Measures};
 use crate::problem::{Problem, Result};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Middleware that records each request's endpoint, status and duration.
-pub async fn measure(State(shared): State<Shared>, request: Request, next: Next) -> Response {
+pub async fn measure(State(shared): State<SharedState>, request: Request, next: Next) -> Response {
     let path = request
         .extensions()
         .get::<MatchedPath>()
@@ -30,7 +30,7 @@ pub async fn measure(State(shared): State<Shared>, request: Request, next: Next)
 ///
 /// # Errors
 /// Never in practice, because the text is written to memory.
-pub async fn metrics(State(shared): State<Shared>) -> Result<Response> {
+pub async fn metrics(State(shared): State<SharedState>) -> Result<Response> {
     let mut text = String::new();
     encode(&mut text, &shared.measures().registry).map_err(Problem::bug)?;
     let media_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";

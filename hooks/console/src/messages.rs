@@ -14,9 +14,9 @@ use serde_json::{Value, json};
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::products::{ConsumerGroupName, brokers, on_own_thread};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{Count, JsonBody, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 fn limit(asked: Option<Count<1, 200>>) -> u64 {
     asked.map_or(50, |limit| limit.0.into())
@@ -75,9 +75,9 @@ impl MessageSearch {
 }
 
 pub(crate) async fn find(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<MessageSearch>,
 ) -> Result<Json<Value>> {
     let (pods, mut scope) = brokers(&shared, &caller, &which).await?;
@@ -101,9 +101,9 @@ pub(crate) struct DeadLetterList {
 }
 
 pub(crate) async fn dead_letters(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<DeadLetterList>,
 ) -> Result<Json<Value>> {
     let (pods, scope) = brokers(&shared, &caller, &which).await?;
@@ -123,7 +123,8 @@ pub(crate) async fn dead_letters(
 /// Selects a consumer group.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct OfGroup {
+#[schemars(rename = "OfGroup")]
+pub(crate) struct GroupSelector {
     /// Consumer group name.
     group: ConsumerGroupName,
 }
@@ -161,9 +162,9 @@ pub(crate) struct StartedResend {
 }
 
 async fn plan(
-    shared: &Shared,
+    shared: &SharedState,
     caller: &Caller,
-    which: &Which,
+    which: &ReleasePath,
     group: ConsumerGroupName,
 ) -> Result<Resend> {
     let (pods, scope) = brokers(shared, caller, which).await?;
@@ -174,10 +175,10 @@ async fn plan(
 }
 
 pub(crate) async fn preview(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-    QueryParameters(asked): QueryParameters<OfGroup>,
+    PathParameters(which): PathParameters<ReleasePath>,
+    QueryParameters(asked): QueryParameters<GroupSelector>,
 ) -> Result<Json<Value>> {
     Ok(Json(json!(
         plan(&shared, &caller, &which, asked.group).await?.preview()
@@ -186,9 +187,9 @@ pub(crate) async fn preview(
 
 /// Plans again, so that a request passes the same checks as a preview, and can only narrow the plan.
 pub(crate) async fn resend(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(ResendRequest { group, queues }): JsonBody<ResendRequest>,
 ) -> Result<Json<StartedResend>> {
     let plan = plan(&shared, &caller, &which, group)

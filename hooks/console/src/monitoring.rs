@@ -17,9 +17,9 @@ use serde::Serialize;
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::prometheus::{ActiveAlert, Prometheus};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::PathParameters;
-use crate::state::Shared;
+use crate::state::SharedState;
 
 const WINDOW_SECONDS: i64 = 3600;
 const STEP_SECONDS: i64 = 30;
@@ -89,7 +89,7 @@ struct Metric {
     samples: Vec<[f64; 2]>,
 }
 
-fn prometheus(shared: &Shared) -> Result<&Prometheus> {
+fn prometheus(shared: &SharedState) -> Result<&Prometheus> {
     let detail =
         "monitoring is not configured; set `console.prometheus.url` in the console's values";
     shared.prometheus().ok_or_else(|| Problem::absent(detail))
@@ -97,9 +97,9 @@ fn prometheus(shared: &Shared) -> Result<&Prometheus> {
 
 /// Lists the release's firing alerts, most severe first.
 pub(crate) async fn alerts(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Vec<Alert>>> {
     let place = which.place();
     desired(&shared.cluster().asked_by(&caller), &place).await?;
@@ -124,9 +124,9 @@ pub(crate) async fn alerts(
 
 /// Runs the chart's fixed queries over the last hour.
 pub(crate) async fn metrics(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<MetricHistory>> {
     let place = which.place();
     let release = desired(&shared.cluster().asked_by(&caller), &place).await?;

@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use ring::rand::{SecureRandom, SystemRandom};
 
 use crate::problem::{Problem, Result};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The HTML template. `@PREFIX@`, `@MODE@` and `@NONCE@` are replaced for each response.
 const INDEX: &str = include_str!("../page/index.html");
@@ -20,7 +20,7 @@ pub(crate) const FORMS_ONLY: &str = "forms";
 ///
 /// # Errors
 /// When the binary was built without the page, or the system's random number generator fails.
-pub async fn index(State(shared): State<Shared>) -> Result<Response> {
+pub async fn index(State(shared): State<SharedState>) -> Result<Response> {
     render(&shared.configuration().path_prefix, "console")
 }
 

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_actions::restart::{check_admission, rollout_patch};
 use midships_client_kubernetes::caller::resources;
-use midships_questions_releases::api::{Place, labelled, path};
+use midships_questions_releases::api::{ReleaseRef, labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired};
 use midships_questions_releases::families;
 use schemars::JsonSchema;
@@ -19,24 +19,28 @@ use serde_json::{Map, Value, json};
 use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{JsonBody, Label, Name, PathParameters, QueryParameters};
-use crate::starting::{Carried, OperationJobs, Startable};
-use crate::state::Shared;
+use crate::starting::{ManualOperation, OperationJobs, OperationResponse};
+use crate::state::SharedState;
 
 /// The API group of StatefulSets and Deployments.
 const APPS: &str = "/apis/apps/v1";
 
 /// Selects a pod.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Whose {
+#[schemars(rename = "Whose")]
+pub struct PodSelector {
     /// Pod namespace.
     pub namespace: Label,
     /// Pod name.
     pub pod: Name,
 }
 
-impl Whose {
+/// The former name of [`PodSelector`].
+pub use self::PodSelector as Whose;
+
+impl PodSelector {
     /// Gets the pod with the caller's token.
     ///
     /// # Errors
@@ -54,17 +58,25 @@ impl Whose {
 /// Precondition that prevents evicting a replacement pod with the same name.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Meant {
+#[schemars(rename = "Meant")]
+pub struct EvictionPrecondition {
     /// The pod's `uid`.
     uid: Name,
 }
 
+/// The former name of [`EvictionPrecondition`].
+pub use self::EvictionPrecondition as Meant;
+
 /// An evicted pod.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Going {
+#[schemars(rename = "Going")]
+pub struct EvictedPod {
     /// Pod name.
     pub pod: String,
 }
+
+/// The former name of [`EvictedPod`].
+pub use self::EvictedPod as Going;
 
 /// Evicts a pod of a release. The pod drains itself before it stops, and its controller then replaces it.
 ///
@@ -72,11 +84,11 @@ pub struct Going {
 /// When the pod belongs to no release or has already been replaced, its PodDisruptionBudget forbids the eviction, its replacement
 /// would be denied, or the caller may not evict pods.
 pub async fn evict(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(whose): PathParameters<Whose>,
-    QueryParameters(meant): QueryParameters<Meant>,
-) -> Result<Json<Going>> {
+    PathParameters(whose): PathParameters<PodSelector>,
+    QueryParameters(meant): QueryParameters<EvictionPrecondition>,
+) -> Result<Json<EvictedPod>> {
     let (name, api) = (whose.pod.as_str(), shared.cluster().asked_by(&caller));
     let object = format!("pod {name}");
     let found = whose.find(shared.cluster(), &caller).await?;
@@ -85,7 +97,7 @@ pub async fn evict(
             format!("{object} does not belong to a midships release; use kubectl to manage it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     };
-    let place = Place {
+    let place = ReleaseRef {
         namespace: whose.namespace.to_string(),
         full_name: full_name.to_owned(),
     };
@@ -94,7 +106,7 @@ pub async fn evict(
     pods.about(object)
         .evict(name, meant.uid.as_str(), false)
         .await?;
-    Ok(Json(Going {
+    Ok(Json(EvictedPod {
         pod: name.to_owned(),
     }))
 }
@@ -102,11 +114,15 @@ pub async fn evict(
 /// Selects the workloads for a rolling restart.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Renewal {
+#[schemars(rename = "Renewal")]
+pub struct RestartRequest {
     /// Names of the workloads to restart. Defaults to all workloads of the release.
     #[serde(default)]
     workloads: Vec<Name>,
 }
+
+/// The former name of [`RestartRequest`].
+pub use self::RestartRequest as Renewal;
 
 /// Starts a rolling restart of a release, one pod at a time in a safe order, without changing its values.
 ///
@@ -114,11 +130,11 @@ pub struct Renewal {
 /// When the release's values or a running operation prevent it, a named workload does not exist, or the caller may not patch the
 /// workloads.
 pub async fn restart(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-    JsonBody(renewal): JsonBody<Renewal>,
-) -> Result<Json<Carried>> {
+    PathParameters(which): PathParameters<ReleasePath>,
+    JsonBody(renewal): JsonBody<RestartRequest>,
+) -> Result<Json<OperationResponse>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let api = cluster.asked_by(&caller);
     let release = desired(&api, &place).await?;
@@ -128,7 +144,7 @@ pub async fn restart(
     let (sets, deployments, work) = futures::join!(
         place.objects::<StatefulSet>(&api),
         place.objects::<Deployment>(&api),
-        OperationJobs::of(cluster, &caller, place.clone(), Startable::BringAbout),
+        OperationJobs::of(cluster, &caller, place.clone(), ManualOperation::BringAbout),
     );
     let work = work?;
     work.check_idle()?;

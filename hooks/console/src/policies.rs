@@ -15,7 +15,7 @@ use crate::mounted;
 use crate::problem::{Problem, Result};
 use crate::request::{AuthenticatedCaller, Label, Name, PathParameters, QueryParameters};
 pub use crate::state::Policies;
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Why policies cannot be used.
 #[derive(Debug, Snafu)]
@@ -52,28 +52,36 @@ pub fn read(directory: &Path) -> Result<Policies, Error> {
 
 /// Selects a post-render policy.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Which {
+#[schemars(rename = "Which")]
+pub struct PolicyPath {
     /// Policy name.
     policy: Name,
 }
 
+/// The former name of [`PolicyPath`].
+pub use self::PolicyPath as Which;
+
 /// Post-render options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Place {
+#[schemars(rename = "Place")]
+pub struct PostRenderOptions {
     /// Default namespace for objects that do not set one.
     namespace: Option<Label>,
 }
+
+/// The former name of [`PostRenderOptions`].
+pub use self::PostRenderOptions as Place;
 
 /// Applies a policy to a stream of YAML documents.
 ///
 /// # Errors
 /// When the policy is unknown, the body is not YAML, an object violates a rule, or the token is rejected.
 pub async fn render(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
-    PathParameters(Which { policy }): PathParameters<Which>,
-    QueryParameters(Place { namespace }): QueryParameters<Place>,
+    PathParameters(PolicyPath { policy }): PathParameters<PolicyPath>,
+    QueryParameters(PostRenderOptions { namespace }): QueryParameters<PostRenderOptions>,
     manifests: Bytes,
 ) -> Result<Response> {
     let found = shared.policies().get(policy.as_str()).cloned();

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use midships_questions_releases::access::Access;
 use midships_questions_releases::doctor;
 use midships_questions_releases::families;
-use midships_questions_releases::family::{Family, Listing, Query};
+use midships_questions_releases::family::{Family, Query, QueryEndpoint};
 use midships_questions_releases::servers::{RedisPods, RocketmqPods, Servers, of_release};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -17,9 +17,9 @@ use {midships_questions_redis as of_redis, midships_questions_rocketmq as of_roc
 
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{Count, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The overall timeout of a query. Single servers that do not respond are reported in the result, next to those that do.
 const LONGEST: Duration = Duration::from_secs(20);
@@ -32,16 +32,16 @@ const KEYS_SOUGHT: Duration = Duration::from_secs(10);
 const LONGEST_GROUP: usize = 255;
 
 /// Discovers a release's servers with the caller's RBAC permissions.
-async fn servers(shared: &Shared, caller: &Caller, which: &Which) -> Result<Servers> {
+async fn servers(shared: &SharedState, caller: &Caller, which: &ReleasePath) -> Result<Servers> {
     let api = shared.cluster().asked_by(caller);
     Ok(of_release(&api, &which.place()).await?)
 }
 
 /// The servers of a RocketMQ release.
 pub(crate) async fn brokers(
-    shared: &Shared,
+    shared: &SharedState,
     caller: &Caller,
-    which: &Which,
+    which: &ReleasePath,
 ) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
     match servers(shared, caller, which).await? {
         Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
@@ -118,9 +118,9 @@ pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
 /// # Errors
 /// When the caller may not read the release or its password Secret, or the servers cannot be queried.
 pub async fn topology(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let query = move || async move {
         doctor::topology(&shared.cluster().asked_by(&caller), &which.place()).await
@@ -130,11 +130,11 @@ pub async fn topology(
 
 /// Runs one of a family's listings.
 pub(crate) async fn listing(
-    shared: Shared,
+    shared: SharedState,
     caller: Caller,
-    which: Which,
+    which: ReleasePath,
     family: &'static Family,
-    listing: &'static Listing,
+    listing: &'static QueryEndpoint,
 ) -> Result<Json<Value>> {
     let api = shared.cluster().asked_by(&caller);
     let (found, access) = families::access(&api, &which.place()).await?;
@@ -157,9 +157,9 @@ async fn report(query: Query, access: Access) -> Result<Json<Value>> {
 /// # Errors
 /// As [`topology`].
 pub async fn topics(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, scope| async move {
@@ -173,9 +173,9 @@ pub async fn topics(
 /// # Errors
 /// As [`topology`].
 pub async fn groups(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, scope| async move {
@@ -221,20 +221,24 @@ impl JsonSchema for ConsumerGroupName {
 /// Filters consumer offsets.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Whose {
+#[schemars(rename = "Whose")]
+pub struct OffsetFilter {
     /// Consumer group name. Defaults to all groups.
     group: Option<ConsumerGroupName>,
 }
+
+/// The former name of [`OffsetFilter`].
+pub use self::OffsetFilter as Whose;
 
 /// Lists the consumer offsets in each queue of a RocketMQ release, as `midships-hook rocketmq offsets` does.
 ///
 /// # Errors
 /// As [`topology`].
 pub async fn offsets(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-    QueryParameters(whose): QueryParameters<Whose>,
+    PathParameters(which): PathParameters<ReleasePath>,
+    QueryParameters(whose): QueryParameters<OffsetFilter>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
     rocketmq(servers, |servers, mut scope| async move {
@@ -286,22 +290,26 @@ impl<const LONGEST: usize> JsonSchema for EscapedBytes<LONGEST> {
 /// Key search options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Wanted {
+#[schemars(rename = "Wanted")]
+pub struct KeySearchOptions {
     /// Glob pattern, such as `cart:*`. Defaults to all keys. Accepts the same escape sequences as `midships-hook redis keys`.
     pattern: Option<EscapedBytes<1_000>>,
     /// Maximum number of keys to return. Defaults to 100.
     limit: Option<Count<1, 1_000>>,
 }
 
+/// The former name of [`KeySearchOptions`].
+pub use self::KeySearchOptions as Wanted;
+
 /// Searches the keys of a Redis or Valkey release, at a limited rate to protect the servers.
 ///
 /// # Errors
 /// As [`topology`], and when the pattern is invalid.
 pub async fn keys(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-    QueryParameters(asked): QueryParameters<Wanted>,
+    PathParameters(which): PathParameters<ReleasePath>,
+    QueryParameters(asked): QueryParameters<KeySearchOptions>,
 ) -> Result<Json<Value>> {
     let wanted = of_redis::keys::KeySearch {
         pattern: asked.pattern.map(|pattern| pattern.0),
@@ -320,20 +328,24 @@ pub async fn keys(
 /// Selects a key.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Key {
+#[schemars(rename = "Key")]
+pub struct KeySelector {
     /// Key name, escaped as in the `keys` response.
     key: EscapedBytes<5_000>,
 }
+
+/// The former name of [`KeySelector`].
+pub use self::KeySelector as Key;
 
 /// Returns a key's type, TTL, memory usage and the start of its value.
 ///
 /// # Errors
 /// As [`keys`].
 pub async fn value(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-    QueryParameters(asked): QueryParameters<Key>,
+    PathParameters(which): PathParameters<ReleasePath>,
+    QueryParameters(asked): QueryParameters<KeySelector>,
 ) -> Result<Json<Value>> {
     let wanted = asked.key.0;
     let limits = of_redis::value::Limits {

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use midships_questions_releases::releases::{Release, Releases, Unknown};
-use midships_questions_releases::{Details, Place};
+use midships_questions_releases::releases::{Release, Releases, UnreadablePart};
+use midships_questions_releases::{Details, ReleaseRef};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -12,30 +12,38 @@ use crate::caller::Caller;
 use crate::cluster::CallerApi;
 use crate::problem::Result;
 use crate::request::{Label, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// Filters releases.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Where {
+#[schemars(rename = "Where")]
+pub struct ReleaseFilter {
     /// List only the releases in this namespace.
     pub namespace: Option<Label>,
 }
 
+/// The former name of [`ReleaseFilter`].
+pub use self::ReleaseFilter as Where;
+
 /// Selects a release.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-pub struct Which {
+#[schemars(rename = "Which")]
+pub struct ReleasePath {
     /// Release namespace.
     pub namespace: Label,
     /// The release's `fullName`, from the release list.
     pub release: Label,
 }
 
-impl Which {
+/// The former name of [`ReleasePath`].
+pub use self::ReleasePath as Which;
+
+impl ReleasePath {
     /// The release's namespace and full name, as release queries take them.
     #[must_use]
-    pub fn place(&self) -> Place {
-        Place {
+    pub fn place(&self) -> ReleaseRef {
+        ReleaseRef {
             namespace: self.namespace.to_string(),
             full_name: self.release.to_string(),
         }
@@ -47,9 +55,9 @@ impl Which {
 /// # Errors
 /// When the token is rejected, or the API server does not respond.
 pub async fn releases(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    QueryParameters(asked): QueryParameters<Where>,
+    QueryParameters(asked): QueryParameters<ReleaseFilter>,
 ) -> Result<Json<Releases>> {
     let api = shared.cluster().asked_by(&caller);
     if let Some(namespace) = &asked.namespace {
@@ -77,7 +85,7 @@ pub async fn releases(
         unknown: Vec::new(),
     };
     if namespaces.is_empty() {
-        all.unknown.push(Unknown {
+        all.unknown.push(UnreadablePart {
             part: "namespaces".to_owned(),
             why: "you do not have permission to list releases in all namespaces; set the `namespace` parameter to a namespace you can read".to_owned(),
         });
@@ -88,7 +96,7 @@ pub async fn releases(
                 all.releases.extend(found.releases);
                 all.unknown.extend(found.unknown);
             }
-            Err(problem) => all.unknown.push(Unknown {
+            Err(problem) => all.unknown.push(UnreadablePart {
                 part: format!("namespace {namespace}"),
                 why: problem.detail,
             }),
@@ -119,9 +127,9 @@ async fn find_releases(api: &CallerApi<'_>, namespace: Option<&str>) -> Result<R
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
 pub async fn release(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Details>> {
     let api = shared.cluster().asked_by(&caller);
     let details = midships_questions_releases::details(&api, &which.place()).await?;

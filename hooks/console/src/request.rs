@@ -15,7 +15,7 @@ use serde_json::{Number, Value};
 
 pub use crate::caller::Caller;
 use crate::problem::Problem;
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// A validated Kubernetes object name, which is safe to use in the path of an API request.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
@@ -217,10 +217,10 @@ impl<T: JsonSchema> OperationInput for JsonBody<T> {
     }
 }
 
-impl FromRequestParts<Shared> for Caller {
+impl FromRequestParts<SharedState> for Caller {
     type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> Result<Self, Problem> {
+    async fn from_request_parts(parts: &mut Parts, state: &SharedState) -> Result<Self, Problem> {
         match &state.0.sign_in {
             Some(sign_in) => Self::read_for(&parts.headers, sign_in),
             None => Self::read(&parts.headers, state.forwarded_token()),
@@ -237,10 +237,10 @@ pub struct AuthenticatedCaller;
 // Keeps the released name available.
 pub use self::AuthenticatedCaller as Known;
 
-impl FromRequestParts<Shared> for AuthenticatedCaller {
+impl FromRequestParts<SharedState> for AuthenticatedCaller {
     type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut Parts, state: &Shared) -> Result<Self, Problem> {
+    async fn from_request_parts(parts: &mut Parts, state: &SharedState) -> Result<Self, Problem> {
         let caller = Caller::from_request_parts(parts, state).await?;
         state.cluster().identify(&caller).await?;
         Ok(Self)

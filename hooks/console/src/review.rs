@@ -7,10 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
-use crate::charts::Which;
+use crate::charts::ChartPath;
 use crate::problem::{Problem, Result};
 use crate::request::{AuthenticatedCaller, JsonBody, Label, Name, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The values of an install or upgrade.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -78,9 +78,9 @@ impl From<Finding> for FieldFinding {
 
 /// Handles the console's request to validate values, which requires a signed-in caller.
 pub(crate) async fn check(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     _: AuthenticatedCaller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ChartPath>,
     JsonBody(request): JsonBody<CheckRequest>,
 ) -> Result<Json<CheckResult>> {
     run(shared.catalogue(), which, request).await
@@ -89,7 +89,7 @@ pub(crate) async fn check(
 /// Validates values for a chart or offering of the catalogue.
 pub(crate) async fn run(
     catalogue: &Catalogue,
-    Which { chart }: Which,
+    ChartPath { chart }: ChartPath,
     request: CheckRequest,
 ) -> Result<Json<CheckResult>> {
     let offering = catalogue.find(chart.as_str())?;

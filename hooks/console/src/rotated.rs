@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
-use crate::pods::Whose;
+use crate::pods::PodSelector;
 use crate::problem::{Problem, Result};
 use crate::request::{Label, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The suffix of the files that the kubelet has compressed.
 const COMPRESSED: &str = ".gz";
@@ -27,9 +27,12 @@ const COMPRESSED: &str = ".gz";
 /// Source: `rotateLog` and `compressLog` in `pkg/kubelet/logs/container_log_manager.go`.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(try_from = "String")]
-pub struct Rotated(String);
+pub struct RotatedLogName(String);
 
-impl Rotated {
+/// The former name of [`RotatedLogName`].
+pub use self::RotatedLogName as Rotated;
+
+impl RotatedLogName {
     /// The name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -61,7 +64,7 @@ impl Rotated {
     }
 }
 
-impl TryFrom<String> for Rotated {
+impl TryFrom<String> for RotatedLogName {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
@@ -73,7 +76,7 @@ impl TryFrom<String> for Rotated {
     }
 }
 
-impl JsonSchema for Rotated {
+impl JsonSchema for RotatedLogName {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Rotated".into()
     }
@@ -128,7 +131,7 @@ impl LogDirectory {
     ///
     /// # Errors
     /// When the caller lacks permission for `nodes/proxy`, or the node does not respond.
-    pub async fn files(&self, cluster: &Cluster, caller: &Caller) -> Result<Vec<Rotated>> {
+    pub async fn files(&self, cluster: &Cluster, caller: &Caller) -> Result<Vec<RotatedLogName>> {
         let listed = match self.ask(cluster, caller, "").await {
             Ok(answer) => cluster::text(answer).await?,
             // The container has not written a log yet.
@@ -146,17 +149,17 @@ impl LogDirectory {
         &self,
         cluster: &Cluster,
         caller: &Caller,
-        file: &Rotated,
+        file: &RotatedLogName,
     ) -> Result<Response<Body>> {
         self.ask(cluster, caller, file.as_str()).await
     }
 }
 
 /// Extracts the rotated files from the kubelet's listing of a log directory, oldest first.
-fn parse_listing(listing: &str) -> Vec<Rotated> {
+fn parse_listing(listing: &str) -> Vec<RotatedLogName> {
     // The kubelet returns an HTML list of links, with the file names in quotes.
     let names = listing.split('"').map(str::to_owned);
-    let mut files: Vec<Rotated> = names.filter_map(|name| name.try_into().ok()).collect();
+    let mut files: Vec<RotatedLogName> = names.filter_map(|name| name.try_into().ok()).collect();
     // Compare restart counts as numbers: as text, 10 would precede 9. Timestamps have a fixed width.
     files.sort_by_cached_key(|file| (file.restart_count(), file.clone()));
     files
@@ -164,17 +167,21 @@ fn parse_listing(listing: &str) -> Vec<Rotated> {
 
 /// Selects a container.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Of {
+#[schemars(rename = "Of")]
+pub struct ContainerSelector {
     #[serde(flatten)]
-    whose: Whose,
+    whose: PodSelector,
     /// Container name.
     container: Label,
 }
 
-impl Of {
+/// The former name of [`ContainerSelector`].
+pub use self::ContainerSelector as Of;
+
+impl ContainerSelector {
     async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<LogDirectory> {
         let found = self.whose.find(cluster, caller).await?;
-        let Whose { namespace, pod } = self.whose;
+        let PodSelector { namespace, pod } = self.whose;
         let node = found.spec.and_then(|spec| spec.node_name);
         let (Some(node), Some(uid)) = (node, found.metadata.uid) else {
             return Err(Problem::absent(format!(
@@ -195,7 +202,7 @@ impl Of {
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct RotatedLogs {
     /// File names, oldest first.
-    pub files: Vec<Rotated>,
+    pub files: Vec<RotatedLogName>,
 }
 
 /// Lists the rotated log files of a container that are still on its node.
@@ -203,9 +210,9 @@ pub struct RotatedLogs {
 /// # Errors
 /// When the pod does not exist, or the caller lacks permission for `nodes/proxy`.
 pub async fn list(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(of): PathParameters<Of>,
+    PathParameters(of): PathParameters<ContainerSelector>,
 ) -> Result<Json<RotatedLogs>> {
     let source = of.source(shared.cluster(), &caller).await?;
     let files = source.files(shared.cluster(), &caller).await?;
@@ -214,21 +221,25 @@ pub async fn list(
 
 /// Selects a rotated log file.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Which {
+#[schemars(rename = "Which")]
+pub struct RotatedLogSelector {
     #[serde(flatten)]
-    of: Of,
+    of: ContainerSelector,
     /// File name.
-    log: Rotated,
+    log: RotatedLogName,
 }
+
+/// The former name of [`RotatedLogSelector`].
+pub use self::RotatedLogSelector as Which;
 
 /// Streams a rotated log file as it is stored on the node, usually compressed.
 ///
 /// # Errors
 /// When the file no longer exists, or the caller lacks permission for `nodes/proxy`.
 pub async fn log(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<RotatedLogSelector>,
 ) -> Result<axum::response::Response> {
     let source = which.of.source(shared.cluster(), &caller).await?;
     let answer = source.read(shared.cluster(), &caller, &which.log).await?;
@@ -254,7 +265,7 @@ mod tests {
 <a href="9.log.20261223-130000.gz">9.log.20261223-130000.gz</a>
 </pre>"#;
         let files = parse_listing(listing);
-        let names: Vec<&str> = files.iter().map(Rotated::as_str).collect();
+        let names: Vec<&str> = files.iter().map(RotatedLogName::as_str).collect();
         assert_eq!(
             names,
             [
@@ -268,7 +279,7 @@ mod tests {
     #[test]
     fn only_names_that_nodes_give_are_names() {
         for good in ["0.log.20261223-130251", "12.log.20261223-130251.gz"] {
-            assert!(Rotated::is_good(good), "{good}");
+            assert!(RotatedLogName::is_good(good), "{good}");
         }
         for wrong in [
             "",
@@ -282,7 +293,7 @@ mod tests {
             "0.log.20261223-13025%2f",
             "0.log.20261223-130251\n",
         ] {
-            assert!(!Rotated::is_good(wrong), "{wrong}");
+            assert!(!RotatedLogName::is_good(wrong), "{wrong}");
         }
     }
 }

@@ -8,9 +8,9 @@ use axum::extract::{DefaultBodyLimit, State};
 use midships_questions_releases::families::FAMILIES;
 
 use crate::caller::Caller;
-use crate::releases::{self, Which};
+use crate::releases::{self, ReleasePath};
 use crate::request::PathParameters;
-use crate::state::Shared;
+use crate::state::SharedState;
 use crate::{
     actions, archive, backups, charts, events, features, health, key_report, live, logs, messages,
     monitoring, pods, policies, products, review, rotated, sites, starting, terminal,
@@ -59,7 +59,7 @@ fn documented_with_media(
 }
 
 /// The endpoints of the API.
-pub(crate) fn endpoints() -> ApiRouter<Shared> {
+pub(crate) fn endpoints() -> ApiRouter<SharedState> {
     release_routes()
         .merge(pod_routes())
         .merge(stored_log_routes())
@@ -147,7 +147,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
 }
 
 /// The endpoints behind the fleet view.
-fn fleet_routes() -> ApiRouter<Shared> {
+fn fleet_routes() -> ApiRouter<SharedState> {
     let about_inventory = "List each release's version, last backup and certificate expiry.";
     let about_sites = "List the releases that may be linked to other sites.";
     let about_groups = "Join the sites of several clusters into groups, with their links, findings and switchover plans.";
@@ -171,7 +171,7 @@ fn fleet_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints that inspect and operate a release.
-fn release_routes() -> ApiRouter<Shared> {
+fn release_routes() -> ApiRouter<SharedState> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}",
@@ -233,7 +233,7 @@ fn release_routes() -> ApiRouter<Shared> {
                 |operation| {
                     let about = "List a release's Kubernetes Events, newest first, omitting routine Events of self-healing Jobs. \
                                  Send `Accept: text/event-stream` to watch for changes.";
-                    documented("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
+                    documented("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::ListedEvent>>>()
                 },
             ),
         )
@@ -251,7 +251,7 @@ fn release_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for evicting a pod and reading its logs.
-fn pod_routes() -> ApiRouter<Shared> {
+fn pod_routes() -> ApiRouter<SharedState> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/pods/{pod}",
@@ -298,7 +298,7 @@ fn pod_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for saved logs and log files.
-fn stored_log_routes() -> ApiRouter<Shared> {
+fn stored_log_routes() -> ApiRouter<SharedState> {
     use crate::stored_logs::{file, list_files, list_saved, saved};
 
     let about_saved = "List the logs that Jobs saved before they replaced pods.";
@@ -331,7 +331,7 @@ fn stored_log_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints that query a release's servers.
-fn product_routes() -> ApiRouter<Shared> {
+fn product_routes() -> ApiRouter<SharedState> {
     ApiRouter::new()
         .api_route(
             "/api/v1/namespaces/{namespace}/releases/{release}/topology",
@@ -393,7 +393,7 @@ fn product_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints for RocketMQ messages and the Redis key report.
-fn data_routes() -> ApiRouter<Shared> {
+fn data_routes() -> ApiRouter<SharedState> {
     let about_find =
         "Find RocketMQ messages by ID, key or time, with the groups that have consumed them.";
     let about_letters = "List a RocketMQ consumer group's dead letters.";
@@ -431,14 +431,14 @@ fn data_routes() -> ApiRouter<Shared> {
 }
 
 /// The listings that the family registry declares.
-fn family_routes() -> ApiRouter<Shared> {
+fn family_routes() -> ApiRouter<SharedState> {
     let mut router = ApiRouter::new();
     for family in FAMILIES {
         for listing in family.listings {
             let handler =
-                move |State(shared): State<Shared>,
+                move |State(shared): State<SharedState>,
                       caller: Caller,
-                      PathParameters(which): PathParameters<Which>| {
+                      PathParameters(which): PathParameters<ReleasePath>| {
                     products::listing(shared, caller, which, family, listing)
                 };
             router = router.api_route(
@@ -451,7 +451,7 @@ fn family_routes() -> ApiRouter<Shared> {
 }
 
 /// The endpoints of features that the console or the release must enable.
-fn optional() -> ApiRouter<Shared> {
+fn optional() -> ApiRouter<SharedState> {
     ApiRouter::new()
         .api_route(
             "/api/v1/features",

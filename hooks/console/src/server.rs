@@ -28,8 +28,10 @@ use crate::metrics::ServerMetrics;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
+/// The former name of [`SharedState`].
+pub use crate::state::SharedState as Shared;
 use crate::state::{ClusterState, GlobalState, Policies};
-pub use crate::state::{Shared, StreamPermit, StreamPermit as Watcher};
+pub use crate::state::{SharedState, StreamPermit, StreamPermit as Watcher};
 use crate::{listener, measures, page};
 
 /// The default security headers: browsers must not load resources for a response, frame it, sniff its type or cache it.
@@ -46,7 +48,7 @@ const SECURITY: [(HeaderName, &str); 5] = [
 
 // This constructor is not in `state.rs`, to avoid an import cycle: it builds the API description
 // from the endpoints, whose handlers use the state.
-impl Shared {
+impl SharedState {
     /// Builds the shared state for the console's own cluster.
     ///
     /// # Errors
@@ -137,7 +139,7 @@ fn bound_integers(document: &mut Value) {
 }
 
 /// Builds the router with all endpoints, the web page, and the middleware for limits, metrics and security headers.
-pub fn application(shared: Shared) -> Router {
+pub fn application(shared: SharedState) -> Router {
     let limits = &shared.configuration().limits;
     let body = DefaultBodyLimit::max(limits.body_mebibytes << 20);
     let time = TimeoutLayer::with_status_code(
@@ -208,7 +210,7 @@ pub(crate) fn with_security_headers(mut router: Router) -> Router {
 }
 
 /// Replaces the plain responses of the timeout and body limit layers with a problem document that names the limit.
-async fn explain_limit(State(shared): State<Shared>, response: Response) -> Response {
+async fn explain_limit(State(shared): State<SharedState>, response: Response) -> Response {
     let limits = &shared.configuration().limits;
     let detail = match response.status() {
         _ if Problem::is_problem_response(&response) => return response,
@@ -227,12 +229,12 @@ async fn explain_limit(State(shared): State<Shared>, response: Response) -> Resp
 }
 
 /// The names, sites and sign-ins of a fleet. It needs no token, because the sign-in form offers them.
-async fn clusters(State(shared): State<Shared>) -> Response {
+async fn clusters(State(shared): State<SharedState>) -> Response {
     let entries: Vec<_> = shared.0.fleet.iter().map(|(entry, _)| entry).collect();
     axum::Json(entries).into_response()
 }
 
-async fn openapi(State(shared): State<Shared>) -> Response {
+async fn openapi(State(shared): State<SharedState>) -> Response {
     let description = shared.0.common.description.clone();
     ([(header::CONTENT_TYPE, "application/json")], description).into_response()
 }
@@ -244,7 +246,7 @@ async fn openapi(State(shared): State<Shared>) -> Response {
 pub async fn serve(
     address: SocketAddr,
     tls: Option<Arc<ServerConfig>>,
-    shared: Shared,
+    shared: SharedState,
     stop: impl Future<Output = ()>,
 ) -> std::io::Result<()> {
     let connections = shared.configuration().limits.connections;

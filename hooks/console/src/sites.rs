@@ -4,16 +4,16 @@
 
 use axum::Json;
 use axum::extract::State;
-use midships_questions_releases::doctor::sites::{self, Group, Site, Survey};
+use midships_questions_releases::doctor::sites::{self, ClusterSites, Group, Site};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::products::on_own_thread;
-use crate::releases::{self, Where};
+use crate::releases::{self, ReleaseFilter};
 use crate::request::{AuthenticatedCaller, JsonBody, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The maximum number of sites in a request. It is limited because joining compares every site with
 /// every other.
@@ -29,10 +29,10 @@ pub(crate) struct SiteList {
 
 /// Lists the releases that may be linked to other sites.
 pub(crate) async fn survey(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    asked: QueryParameters<Where>,
-) -> Result<Json<Survey>> {
+    asked: QueryParameters<ReleaseFilter>,
+) -> Result<Json<ClusterSites>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
     on_own_thread(move || async move {
         Json(

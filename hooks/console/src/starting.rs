@@ -19,7 +19,7 @@ use midships_model::desired::{ANNOTATION, Desired, FORMAT};
 use midships_model::model::release_reference;
 use midships_model::rocketmq::names::Names;
 use midships_model::{rocketmq, rocketmq_topic_transfer as transfer};
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::api::path;
 use midships_questions_releases::details::{JobState, PLAN, TRANSFER, desired, state_of};
 use schemars::JsonSchema;
@@ -31,9 +31,9 @@ use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{JsonBody, Label, PathParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The timeout of a dry run. Most of that time is spent starting its pod.
 const LONGEST_PLAN: Duration = Duration::from_secs(25);
@@ -47,18 +47,22 @@ const REFUSED: i32 = 10;
 /// An operation that can be started manually.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Startable {
+#[schemars(rename = "Startable")]
+pub enum ManualOperation {
     /// Reconcile the release with its values: resume failed operations and repair faults.
     BringAbout,
     /// Transfer a `RocketMQ` topic to other brokers.
     TransferTopic,
 }
 
-impl Startable {
+/// The former name of [`ManualOperation`].
+pub use self::ManualOperation as Startable;
+
+impl ManualOperation {
     const ALL: [Self; 2] = [Self::BringAbout, Self::TransferTopic];
 
     /// The name of its `CronJob` and of its Job.
-    fn job(self, place: &Place) -> String {
+    fn job(self, place: &ReleaseRef) -> String {
         let end = match self {
             Self::BringAbout => "-after",
             Self::TransferTopic => TRANSFER,
@@ -69,9 +73,10 @@ impl Startable {
 
 /// An operation that can be started.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Offer {
+#[schemars(rename = "Offer")]
+pub struct AvailableOperation {
     /// Operation name.
-    pub operation: Startable,
+    pub operation: ManualOperation,
     /// The chart whose form describes the parameters; null if the operation has none.
     pub chart: Option<&'static str>,
     /// Form values that the release determines. They cannot be overridden.
@@ -82,20 +87,28 @@ pub struct Offer {
     pub state: Option<JobState>,
 }
 
+/// The former name of [`AvailableOperation`].
+pub use self::AvailableOperation as Offer;
+
 /// Selects an operation of a release.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub struct Whose {
+#[schemars(rename = "Whose")]
+pub struct OperationPath {
     /// Release namespace.
     namespace: Label,
     /// The release's `fullName`, from the release list.
     release: Label,
     /// Operation name.
-    operation: Startable,
+    operation: ManualOperation,
 }
+
+/// The former name of [`OperationPath`].
+pub use self::OperationPath as Whose;
 
 /// The action to perform on an operation.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
-pub enum Act {
+#[schemars(rename = "Act")]
+pub enum OperationAction {
     /// Dry run: return the plan without applying it.
     Plan,
     /// Start the operation, or resume it after a failure.
@@ -106,25 +119,36 @@ pub enum Act {
     TakeBack,
 }
 
+/// The former name of [`OperationAction`].
+pub use self::OperationAction as Act;
+
 /// An operation request.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Order {
+#[schemars(rename = "Order")]
+pub struct OperationRequest {
     /// The action to perform.
-    act: Act,
+    act: OperationAction,
     /// Form values; omitted fields use the chart defaults. A rollback defaults to the values of the most recent run.
     #[serde(default)]
     values: Map<String, Value>,
 }
 
+/// The former name of [`OperationRequest`].
+pub use self::OperationRequest as Order;
+
 /// The result of an operation request.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Carried {
+#[schemars(rename = "Carried")]
+pub struct OperationResponse {
     /// Name of the Job. Follow its progress in the pod log or the release's journal.
     pub job: String,
     /// The plan; null unless the action was `Plan`.
     pub plan: Option<Plan>,
 }
+
+/// The former name of [`OperationResponse`].
+pub use self::OperationResponse as Carried;
 
 /// The result of a dry run.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -141,10 +165,10 @@ pub struct Plan {
 /// # Errors
 /// When the release does not exist, or the caller may not read it.
 pub async fn offers(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
-) -> Result<Json<Vec<Offer>>> {
+    PathParameters(which): PathParameters<ReleasePath>,
+) -> Result<Json<Vec<AvailableOperation>>> {
     let (place, api) = (which.place(), shared.cluster().asked_by(&caller));
     let (release, templates, jobs) = futures::join!(
         desired(&api, &place),
@@ -153,15 +177,15 @@ pub async fn offers(
     );
     let (release, templates, jobs) = (release?, templates?, jobs?);
     let mut offers = Vec::new();
-    for operation in Startable::ALL {
+    for operation in ManualOperation::ALL {
         let name = operation.job(&place);
         let is_named = |metadata: &ObjectMeta| metadata.name.as_ref() == Some(&name);
         if !templates.iter().any(|one| is_named(&one.metadata)) {
             continue;
         }
         let job = jobs.iter().find(|job| is_named(&job.metadata));
-        let is_transfer = operation == Startable::TransferTopic;
-        offers.push(Offer {
+        let is_transfer = operation == ManualOperation::TransferTopic;
+        offers.push(AvailableOperation {
             operation,
             chart: is_transfer.then_some(transfer::CHART),
             given: if is_transfer {
@@ -182,17 +206,17 @@ pub async fn offers(
 /// When the operation does not exist, its values are invalid, its Job is already running (start) or not running (stop), or the
 /// caller may not create Jobs.
 pub async fn order(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(whose): PathParameters<Whose>,
-    JsonBody(order): JsonBody<Order>,
-) -> Result<Json<Carried>> {
+    PathParameters(whose): PathParameters<OperationPath>,
+    JsonBody(order): JsonBody<OperationRequest>,
+) -> Result<Json<OperationResponse>> {
     let work = OperationJobs::find(shared.cluster(), &caller, whose).await?;
     let carried = match order.act {
-        Act::Plan => work.plan(order.values).await,
-        Act::Start => work.start(order.values).await,
-        Act::Stop => work.stop().await,
-        Act::TakeBack => work.roll_back(order.values).await,
+        OperationAction::Plan => work.plan(order.values).await,
+        OperationAction::Start => work.start(order.values).await,
+        OperationAction::Stop => work.stop().await,
+        OperationAction::TakeBack => work.roll_back(order.values).await,
     };
     carried.map(Json)
 }
@@ -201,16 +225,16 @@ pub async fn order(
 pub(crate) struct OperationJobs<'a> {
     cluster: &'a Cluster,
     caller: &'a Caller,
-    place: Place,
-    operation: Startable,
+    place: ReleaseRef,
+    operation: ManualOperation,
     template: CronJob,
     /// The operation's most recent Job, whether Helm or the console created it.
     job: Option<Job>,
 }
 
 impl<'a> OperationJobs<'a> {
-    async fn find(cluster: &'a Cluster, caller: &'a Caller, whose: Whose) -> Result<Self> {
-        let place = Place {
+    async fn find(cluster: &'a Cluster, caller: &'a Caller, whose: OperationPath) -> Result<Self> {
+        let place = ReleaseRef {
             namespace: whose.namespace.to_string(),
             full_name: whose.release.to_string(),
         };
@@ -221,8 +245,8 @@ impl<'a> OperationJobs<'a> {
     pub(crate) async fn of(
         cluster: &'a Cluster,
         caller: &'a Caller,
-        place: Place,
-        operation: Startable,
+        place: ReleaseRef,
+        operation: ManualOperation,
     ) -> Result<Self> {
         let name = operation.job(&place);
         let api = cluster.asked_by(caller);
@@ -277,12 +301,12 @@ impl<'a> OperationJobs<'a> {
     /// values.
     async fn input(&self, values: Map<String, Value>) -> Result<Option<TransferInput>> {
         match self.operation {
-            Startable::BringAbout if values.is_empty() => Ok(None),
-            Startable::BringAbout => Err(Problem::malformed(
+            ManualOperation::BringAbout if values.is_empty() => Ok(None),
+            ManualOperation::BringAbout => Err(Problem::malformed(
                 "values: reconciling uses the release's current values and accepts no others; omit `values`, or change them with \
                  `helm upgrade`",
             )),
-            Startable::TransferTopic => {
+            ManualOperation::TransferTopic => {
                 let api = self.cluster.asked_by(self.caller);
                 let release = desired(&api, &self.place).await?;
                 let full_name = self.name();
@@ -295,7 +319,7 @@ impl<'a> OperationJobs<'a> {
     }
 
     /// Deletes the previous Job, if any, and creates a new one with the same name.
-    async fn begin(&self, input: Option<TransferInput>) -> Result<Carried> {
+    async fn begin(&self, input: Option<TransferInput>) -> Result<OperationResponse> {
         if let Some(last) = &self.job {
             self.delete(last).await?;
         }
@@ -303,7 +327,7 @@ impl<'a> OperationJobs<'a> {
         self.cluster
             .create(self.caller, &self.jobs(), "Jobs", &job)
             .await?;
-        Ok(Carried {
+        Ok(OperationResponse {
             job: self.name(),
             plan: None,
         })
@@ -317,13 +341,13 @@ impl<'a> OperationJobs<'a> {
             .await
     }
 
-    pub(crate) async fn start(&self, values: Map<String, Value>) -> Result<Carried> {
+    pub(crate) async fn start(&self, values: Map<String, Value>) -> Result<OperationResponse> {
         self.check_idle()?;
         let input = self.input(values).await?;
         self.begin(input).await
     }
 
-    async fn stop(&self) -> Result<Carried> {
+    async fn stop(&self) -> Result<OperationResponse> {
         let Some(job) = self.running() else {
             let detail = format!("Job {} is not running", self.name());
             return Err(Problem::new(StatusCode::CONFLICT, detail));
@@ -337,14 +361,14 @@ impl<'a> OperationJobs<'a> {
         self.cluster
             .patch(self.caller, &jobs, &name, &change)
             .await?;
-        Ok(Carried {
+        Ok(OperationResponse {
             job: name,
             plan: None,
         })
     }
 
-    async fn roll_back(&self, values: Map<String, Value>) -> Result<Carried> {
-        if self.operation != Startable::TransferTopic {
+    async fn roll_back(&self, values: Map<String, Value>) -> Result<OperationResponse> {
+        if self.operation != ManualOperation::TransferTopic {
             let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `helm rollback`";
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         }
@@ -365,7 +389,7 @@ impl<'a> OperationJobs<'a> {
         self.begin(input).await
     }
 
-    async fn plan(&self, values: Map<String, Value>) -> Result<Carried> {
+    async fn plan(&self, values: Map<String, Value>) -> Result<OperationResponse> {
         let input = self.input(values).await?;
         let name = format!("{}{PLAN}", self.name());
         let api = self.cluster.asked_by(self.caller);
@@ -391,7 +415,7 @@ impl<'a> OperationJobs<'a> {
             .await?;
         let plan = self.wait_for_plan(&made).await;
         self.delete(&made).await?;
-        plan.map(|plan| Carried {
+        plan.map(|plan| OperationResponse {
             job: name,
             plan: Some(plan),
         })

@@ -20,7 +20,7 @@ use crate::prometheus::Prometheus;
 
 /// The state that handlers share. Clones are cheap, and refer to the same state.
 #[derive(Clone, Debug)]
-pub struct Shared(pub(crate) Arc<ClusterState>);
+pub struct SharedState(pub(crate) Arc<ClusterState>);
 
 /// The state for the requests to one cluster.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ pub(crate) struct ClusterState {
     /// The name of the cluster's sign-in. `None` if it accepts the token for the console's own cluster.
     pub sign_in: Option<String>,
     /// All clusters of a fleet, the console's own first. Only the root state has them.
-    pub fleet: Vec<(ClusterListEntry, Shared)>,
+    pub fleet: Vec<(ClusterListEntry, SharedState)>,
     pub common: Arc<GlobalState>,
 }
 
@@ -60,7 +60,7 @@ impl Drop for StreamPermit {
     }
 }
 
-impl Shared {
+impl SharedState {
     /// Adds the other clusters of a fleet.
     ///
     /// # Errors

@@ -7,7 +7,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use k8s_openapi::api::core::v1::Pod;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::api::labelled;
 use midships_questions_releases::details::CLUSTER;
 use midships_questions_releases::logs::files::{Directory, LogFile};
@@ -18,11 +18,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::caller::Caller;
 use crate::cluster::Cluster;
-use crate::pods::Whose;
+use crate::pods::PodSelector;
 use crate::problem::{Problem, Result};
-use crate::releases::Which;
+use crate::releases::ReleasePath;
 use crate::request::{Count, Label, Name, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 const TEXT: [(header::HeaderName, &str); 1] = [(header::CONTENT_TYPE, "text/plain; charset=utf-8")];
 
@@ -72,8 +72,8 @@ pub(crate) struct FileOptions {
     lines: Option<Count<1, 1_000_000>>,
 }
 
-fn place(namespace: &Label, release: &Label) -> Place {
-    Place {
+fn place(namespace: &Label, release: &Label) -> ReleaseRef {
+    ReleaseRef {
         namespace: namespace.to_string(),
         full_name: release.to_string(),
     }
@@ -81,7 +81,7 @@ fn place(namespace: &Label, release: &Label) -> Place {
 
 impl PodPath {
     async fn find(self, cluster: &Cluster, caller: &Caller) -> Result<Pod> {
-        let whose = Whose {
+        let whose = PodSelector {
             namespace: self.namespace,
             pod: self.pod,
         };
@@ -98,9 +98,9 @@ impl PodPath {
 
 /// Lists a release's saved logs.
 pub(crate) async fn list_saved(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(which): PathParameters<Which>,
+    PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<SavedLogList>> {
     let saved = SavedLogs::read(&shared.cluster().asked_by(&caller), &which.place()).await?;
     Ok(Json(SavedLogList { logs: saved.list() }))
@@ -108,7 +108,7 @@ pub(crate) async fn list_saved(
 
 /// Returns the text of one log that a Job saved, by its ID.
 pub(crate) async fn saved(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(path): PathParameters<SavedLogPath>,
 ) -> Result<Response> {
@@ -121,7 +121,7 @@ pub(crate) async fn saved(
 
 /// Lists a pod's log files.
 pub(crate) async fn list_files(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(path): PathParameters<PodPath>,
 ) -> Result<Json<LogFileList>> {
@@ -135,7 +135,7 @@ pub(crate) async fn list_files(
 
 /// Streams one log file.
 pub(crate) async fn file(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(path): PathParameters<PodPath>,
     QueryParameters(options): QueryParameters<FileOptions>,

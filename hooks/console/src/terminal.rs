@@ -13,7 +13,7 @@ use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessR
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::AttachParams;
 use midships_client_kubernetes::fields::main_container;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::api::{labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired, running_containers};
 use schemars::JsonSchema;
@@ -24,7 +24,7 @@ use crate::cluster::Cluster;
 use crate::live::ADMISSION;
 use crate::problem::{Problem, Result};
 use crate::request::{Label, Name, PathParameters, QueryParameters};
-use crate::state::Shared;
+use crate::state::SharedState;
 
 /// The WebSocket subprotocol.
 const PROTOCOL: &str = "terminal.midships.v1";
@@ -68,7 +68,7 @@ pub(crate) struct TerminalAccess {
 
 /// Opens a terminal. A request without `Upgrade` only runs the checks, because browsers hide why a WebSocket handshake failed.
 pub(crate) async fn open(
-    State(shared): State<Shared>,
+    State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(target): PathParameters<Target>,
     QueryParameters(options): QueryParameters<Options>,
@@ -80,7 +80,7 @@ pub(crate) async fn open(
     if is_upgrade {
         origin::check(&parts.headers, &settings.allowed_origins)?;
     }
-    let place = Place {
+    let place = ReleaseRef {
         namespace: target.namespace.to_string(),
         full_name: target.release.to_string(),
     };

@@ -19,26 +19,26 @@ use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
 use midships_console::policies::Policies;
-use midships_console::server::{Shared, application, description, serve};
+use midships_console::server::{SharedState, application, description, serve};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tower::ServiceExt;
 
 /// An application whose API server nobody is.
-fn shared(configuration: Configuration) -> Shared {
+fn shared(configuration: Configuration) -> SharedState {
     // Port 1 refuses connections.
     shared_at("https://127.0.0.1:1", configuration)
 }
 
 /// An application whose API server is at an address.
-fn shared_at(address: &str, configuration: Configuration) -> Shared {
+fn shared_at(address: &str, configuration: Configuration) -> SharedState {
     let authority = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("ca.crt");
     std::fs::write(&path, authority.cert.pem()).unwrap();
     let cluster = Cluster::new(address, &path).unwrap();
-    Shared::new(
+    SharedState::new(
         cluster,
         configuration,
         Catalogue::new(Vec::new()).unwrap(),
@@ -48,18 +48,18 @@ fn shared_at(address: &str, configuration: Configuration) -> Shared {
 }
 
 /// An application whose API server answers so.
-async fn shared_with(router: axum::Router) -> Shared {
+async fn shared_with(router: axum::Router) -> SharedState {
     configured_with(router, Configuration::default()).await
 }
 
-async fn configured_with(router: axum::Router, configuration: Configuration) -> Shared {
+async fn configured_with(router: axum::Router, configuration: Configuration) -> SharedState {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async { axum::serve(listener, router).await });
     shared_at(&address, configuration)
 }
 
-async fn answer(shared: &Shared, request: Request<Body>) -> (StatusCode, HeaderMap, Vec<u8>) {
+async fn answer(shared: &SharedState, request: Request<Body>) -> (StatusCode, HeaderMap, Vec<u8>) {
     let answer = application(shared.clone()).oneshot(request).await.unwrap();
     let (parts, body) = answer.into_parts();
     let body = body.collect().await.unwrap().to_bytes().to_vec();

@@ -33,7 +33,7 @@ use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
-use midships_questions_releases::{Api, Place, Refusal};
+use midships_questions_releases::{Api, Refusal, ReleaseRef};
 use ring::digest::{SHA256, digest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -455,7 +455,7 @@ impl Api for Holding {
 
 #[tokio::test]
 async fn released_saved_logs_open() {
-    let place = Place {
+    let place = ReleaseRef {
         namespace: "team".to_owned(),
         full_name: "shop".to_owned(),
     };

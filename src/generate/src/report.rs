@@ -102,15 +102,16 @@ pub struct Report<'a> {
     /// The chart that the values are for.
     pub chart: &'a str,
     /// Errors, sorted by position in the file. Empty if the values are valid.
-    pub findings: Vec<Reported<'a>>,
+    pub findings: Vec<ReportedFinding<'a>>,
     /// Warnings about values that are probably unintended.
-    pub warnings: Vec<Reported<'a>>,
+    pub warnings: Vec<ReportedFinding<'a>>,
 }
 
 /// An error or warning.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Reported<'a> {
+#[schemars(rename = "Reported")]
+pub struct ReportedFinding<'a> {
     /// The rule ID.
     pub rule: &'a str,
     /// The field's path in the values, such as `brokers.groups`; empty for the file as a whole.
@@ -127,7 +128,7 @@ pub struct Reported<'a> {
     /// A suggested replacement, or null.
     pub suggestion: Option<Replacement<'a>>,
     /// Related fields.
-    pub related: Vec<Other<'a>>,
+    pub related: Vec<RelatedField<'a>>,
 }
 
 /// A source range. Lines and columns start at 1, columns count characters, and the end is exclusive.
@@ -156,7 +157,8 @@ pub struct Replacement<'a> {
 
 /// A field related to a finding.
 #[derive(Debug, JsonSchema, Serialize)]
-pub struct Other<'a> {
+#[schemars(rename = "Other")]
+pub struct RelatedField<'a> {
     /// Its path in the values.
     pub path: &'a str,
     /// Position; the members are null if the field is not in the file.
@@ -170,7 +172,7 @@ impl<'a> Report<'a> {
     /// Builds the report for a values file that was validated against a chart.
     #[must_use]
     pub fn new(file: &'a str, chart: &'a str, findings: &'a [Finding]) -> Self {
-        let reported = |finding: &'a Finding| Reported {
+        let reported = |finding: &'a Finding| ReportedFinding {
             rule: &finding.rule,
             path: &finding.path,
             range: Range::of(finding.place),
@@ -184,7 +186,7 @@ impl<'a> Report<'a> {
             related: finding
                 .related
                 .iter()
-                .map(|related| Other {
+                .map(|related| RelatedField {
                     path: &related.path,
                     range: Range::of(related.place),
                     label: &related.label,

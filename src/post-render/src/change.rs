@@ -8,7 +8,7 @@ use crate::edit::{Editor, UneditableLayout};
 use crate::image::Reference;
 use crate::lock::Lock;
 use crate::object::{Object, SelectorAttributes};
-use crate::policy::{Policy, Selector, Unlocked};
+use crate::policy::{Policy, Selector, UnlockedImagePolicy};
 
 /// The annotation that stops Helm from deleting an object.
 const KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");
@@ -193,7 +193,7 @@ fn images(
     editor: &mut Editor<'_, '_>,
 ) -> Result<Vec<RuleFailure>, UneditableLayout> {
     let mut faults = Vec::new();
-    let refuse = policy.images.digests.unlocked == Unlocked::Refuse;
+    let refuse = policy.images.digests.unlocked == UnlockedImagePolicy::Refuse;
     if policy.images.mirrors.is_empty() && lock.is_none() && !refuse {
         return Ok(faults);
     }

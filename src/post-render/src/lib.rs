@@ -40,9 +40,11 @@ mod yaml;
 pub use deny::Violation;
 pub use image::Mirror;
 pub use lock::{Lock, LockError};
+/// The former name of [`UnlockedImagePolicy`].
+pub use policy::UnlockedImagePolicy as Unlocked;
 pub use policy::{
     Annotations, Check, Deny, Digests, ImageCheck, Images, Labels, Placement, Policy, PolicyError,
-    PullSecrets, Selector, Toleration, Unlocked,
+    PullSecrets, Selector, Toleration, UnlockedImagePolicy,
 };
 pub use schema::schema;
 /// The former name of [`DocumentError`].

@@ -124,12 +124,13 @@ pub struct Images {
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Digests {
     /// How to handle an image that has no digest and is not in the lock file.
-    pub unlocked: Unlocked,
+    pub unlocked: UnlockedImagePolicy,
 }
 
 /// How to handle an image that has no digest and is not in the lock file.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Unlocked {
+#[schemars(rename = "Unlocked")]
+pub enum UnlockedImagePolicy {
     /// Leave the image unpinned.
     #[default]
     Leave,

@@ -14,14 +14,14 @@ id=9 addr=10.0.0.90:9 name= flags=M user=default
 id=11 addr=127.0.0.1:11 name= flags=N user=default
 id=10 addr=10.0.0.4:10 name= flags=N user=default";
 
-fn protection() -> Protection {
+fn protection() -> ProtectedClients {
     let pods = [
         ("server", "Running", "10.0.0.1"),
         ("haproxy", "Running", "10.0.0.2"),
         ("hook", "Succeeded", "10.0.0.3"),
         ("hook", "Running", "10.0.0.4"),
     ];
-    Protection::of(&pods.map(|(component, phase, ip)| {
+    ProtectedClients::of(&pods.map(|(component, phase, ip)| {
         let mut metadata = json!({"name": component, "labels": {"midships/component": component}});
         if component == "hook" {
             metadata["labels"]["job-name"] = "backup".into();
@@ -50,7 +50,7 @@ fn own_connections_need_a_flag_and_replication_links_are_never_closed() {
         [1, 6, 7, 8]
     );
     assert_eq!(
-        ids(|client| Protection::default().reason_to_skip(client).is_some()),
+        ids(|client| ProtectedClients::default().reason_to_skip(client).is_some()),
         [2, 9]
     );
 }
@@ -85,5 +85,5 @@ fn the_pause_of_a_handover_or_a_job_is_kept() {
     assert!(own.may_have_paused("server:6379", &[]));
     assert!(own.may_have_paused("other:6379", &clients));
     assert!(!own.may_have_paused("other:6379", &clients[..10]));
-    assert!(!Protection::default().may_have_paused("server:6379", &clients));
+    assert!(!ProtectedClients::default().may_have_paused("server:6379", &clients));
 }

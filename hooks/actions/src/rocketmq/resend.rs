@@ -65,12 +65,12 @@ pub struct Resend {
     /// original topic if the broker has one, and otherwise to the push retry topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     consumer_type: Option<ConsumerType>,
-    queues: Vec<Span>,
+    queues: Vec<ResendRange>,
 }
 
 /// The offset range to resend from one dead-letter queue.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-struct Span {
+struct ResendRange {
     broker: String,
     queue: u32,
     start: u64,
@@ -185,7 +185,7 @@ impl Resend {
                             printable(group)
                         )));
                     }
-                    queues.push(Span {
+                    queues.push(ResendRange {
                         broker: master.name.clone(),
                         queue: found.queue,
                         start: offsets.start,
@@ -471,7 +471,7 @@ impl ResendRun<'_> {
         &mut self,
         master: &Master<'_>,
         index: usize,
-        span: &Span,
+        span: &ResendRange,
     ) -> Result<(), AttemptError> {
         let (group, queue) = (&self.resend.group, span.queue);
         let topic = topic_of(group);

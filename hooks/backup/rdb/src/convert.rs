@@ -3,7 +3,7 @@
 use std::io;
 
 use crate::decode::Decoder;
-use crate::element::{Element, Shape};
+use crate::element::{DecodableType, Element};
 use crate::error::Result;
 use crate::format::Format;
 use crate::input::{CopyingCursor, Input};
@@ -17,12 +17,12 @@ const SEPARATE_FIELDS: u8 = 1;
 /// A value that the target's `RESTORE` accepts.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Converted {
+pub struct ConvertedValue {
     /// The RDB type byte after the conversion.
     pub kind: u8,
     /// The converted value in RDB format, without the type byte and the `DUMP` footer.
     pub value: Vec<u8>,
-    /// See [`crate::Skeleton::drops_producers`].
+    /// See [`crate::StreamSkeleton::drops_producers`].
     pub drops_producers: bool,
 }
 
@@ -32,20 +32,20 @@ struct DecodedRecord {
     expiry: Option<i64>,
 }
 
-pub(crate) fn run(decoder: Decoder, value: &[u8], now: i64) -> Result<Option<Converted>> {
+pub(crate) fn run(decoder: Decoder, value: &[u8], now: i64) -> Result<Option<ConvertedValue>> {
     let mut source = value;
     let mut input = Input::with_capacity(&mut source, value.len() + 16);
     let input = &mut input.cursor(None);
-    match Shape::of(decoder.kind) {
+    match DecodableType::of(decoder.kind) {
         None => Err(input.unsupported("the array type".to_owned())),
-        Some(Shape::Stream) => {
+        Some(DecodableType::Stream) => {
             for _ in 0..input.length()? {
                 input.skip_string()?;
                 input.skip_string()?;
             }
             let nodes = split(value, input).0;
             let whole = stream::metadata(input, decoder.kind, decoder.target, Some(nodes))?;
-            Ok(Some(Converted {
+            Ok(Some(ConvertedValue {
                 kind: whole.kind,
                 value: whole.value,
                 drops_producers: whole.drops_producers,
@@ -74,7 +74,7 @@ fn with_own_template(
     decoder: Decoder,
     input: &mut CopyingCursor,
     value: &[u8],
-) -> Result<Converted> {
+) -> Result<ConvertedValue> {
     let (id, values) = if decoder.kind == 30 {
         (
             PackedEntries::open(input, PackedFormat::Listpack)?
@@ -95,7 +95,7 @@ fn with_own_template(
         put_string(&mut output, field);
     }
     output.extend_from_slice(values);
-    Ok(Converted {
+    Ok(ConvertedValue {
         kind: decoder.kind - 1,
         value: output,
         drops_producers: false,
@@ -126,20 +126,22 @@ fn records(decoder: Decoder, input: &mut CopyingCursor) -> Result<Vec<DecodedRec
 /// to its own settings.
 fn serialize(
     input: &CopyingCursor,
-    shape: Shape,
+    shape: DecodableType,
     records: &[DecodedRecord],
     target: Format,
-) -> Result<Converted> {
+) -> Result<ConvertedValue> {
     let earliest = records.iter().filter_map(|record| record.expiry).min();
     let kind = match shape {
-        Shape::List => 1,
-        Shape::Set => 2,
-        Shape::SortedSet => 5,
-        Shape::Hash if earliest.is_none() => 4,
-        Shape::Hash if target.is_valkey() => 22,
-        Shape::Hash if target.has_field_expiry() => 24,
-        Shape::Hash => return Err(input.unsupported("hash field expiry".to_owned())),
-        Shape::String | Shape::Stream => return Err(input.invalid("not a collection")),
+        DecodableType::List => 1,
+        DecodableType::Set => 2,
+        DecodableType::SortedSet => 5,
+        DecodableType::Hash if earliest.is_none() => 4,
+        DecodableType::Hash if target.is_valkey() => 22,
+        DecodableType::Hash if target.has_field_expiry() => 24,
+        DecodableType::Hash => return Err(input.unsupported("hash field expiry".to_owned())),
+        DecodableType::String | DecodableType::Stream => {
+            return Err(input.invalid("not a collection"));
+        }
     };
     let (mut value, earliest) = (Vec::new(), earliest.unwrap_or(0));
     if kind == 24 {
@@ -170,7 +172,7 @@ fn serialize(
             value.extend(expiry.unwrap_or(-1).to_le_bytes());
         }
     }
-    Ok(Converted {
+    Ok(ConvertedValue {
         kind,
         value,
         drops_producers: false,

@@ -1,6 +1,6 @@
 //! Decodes a value into elements, with bounded memory.
 
-use crate::element::{Element, Shape, Sink};
+use crate::element::{DecodableType, Element, Sink};
 use crate::error::Result;
 use crate::format::Format;
 use crate::input::CopyingCursor;
@@ -88,13 +88,13 @@ impl Decoder<'_> {
     fn packed(self, input: &mut CopyingCursor, packing: PackedFormat, sink: Sink) -> Result<()> {
         let mut entries = PackedEntries::open(input, packing)?;
         while entries.has_more() {
-            match Shape::of(self.kind) {
-                Some(Shape::SortedSet) => {
+            match DecodableType::of(self.kind) {
+                Some(DecodableType::SortedSet) => {
                     let member = entries.held(sink)?;
                     start_pair(&entries.held(sink)?, sink)?;
                     sink(Element::Word(&member))?;
                 }
-                Some(Shape::Hash) => {
+                Some(DecodableType::Hash) => {
                     let field = entries.held(sink)?;
                     start_pair(&field, sink)?;
                     entries.word(sink)?;

@@ -11,7 +11,7 @@ pub type Sink<'s> = &'s mut dyn FnMut(Element<'_>) -> io::Result<()>;
 /// which are the arguments of the command that adds it, in order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Shape {
+pub enum DecodableType {
     /// A string: one record of one word.
     String,
     /// A list: one record of one word per item.
@@ -26,7 +26,7 @@ pub enum Shape {
     Stream,
 }
 
-impl Shape {
+impl DecodableType {
     /// The shape of an RDB type. Module values, arrays and the zipmaps of Redis 2.4 have none.
     #[must_use]
     pub fn of(kind: u8) -> Option<Self> {
@@ -70,7 +70,7 @@ pub enum Element<'a> {
     /// The field of the preceding record, and its expiry in Unix milliseconds.
     FieldExpiry(&'a [u8], i64),
     /// The stream's metadata, which follows its last entry.
-    Skeleton(&'a Skeleton),
+    Skeleton(&'a StreamSkeleton),
     /// A member, a field name or a skeleton is too large to be held in memory. The decoded value is incomplete.
     Oversized,
 }
@@ -81,7 +81,7 @@ pub enum Element<'a> {
 /// skeleton, add the entries, and finish with `XSETID`.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Skeleton {
+pub struct StreamSkeleton {
     /// The RDB type byte of the serialized stream.
     pub kind: u8,
     /// The stream's metadata, serialized as an RDB value without entries.

@@ -24,8 +24,14 @@ mod templates;
 mod text;
 mod value;
 
-pub use convert::Converted;
-pub use element::{Element, Shape, Sink, Skeleton};
+pub use convert::ConvertedValue;
+/// The former name of [`ConvertedValue`].
+pub use convert::ConvertedValue as Converted;
+/// The former name of [`DecodableType`].
+pub use element::DecodableType as Shape;
+/// The former name of [`StreamSkeleton`].
+pub use element::StreamSkeleton as Skeleton;
+pub use element::{DecodableType, Element, Sink, StreamSkeleton};
 pub use error::Error;
 pub use format::Format;
 pub use input::MAX_STRING;

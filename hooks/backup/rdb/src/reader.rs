@@ -2,7 +2,7 @@
 
 use std::io::{Read, Write};
 
-use crate::convert::{self, Converted};
+use crate::convert::{self, ConvertedValue};
 use crate::decode::Decoder;
 use crate::element::Sink;
 use crate::error::{Error, Result};
@@ -259,7 +259,7 @@ impl<'a> Reader<'a> {
     /// Consumes the current key's value, and passes its elements to `sink`. A stream's skeleton is serialized for `target`.
     ///
     /// # Errors
-    /// When the value is damaged or has no [`crate::Shape`], or `sink` fails. [`Error::Unsupported`] names what `target` lacks.
+    /// When the value is damaged or has no [`crate::DecodableType`], or `sink` fails. [`Error::Unsupported`] names what `target` lacks.
     pub fn decode(&mut self, target: Format, sink: Sink) -> Result<()> {
         let mut input = self.input.cursor(None);
         let kind = self
@@ -288,7 +288,7 @@ impl<'a> Reader<'a> {
         value: &[u8],
         target: Format,
         now: i64,
-    ) -> Result<Option<Converted>> {
+    ) -> Result<Option<ConvertedValue>> {
         convert::run(
             Decoder {
                 format: self.format,

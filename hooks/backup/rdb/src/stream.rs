@@ -1,6 +1,6 @@
 //! Decodes the entries of a stream, and rewrites its metadata in the revision that a target reads.
 
-use crate::element::{Element, Sink, Skeleton};
+use crate::element::{Element, Sink, StreamSkeleton};
 use crate::error::Result;
 use crate::format::Format;
 use crate::input::{CopyingCursor, MAX_STRING};
@@ -101,7 +101,7 @@ pub(crate) fn metadata(
     from: u8,
     target: Format,
     nodes: Option<&[u8]>,
-) -> Result<Skeleton> {
+) -> Result<StreamSkeleton> {
     // Use at least the revision with counters if the target reads it. With the original one, the
     // server would derive the groups' counters from the empty skeleton.
     let to = [RELEASED, PRODUCERS, ACTIVE_TIME, COUNTERS]
@@ -146,7 +146,7 @@ pub(crate) fn metadata(
     }
     copier.list(MetadataCopier::group)?;
     let producers = copier.copy_if_supported(PRODUCERS, MetadataCopier::producers)?;
-    Ok(Skeleton {
+    Ok(StreamSkeleton {
         kind: to,
         value: copier.output,
         counters,

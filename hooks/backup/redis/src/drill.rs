@@ -9,7 +9,7 @@ use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use crate::restore::{Overwrite, Restore, Restored};
+use crate::restore::{Overwrite, Restore, RestoreCounts};
 use crate::temporary::{ServerHost, TemporaryServer};
 use crate::usage::{MemoryUsage, detail};
 
@@ -168,7 +168,7 @@ pub fn run_for(
             save: &|_| Ok(()),
         };
         // The restore compares the file with the manifest, and fails if the server has too few keys.
-        let Restored {
+        let RestoreCounts {
             keys,
             expired,
             found,

@@ -9,7 +9,7 @@ use midships_backup::Result;
 use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Item, Reader, Shape};
+use midships_rdb::{DecodableType, Item, Reader};
 use serde::Serialize;
 
 use crate::PRODUCTS;
@@ -236,13 +236,13 @@ impl KeyStatistics<'_> {
 }
 
 fn type_index(kind: u8) -> u8 {
-    match (Shape::of(kind), kind) {
-        (Some(Shape::String), _) => 0,
-        (Some(Shape::List), _) => 1,
-        (Some(Shape::Set), _) => 2,
-        (Some(Shape::SortedSet), _) => 3,
-        (Some(Shape::Hash), _) | (None, 9) => 4,
-        (Some(Shape::Stream), _) => 5,
+    match (DecodableType::of(kind), kind) {
+        (Some(DecodableType::String), _) => 0,
+        (Some(DecodableType::List), _) => 1,
+        (Some(DecodableType::Set), _) => 2,
+        (Some(DecodableType::SortedSet), _) => 3,
+        (Some(DecodableType::Hash), _) | (None, 9) => 4,
+        (Some(DecodableType::Stream), _) => 5,
         (None, 28) => 6,
         _ => 7,
     }

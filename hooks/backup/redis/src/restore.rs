@@ -109,7 +109,7 @@ pub struct Options<'a> {
 
 /// The result of a restore.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Restored {
+pub struct RestoreCounts {
     /// The number of keys in the source that had not expired.
     pub keys: u64,
     /// The number of keys that were skipped because they had expired.
@@ -120,12 +120,15 @@ pub struct Restored {
     pub found: u64,
 }
 
+/// The former name of [`RestoreCounts`].
+pub use self::RestoreCounts as Restored;
+
 /// The result of a restore, with the age of its source.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Report {
     /// The numbers of keys and function libraries.
-    pub restored: Restored,
+    pub restored: RestoreCounts,
     /// When the oldest file was saved, if the files record that.
     pub created: Option<Timestamp>,
     evicted: u64,
@@ -158,7 +161,7 @@ impl Restore<'_> {
     ///
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
-    pub fn run(&self, resumed: Option<Position>) -> Result<Restored> {
+    pub fn run(&self, resumed: Option<Position>) -> Result<RestoreCounts> {
         Ok(self.run_with(resumed, Options::default())?.restored)
     }
 
@@ -290,7 +293,7 @@ impl Restore<'_> {
         inspection: &Inspection,
         budget: &MemoryBudget,
         position: &Mutex<Position>,
-    ) -> Result<Restored> {
+    ) -> Result<RestoreCounts> {
         let skipped = self.prepare(target, inspection, budget, &mut locked(position))?;
         self.control.begin(
             &format!("restoring {}", self.source.name()),
@@ -319,7 +322,7 @@ impl Restore<'_> {
         budget.confirm(self.control, target)?;
         target.persist()?;
         let tally = &inspection.tally;
-        Ok(Restored {
+        Ok(RestoreCounts {
             keys: tally.live,
             expired: tally.expired,
             functions: inspection.functions.len(),

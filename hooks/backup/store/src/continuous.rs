@@ -231,7 +231,7 @@ impl Head {
 /// A backup from which the log can be replayed.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Base {
+pub struct BaseBackup {
     /// The manifest of the base's backup.
     pub manifest: Manifest,
     /// The earliest time that it can be restored to.
@@ -239,7 +239,10 @@ pub struct Base {
     first_segment: u64,
 }
 
-impl Base {
+/// The former name of [`BaseBackup`].
+pub use self::BaseBackup as Base;
+
+impl BaseBackup {
     /// The segment at which replay starts. Earlier segments have no write that is newer than the
     /// base's snapshots.
     #[must_use]
@@ -276,7 +279,7 @@ pub struct Chain {
     /// Its state when it was read.
     pub head: Head,
     /// The readable bases, oldest first.
-    pub bases: Vec<Base>,
+    pub bases: Vec<BaseBackup>,
     store: Store,
 }
 
@@ -425,7 +428,7 @@ impl Archive {
         chain.head = head;
         for backup in Catalog::read(&chain.base_store())?.backups() {
             match backup {
-                Ok(manifest) => chain.bases.extend(Base::of(manifest)),
+                Ok(manifest) => chain.bases.extend(BaseBackup::of(manifest)),
                 Err(problem) => problems.push(problem),
             }
         }

@@ -117,20 +117,20 @@ struct TemporaryKeys {
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Response {
-    assume_role_with_web_identity_result: Assumed,
+    assume_role_with_web_identity_result: AssumeRoleResult,
 }
 
 /// The `AssumeRoleWithWebIdentityResult` element of an STS response.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Assumed {
-    credentials: Session,
+struct AssumeRoleResult {
+    credentials: SessionCredentials,
 }
 
 /// The temporary access keys in an STS response.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Session {
+struct SessionCredentials {
     access_key_id: String,
     secret_access_key: String,
     #[serde(rename = "SessionToken")]

@@ -82,12 +82,12 @@ impl Manifest {
     pub fn parse(bytes: &[u8], origin: &str) -> Result<Self> {
         /// Only the format number of a manifest, which is checked before the rest is parsed.
         #[derive(Deserialize)]
-        struct Tag {
+        struct FormatHeader {
             format: u32,
         }
         let invalid =
             |error: serde_json::Error| damaged(origin, format!("invalid manifest: {error}"));
-        let Tag { format } = serde_json::from_slice(bytes).map_err(invalid)?;
+        let FormatHeader { format } = serde_json::from_slice(bytes).map_err(invalid)?;
         if format > FORMAT {
             let why =
                 format!("manifest format {format} is newer than this program's format {FORMAT}");

@@ -114,12 +114,15 @@ pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<Growth, Problem>
 
 /// Permission to delete a StatefulSet, orphaning its pods. Only [`clear_room`] can create one.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Room {
+pub struct OrphanPermit {
     stateful_set: String,
     uid: String,
 }
 
-impl Room {
+/// The former name of [`OrphanPermit`].
+pub use self::OrphanPermit as Room;
+
+impl OrphanPermit {
     /// The name of the `StatefulSet`.
     #[must_use]
     pub fn stateful_set(&self) -> &str {
@@ -148,7 +151,7 @@ pub fn clear_room(
     mebibytes: u64,
     pods: &[Pod],
     claims: &[Claim],
-) -> Result<Room, String> {
+) -> Result<OrphanPermit, String> {
     for ordinal in 0..set.replicas {
         let name = format!("{}-{ordinal}", set.name);
         match pods.iter().find(|pod| pod.name == name) {
@@ -162,7 +165,7 @@ pub fn clear_room(
             return Err(format!("PVC {} has not been expanded yet", wanted.name));
         }
     }
-    Ok(Room {
+    Ok(OrphanPermit {
         stateful_set: set.name.clone(),
         uid: set.uid.clone(),
     })
@@ -170,7 +173,7 @@ pub fn clear_room(
 
 /// A StatefulSet whose claim template differs from the desired size.
 #[derive(Clone, Debug)]
-pub struct Resized<'a> {
+pub struct ResizedStatefulSet<'a> {
     /// The StatefulSet as it was observed.
     pub set: &'a StatefulSet,
     /// The current size of its claim template, in MiB.
@@ -181,7 +184,10 @@ pub struct Resized<'a> {
     pub field: &'static str,
 }
 
-impl Resized<'_> {
+/// The former name of [`ResizedStatefulSet`].
+pub use self::ResizedStatefulSet as Resized;
+
+impl ResizedStatefulSet<'_> {
     /// Refuses a smaller size, because volumes cannot shrink. A rollback is allowed, and keeps the
     /// expanded volumes.
     #[must_use]

@@ -42,7 +42,9 @@ pub use error::Error;
 pub use event::Reason;
 pub use kubeconfig::Selection;
 pub use objects::{Answer, Claim, Command, ConfigMap, DataVolume, Pod, Query, StatefulSet};
-pub use place::Place;
+pub use place::ReleaseRef;
+/// The former name of [`ReleaseRef`].
+pub use place::ReleaseRef as Place;
 pub use release::Revision;
 pub use resources::{Apply, Resources};
 pub use store::Store;

@@ -16,7 +16,7 @@ pub const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 /// An unscheduled pod whose local volume is on a node that is not ready or does not exist.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Stranded {
+pub struct StrandedPod {
     /// The name of the pod.
     pub pod: String,
     /// The UID of its PVC.
@@ -29,7 +29,10 @@ pub struct Stranded {
     pub is_absent: bool,
 }
 
-impl Stranded {
+/// The former name of [`StrandedPod`].
+pub use self::StrandedPod as Stranded;
+
+impl StrandedPod {
     /// A pod whose PVC has the UID `claim`.
     #[must_use]
     pub fn new(pod: &str, claim: &str, node: &str, is_fenced: bool) -> Self {
@@ -148,7 +151,7 @@ impl Client {
         &self,
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
-    ) -> Result<Vec<Stranded>> {
+    ) -> Result<Vec<StrandedPod>> {
         let mut found = Vec::new();
         for pod in pods
             .iter()
@@ -172,7 +175,7 @@ impl Client {
                 holders = nodes().list("").await?;
                 holders.retain(|node| is_named(node, value));
             }
-            found.extend(Stranded::unless_node_ready(
+            found.extend(StrandedPod::unless_node_ready(
                 &pod,
                 &claim.uid().unwrap_or_default(),
                 value,

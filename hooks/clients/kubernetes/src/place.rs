@@ -18,18 +18,21 @@ pub const WITHOUT_OPERATIONS: &str = "-desired";
 
 /// The namespace and full name that identify a release.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub struct Place {
+pub struct ReleaseRef {
     /// The namespace in which the release is installed.
     pub namespace: String,
     /// The release's full name, which is the prefix of its objects' names.
     pub full_name: String,
 }
 
+/// The former name of [`ReleaseRef`].
+pub use self::ReleaseRef as Place;
+
 #[allow(
     clippy::missing_errors_doc,
     reason = "each method fails when its request does"
 )]
-impl Place {
+impl ReleaseRef {
     /// The objects of a kind in the release's namespace.
     pub fn resources<'a, K: Resource<DynamicType = ()>>(
         &self,

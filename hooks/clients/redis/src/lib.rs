@@ -32,7 +32,9 @@ pub use connection::{CallError, Client, Connection, Credentials, Refusal, Timeou
 pub use information::Information;
 pub use midships_client_tls::{Authorities, Encryption, Identity, TlsError};
 pub use nodes::{Health, Link, Migration, Node, NodeId, Nodes, NodesError, Role};
-pub use passwords::{Holder, Password, Passwords};
+/// The former name of [`PasswordHolder`].
+pub use passwords::PasswordHolder as Holder;
+pub use passwords::{Password, PasswordHolder, Passwords};
 pub use request::{Answer, Failover, Request};
 pub use slot_migrations::{SlotMigration, Stage};
 pub use slots::{SLOTS, Slot, SlotError, Slots, slot_of};

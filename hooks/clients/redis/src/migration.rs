@@ -108,13 +108,16 @@ impl MigrationProgress {
 
 /// Progress that the caller can read during a migration, and after it failed or was canceled.
 #[derive(Debug, Default)]
-pub struct Tally {
+pub struct LiveProgress {
     /// Whether any key or slot has reached its target.
     pub has_moved: AtomicBool,
     /// The number of keys that differed between source and target, and whose copy on the target was
     /// preserved under another name.
     pub kept: AtomicU64,
 }
+
+/// The former name of [`LiveProgress`].
+pub use self::LiveProgress as Tally;
 
 /// Why a slot migration stopped early.
 #[derive(Debug, Snafu)]
@@ -173,7 +176,7 @@ pub async fn carry(
     client: &Client,
     tasks: &[Task],
     time: Duration,
-    tally: &Tally,
+    tally: &LiveProgress,
 ) -> Result<MigrationProgress, MoveError> {
     let end = Instant::now() + time;
     // The mutex is fair, so no source can starve another that has half-migrated slots to finish.
@@ -203,7 +206,7 @@ async fn migrate_task(
     task: &Task,
     turn: &Mutex<()>,
     end: Instant,
-    tally: &Tally,
+    tally: &LiveProgress,
 ) -> Result<MigrationProgress, MoveError> {
     let mut migrator = SlotMigrator::new(client, task, tally).await?;
     let new = task.slots.without(&task.under_way);
@@ -285,7 +288,7 @@ async fn announce_owner(
 struct SlotMigrator<'a> {
     task: &'a Task,
     credentials: Option<&'a Credentials>,
-    tally: &'a Tally,
+    tally: &'a LiveProgress,
     from: Connection,
     to: Connection,
     /// Whether the source must learn the new owner through gossip. See `has_unclaimed_slot_bug`.
@@ -297,7 +300,11 @@ struct SlotMigrator<'a> {
 }
 
 impl<'a> SlotMigrator<'a> {
-    async fn new(client: &'a Client, task: &'a Task, tally: &'a Tally) -> Result<Self, CallError> {
+    async fn new(
+        client: &'a Client,
+        task: &'a Task,
+        tally: &'a LiveProgress,
+    ) -> Result<Self, CallError> {
         let mut from = client.connect(&task.from.address).await?;
         Ok(Self {
             task,

@@ -17,13 +17,16 @@ const USER: &str = "default";
 
 /// The kind of process whose passwords are read or changed.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Holder {
+pub enum PasswordHolder {
     /// A server, which authenticates to its master. Requires version 6.0.
     Server,
     /// A Sentinel, which authenticates to the named master, its replicas and other Sentinels.
     /// Requires version 6.2.
     Sentinel(String),
 }
+
+/// The former name of [`PasswordHolder`].
+pub use self::PasswordHolder as Holder;
 
 /// Identifies a password by comparison with the client's credentials, without revealing it.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -52,13 +55,13 @@ pub struct Passwords {
 pub(crate) async fn rotation_state(
     server: &mut Connection,
     credentials: &Credentials,
-    holder: &Holder,
+    holder: &PasswordHolder,
 ) -> Result<Passwords, CallError> {
     let user = server.ask(&["ACL", "GETUSER", USER]).await?;
     let digests = digests(&user).ok_or_else(|| server.malformed("an ACL GETUSER response"))?;
     let question: &[&str] = match holder {
-        Holder::Server => &["CONFIG", "GET", "masterauth"],
-        Holder::Sentinel(_) => &["SENTINEL", "CONFIG", "GET", "sentinel-pass"],
+        PasswordHolder::Server => &["CONFIG", "GET", "masterauth"],
+        PasswordHolder::Sentinel(_) => &["SENTINEL", "CONFIG", "GET", "sentinel-pass"],
     };
     let shown = server.ask(question).await?;
     let wanted = digest(&credentials.password);
@@ -79,7 +82,7 @@ pub(crate) async fn rotation_state(
 pub(crate) async fn accept(
     server: &mut Connection,
     credentials: &Credentials,
-    holder: &Holder,
+    holder: &PasswordHolder,
     only: bool,
 ) -> Result<(), CallError> {
     let mut words = vec!["ACL".to_owned(), "SETUSER".to_owned(), USER.to_owned()];
@@ -99,13 +102,13 @@ pub(crate) async fn accept(
 pub(crate) async fn use_for_peers(
     server: &mut Connection,
     credentials: &Credentials,
-    holder: &Holder,
+    holder: &PasswordHolder,
 ) -> Result<(), CallError> {
     match holder {
-        Holder::Server => {
+        PasswordHolder::Server => {
             set_password(server, &["CONFIG", "SET", "masterauth"], credentials).await?
         }
-        Holder::Sentinel(master) => {
+        PasswordHolder::Sentinel(master) => {
             let of_servers = ["SENTINEL", "SET", master, "auth-pass"];
             set_password(server, &of_servers, credentials).await?;
             let of_sentinels = ["SENTINEL", "CONFIG", "SET", "sentinel-pass"];
@@ -142,10 +145,13 @@ async fn set_password(
 }
 
 /// Saves the configuration to disk, because an updated Secret may reach the pod only later.
-async fn save_configuration(server: &mut Connection, holder: &Holder) -> Result<(), CallError> {
+async fn save_configuration(
+    server: &mut Connection,
+    holder: &PasswordHolder,
+) -> Result<(), CallError> {
     let command = match holder {
-        Holder::Server => ["CONFIG", "REWRITE"],
-        Holder::Sentinel(_) => ["SENTINEL", "FLUSHCONFIG"],
+        PasswordHolder::Server => ["CONFIG", "REWRITE"],
+        PasswordHolder::Sentinel(_) => ["SENTINEL", "FLUSHCONFIG"],
     };
     server.ask(&command).await.map(drop)
 }

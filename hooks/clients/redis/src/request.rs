@@ -8,7 +8,7 @@ use crate::cluster::{counts, nodes, set};
 use crate::connection::{CallError, Client, Connection, Credentials, Refusal, add};
 use crate::information::Information;
 use crate::nodes::{NodeId, Nodes};
-use crate::passwords::{self, Holder, Passwords};
+use crate::passwords::{self, PasswordHolder, Passwords};
 use crate::replies::pairs;
 use crate::role::{self, RoleChange};
 use crate::slot_imports::{self, SlotImports};
@@ -46,7 +46,7 @@ pub enum Request {
     /// Read these settings (`CONFIG GET`).
     Configuration(Vec<String>),
     /// Compare the passwords that the server accepts and uses with the client's credentials.
-    Passwords(Holder),
+    Passwords(PasswordHolder),
     /// Check that enough Sentinels are available to fail over the named master
     /// (`SENTINEL CKQUORUM`). The Sentinel returns an error if not.
     Quorum(String),
@@ -102,12 +102,12 @@ pub enum Request {
     /// Accept the client's current and previous passwords.
     TakePasswords {
         /// Whether the recipient is a server or a Sentinel.
-        holder: Holder,
+        holder: PasswordHolder,
         /// Whether to remove all other passwords.
         only: bool,
     },
     /// Authenticate to peers with the client's current password.
-    ShowPassword(Holder),
+    ShowPassword(PasswordHolder),
     /// Change one setting (`CONFIG SET`).
     Configure {
         /// The name of the setting.

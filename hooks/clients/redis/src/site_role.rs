@@ -10,7 +10,7 @@ use crate::slots::Slots;
 /// A step of a site role change, for one server.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Order {
+pub enum RoleChangeCommand {
     /// Write an RDB file in the background.
     Save,
     /// Restart with its data as a standby.
@@ -25,6 +25,9 @@ pub enum Order {
     /// Cancel a pending restart order, and announce this address to its master again.
     Withdraw(String),
 }
+
+/// The former name of [`RoleChangeCommand`].
+pub use self::RoleChangeCommand as Order;
 
 /// The prefix of an [`ANNOUNCED_IP`] value that the start script interprets as an order.
 const ORDER: &str = "midships-order-";
@@ -46,15 +49,19 @@ fn store_address(commands: &mut Pipeline, address: &str) {
 ///
 /// # Errors
 /// When the server does not respond or rejects a command.
-pub async fn give(server: &mut Connection, run_id: &str, order: &Order) -> Result<(), CallError> {
+pub async fn give(
+    server: &mut Connection,
+    run_id: &str,
+    order: &RoleChangeCommand,
+) -> Result<(), CallError> {
     let status = role::status(server).await?;
     if status.text("run_id") != Some(run_id) {
         return Ok(());
     }
     let mut commands = Pipeline::new();
     let (word, save) = match order {
-        Order::Save => return server.ask(&["BGSAVE", "SCHEDULE"]).await.map(drop),
-        Order::DropSlots(slots) => {
+        RoleChangeCommand::Save => return server.ask(&["BGSAVE", "SCHEDULE"]).await.map(drop),
+        RoleChangeCommand::DropSlots(slots) => {
             let slots: Vec<String> = slots.iter().map(|slot| slot.to_string()).collect();
             let words: Vec<&str> = ["CLUSTER", "DELSLOTS"]
                 .into_iter()
@@ -62,13 +69,13 @@ pub async fn give(server: &mut Connection, run_id: &str, order: &Order) -> Resul
                 .collect();
             return server.ask(&words).await.map(drop);
         }
-        Order::Withdraw(address) => {
+        RoleChangeCommand::Withdraw(address) => {
             store_address(&mut commands, address);
             return server.send_all(&commands).await.map(drop);
         }
-        Order::Demote => ("demote", "SAVE"),
-        Order::Promote => ("promote", "NOSAVE"),
-        Order::Join => ("join", "NOSAVE"),
+        RoleChangeCommand::Demote => ("demote", "SAVE"),
+        RoleChangeCommand::Promote => ("promote", "NOSAVE"),
+        RoleChangeCommand::Join => ("join", "NOSAVE"),
     };
     // The start script of the next container reads the order from the configuration file, so that must be writable.
     server.ask(&["CONFIG", "REWRITE"]).await?;

@@ -4,14 +4,14 @@ use axum::extract::State;
 use axum::routing::get;
 use axum::{Json, Router};
 use midships_console::configuration::Configuration;
-use midships_console::server::Shared;
+use midships_console::server::SharedState;
 use serde_json::{Value, json};
 
 use super::{call, console_at};
 
 type Jobs = Arc<Mutex<Vec<Value>>>;
 
-async fn with_backups(version: &str) -> (Shared, Jobs) {
+async fn with_backups(version: &str) -> (SharedState, Jobs) {
     let pod = json!({"spec": {"containers": [{"name": "hook", "args": ["backup", "create"]}]}});
     let templates = json!({"items": [{
         "metadata": {"name": "carts-redis-backup"},

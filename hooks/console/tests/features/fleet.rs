@@ -28,7 +28,7 @@ async fn api_server(lists: Value) -> (String, Log) {
     (format!("http://{}", spawn(router).await), log)
 }
 
-fn fleet(own: &str, clusters: &Value) -> Result<Shared, String> {
+fn fleet(own: &str, clusters: &Value) -> Result<SharedState, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(
         &file,
@@ -42,7 +42,7 @@ fn fleet(own: &str, clusters: &Value) -> Result<Shared, String> {
     crate::shared_at(own, configuration).with_fleet(&Fleet::read(file.path())?)
 }
 
-async fn ask(shared: &Shared, path: &str, headers: &[(&str, &str)]) -> (u16, Value) {
+async fn ask(shared: &SharedState, path: &str, headers: &[(&str, &str)]) -> (u16, Value) {
     let request = headers
         .iter()
         .fold(Request::get(path), |request, (name, value)| {

@@ -15,18 +15,18 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use axum::{Json, Router};
 use midships_console::configuration::Configuration;
-use midships_console::server::Shared;
+use midships_console::server::SharedState;
 use serde_json::{Value, json};
 
 const RELEASE: &str = "/api/v1/namespaces/shop/releases/carts-redis";
 
 /// A console whose API server has these routes and one release. Its `desired.json` claims another namespace.
-async fn console(routes: Router, configuration: Configuration) -> Shared {
+async fn console(routes: Router, configuration: Configuration) -> SharedState {
     console_at("0.1.0", routes, configuration).await
 }
 
 /// The same, with the version of the release's chart.
-async fn console_at(version: &str, routes: Router, configuration: Configuration) -> Shared {
+async fn console_at(version: &str, routes: Router, configuration: Configuration) -> SharedState {
     let desired = json!({
         "format": 1, "chart": "redis", "chartVersion": version, "release": "carts", "namespace": "bank",
         "fullName": "carts-redis", "templates": {}, "values": {}
@@ -47,7 +47,7 @@ async fn console_at(version: &str, routes: Router, configuration: Configuration)
 }
 
 /// Sends a request below the release: a POST if it has a body.
-async fn call(shared: &Shared, token: &str, path: &str, body: Option<Value>) -> (u16, Value) {
+async fn call(shared: &SharedState, token: &str, path: &str, body: Option<Value>) -> (u16, Value) {
     let request = Request::builder()
         .method(if body.is_some() { "POST" } else { "GET" })
         .uri(format!("{RELEASE}/{path}"))

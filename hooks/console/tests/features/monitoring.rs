@@ -5,12 +5,12 @@ use axum::http::HeaderMap;
 use axum::routing::get;
 use axum::{Json, Router};
 use midships_console::configuration::Configuration;
-use midships_console::server::Shared;
+use midships_console::server::SharedState;
 use serde_json::{Value, json};
 
 use super::{call, console, spawn};
 
-async fn with_prometheus(routes: Router) -> Shared {
+async fn with_prometheus(routes: Router) -> SharedState {
     let mut configuration = Configuration::default();
     configuration.prometheus.url = format!("http://{}/prefix/", spawn(routes).await);
     console(Router::new(), configuration).await

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use midships_console::configuration::Configuration;
-use midships_console::server::Shared;
+use midships_console::server::SharedState;
 use serde_json::json;
 
 use super::{RELEASE, call, console};
@@ -35,7 +35,7 @@ async fn exec(
         })
 }
 
-async fn with_logs() -> Shared {
+async fn with_logs() -> SharedState {
     let pod = |release: &str| {
         json!({
             "metadata": {"name": "own", "namespace": "shop", "labels": {"midships/cluster": release}},
@@ -63,7 +63,7 @@ async fn with_logs() -> Shared {
     console(routes, Configuration::default()).await
 }
 
-async fn text(shared: &Shared, path: &str) -> String {
+async fn text(shared: &SharedState, path: &str) -> String {
     let request =
         Request::get(format!("{RELEASE}/{path}")).header(header::AUTHORIZATION, "Bearer editor");
     let (_, _, body) = crate::answer(shared, request.body(Body::empty()).unwrap()).await;

@@ -8,7 +8,7 @@ use axum::{Json, Router};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use futures::{SinkExt, StreamExt};
 use midships_console::configuration::Configuration;
-use midships_console::server::{Shared, application};
+use midships_console::server::{SharedState, application};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::{ClientRequestBuilder, Error, Message};
@@ -40,7 +40,7 @@ async fn review(headers: HeaderMap, Json(mut review): Json<Value>) -> Json<Value
     Json(review)
 }
 
-async fn with_terminal(settings: Value) -> Shared {
+async fn with_terminal(settings: Value) -> SharedState {
     let pod = |release: &str| {
         get(Json(json!({
             "metadata": {"labels": {"midships/cluster": release}},

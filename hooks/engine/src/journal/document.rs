@@ -141,7 +141,7 @@ impl Journal {
             });
         }
         // Check the format first, because another format may compute its seal differently.
-        if let Ok(Tag { format }) = serde_json::from_str(plan) {
+        if let Ok(FormatHeader { format }) = serde_json::from_str(plan) {
             ensure!(format == FORMAT, UnknownFormatSnafu { found: format });
         }
         let witness = [
@@ -359,7 +359,7 @@ impl Journal {
 }
 
 #[derive(Deserialize)]
-struct Tag {
+struct FormatHeader {
     format: u64,
 }
 

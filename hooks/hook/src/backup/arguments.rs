@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use jiff::Timestamp;
-use midships_backup_redis::continuous::point::{Moment, Point};
+use midships_backup_redis::continuous::point::{Point, RecoveryTarget};
 use midships_backup_redis::restore;
 use midships_engine::step::Problem;
 
@@ -72,7 +72,7 @@ pub enum BackupCommand {
         to: PathBuf,
         /// Save the stores of RocketMQ brokers as of a time, `latest` or a window's ID, instead of a backup
         #[arg(long, value_name = "TIME", value_parser = times::moment, conflicts_with = "backup")]
-        at: Option<Moment>,
+        at: Option<RecoveryTarget>,
     },
 }
 
@@ -293,7 +293,7 @@ pub struct RestoreArguments {
     pub origin: SourceRelease,
     /// Restore the data of a time, such as "2026-01-31 14:03 UTC" or "10m ago"; or `latest`, a window's ID, or `before-delete` with --keys
     #[arg(long, visible_alias = "at", value_name = "TIME", value_parser = times::moment, conflicts_with_all = ["backup", "file"])]
-    pub to: Option<Moment>,
+    pub to: Option<RecoveryTarget>,
     /// Restore the data from just before an event of `backup history`
     #[arg(long, value_name = "EVENT", value_parser = event, conflicts_with_all = ["backup", "file", "to"])]
     pub before: Option<Point>,
@@ -324,17 +324,19 @@ pub struct RestoreArguments {
 
 impl RestoreArguments {
     /// The moment to restore; `None` for a backup.
-    pub fn moment(&self) -> Result<Option<Moment>, Problem> {
+    pub fn moment(&self) -> Result<Option<RecoveryTarget>, Problem> {
         Ok(match &self.to {
-            Some(Moment::BeforeDeletion(_)) if self.keys.is_empty() => {
+            Some(RecoveryTarget::BeforeDeletion(_)) if self.keys.is_empty() => {
                 return Err(Problem::new(
                     "--to",
                     "before-delete needs a key",
                     "add --keys, or use --before with an event of `backup history`",
                 ));
             }
-            Some(Moment::BeforeDeletion(_)) => Some(Moment::BeforeDeletion(self.keys.clone())),
-            moment => moment.clone().or(self.before.map(Moment::Before)),
+            Some(RecoveryTarget::BeforeDeletion(_)) => {
+                Some(RecoveryTarget::BeforeDeletion(self.keys.clone()))
+            }
+            moment => moment.clone().or(self.before.map(RecoveryTarget::Before)),
         })
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use midships_client_kubernetes::Apply;
-use midships_client_kubernetes::job::manual::Run;
+use midships_client_kubernetes::job::manual::JobPodState;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_operations_guards::objects::{Object, reference};
@@ -57,7 +57,7 @@ pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<S
     loop {
         control.pause(Duration::from_secs(1))?;
         match release.request(async |client| client.job_run(&name).await)? {
-            Run::Started { log, exit_code } => {
+            JobPodState::Started { log, exit_code } => {
                 for line in log
                     .lines()
                     .skip(relayed)
@@ -80,12 +80,12 @@ pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<S
                     None => {}
                 }
             }
-            Run::Pending(why) if why != waits_for => {
+            JobPodState::Pending(why) if why != waits_for => {
                 control.log(&format!("waiting for Job {name}: {why}"));
                 waits_for = why;
             }
-            Run::Pending(_) => {}
-            Run::Lost => return Err(failed("it was deleted, evicted or timed out")),
+            JobPodState::Pending(_) => {}
+            JobPodState::Lost => return Err(failed("it was deleted, evicted or timed out")),
         }
     }
 }

@@ -14,7 +14,7 @@ use midships_backup::manifest::Manifest;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::continuous::Recording;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::{self as redis, PRODUCTS};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
@@ -304,7 +304,9 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
         let newest = recording.timeline().windows().next_back();
         let point = recording.resolve(
             control,
-            &newest.map_or(Moment::Latest, |(chain, _)| Moment::EndOf(chain.id.clone())),
+            &newest.map_or(RecoveryTarget::Latest, |(chain, _)| {
+                RecoveryTarget::EndOf(chain.id.clone())
+            }),
         )?;
         let replayed = recording.replay(control, point, workshop)?;
         let keys = redis::drill::run_for(
@@ -330,7 +332,7 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
 pub fn download(
     selection: &BackupSelection,
     directory: &Path,
-    moment: Option<&Moment>,
+    moment: Option<&RecoveryTarget>,
 ) -> Result<(), Failure> {
     if let Some(moment) = moment {
         let place = &selection.place;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_client_kubernetes::Client;
 use midships_engine::step::Problem;
-use midships_questions_releases::{Place, families};
+use midships_questions_releases::{ReleaseRef, families};
 
 use super::arguments::{Overwrite, RestoreArguments};
 use crate::input::confirmation;
@@ -25,7 +25,7 @@ pub async fn confirm_release(
     client: &Client,
     full_name: &str,
 ) -> Result<(), Problem> {
-    let place = Place {
+    let place = ReleaseRef {
         namespace: client.namespace().to_owned(),
         full_name: full_name.to_owned(),
     };
@@ -44,7 +44,7 @@ pub fn confirm(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> R
 
 /// Counts the keys on all masters. Returns `None` if the user may not query the servers, or a
 /// master does not respond.
-async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
+async fn count_keys(client: &Client, place: &ReleaseRef) -> Option<u64> {
     let (family, access) = families::access(&UserApi::of(client.clone()), place)
         .await
         .ok()?;
@@ -60,18 +60,18 @@ async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
 
 fn text(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> Result<String, Problem> {
     let source = match (restore.moment()?, restore.selection.backup.as_str()) {
-        (Some(Moment::At(time)), _) => {
+        (Some(RecoveryTarget::At(time)), _) => {
             let age =
                 jiff::SignedDuration::from_secs(Timestamp::now().duration_since(time).as_secs());
             format!("the data of {time} ({age:#} ago)")
         }
-        (Some(Moment::Before(point)), _) => {
+        (Some(RecoveryTarget::Before(point)), _) => {
             format!("the data just before the event at {}", point.time())
         }
-        (Some(Moment::BeforeDeletion(_)), _) => {
+        (Some(RecoveryTarget::BeforeDeletion(_)), _) => {
             "the data just before the last deletion of a matching key".to_owned()
         }
-        (Some(Moment::EndOf(window)), _) => format!("the end of window {window}"),
+        (Some(RecoveryTarget::EndOf(window)), _) => format!("the end of window {window}"),
         (Some(_), _) => "the end of the newest window".to_owned(),
         (None, _) if !restore.file.is_empty() => restore.file.join(", "),
         (None, "latest") => "the newest backup".to_owned(),

@@ -11,9 +11,9 @@ use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::Servers;
 use midships_backup_redis::continuous::Recording;
-use midships_backup_redis::continuous::point::{Moment, Point};
+use midships_backup_redis::continuous::point::{Point, RecoveryTarget};
 use midships_backup_redis::live::Activity;
-use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, Restored};
+use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, RestoreCounts};
 use midships_engine::journal::Record;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -103,7 +103,7 @@ pub struct RestoreRequest<'a> {
     /// because charts cannot select keys.
     keys: Option<&'a [String]>,
     /// The moment to restore instead of a backup.
-    moment: Option<(Moment, TemporaryServerSetup)>,
+    moment: Option<(RecoveryTarget, TemporaryServerSetup)>,
     pub skip_memory_check: bool,
     skip_failed_commands: bool,
     /// Whether the source is the target's own storage.
@@ -194,7 +194,7 @@ impl<'a> RestoreRequest<'a> {
     /// Whether a new Job may resolve `--to latest` again after an unfinished attempt. That needs a source which has not recorded the
     /// attempt, and an overwrite that removes all its keys.
     pub fn can_move_on(&self) -> bool {
-        matches!(self.moment, Some((Moment::Latest, _)))
+        matches!(self.moment, Some((RecoveryTarget::Latest, _)))
             && !self.is_own
             && self.overwrite == Overwrite::Everything
     }
@@ -286,7 +286,7 @@ impl<'a> RestoreRequest<'a> {
     fn restore_moment(
         &self,
         control: &Control,
-        moment: &Moment,
+        moment: &RecoveryTarget,
         tools: &TemporaryServerSetup,
         target: &Servers,
         state: &mut Checkpoint,
@@ -294,24 +294,24 @@ impl<'a> RestoreRequest<'a> {
         let mut recording = Recording::read(&self.store, self.identities.clone())?;
         // The restore itself is recorded too, so a retry must not resolve `latest` again.
         let pinned = state.point.as_deref().and_then(Point::parse);
-        if let Some(point) = pinned.filter(|_| *moment == Moment::Latest) {
+        if let Some(point) = pinned.filter(|_| *moment == RecoveryTarget::Latest) {
             control.log(&format!(
                 "WARNING: an earlier attempt has begun to write the data of {}, so later writes are not restored",
                 point.time()
             ));
         }
-        let pinned = pinned.map(Moment::Before);
+        let pinned = pinned.map(RecoveryTarget::Before);
         let moment = pinned.as_ref().unwrap_or(moment);
         match moment {
-            Moment::At(time) => recording = recording.caught_up(control, Some(*time))?,
-            Moment::Latest | Moment::BeforeDeletion(_) => {
+            RecoveryTarget::At(time) => recording = recording.caught_up(control, Some(*time))?,
+            RecoveryTarget::Latest | RecoveryTarget::BeforeDeletion(_) => {
                 recording = recording.caught_up(control, None)?;
             }
             _ => {}
         }
         // Check this first, because the other refusals of `latest` suggest restoring the end of the
         // window.
-        if *moment == Moment::Latest
+        if *moment == RecoveryTarget::Latest
             && self.is_own
             && let Some((newest, _)) = recording.timeline().windows().next_back()
         {
@@ -424,7 +424,7 @@ impl<'a> RestoreRequest<'a> {
                 .extend(state.undo.iter().flat_map(|advice| ["; ", advice]));
             problem
         })?;
-        let Restored {
+        let RestoreCounts {
             keys,
             expired,
             functions,

@@ -7,30 +7,30 @@ use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 
 const ZONES: &str = "/usr/share/zoneinfo";
 const EXAMPLES: &str = r#"write it like "2026-01-31 14:03:00 UTC", "14:03 +08:00", "14:03 Asia/Shanghai" or "10m ago""#;
 
 /// Parses the value of `--to`.
-pub fn moment(text: &str) -> Result<Moment, String> {
+pub fn moment(text: &str) -> Result<RecoveryTarget, String> {
     let is_id =
         |(time, suffix): (&str, &str)| time.len() == 16 && time.ends_with('Z') && suffix.len() == 6;
     match text {
-        "latest" => Ok(Moment::Latest),
-        "before-delete" => Ok(Moment::BeforeDeletion(Vec::new())),
-        id if id.split_once('-').is_some_and(is_id) => Ok(Moment::EndOf(id.to_owned())),
-        time => parse(time).map(Moment::At),
+        "latest" => Ok(RecoveryTarget::Latest),
+        "before-delete" => Ok(RecoveryTarget::BeforeDeletion(Vec::new())),
+        id if id.split_once('-').is_some_and(is_id) => Ok(RecoveryTarget::EndOf(id.to_owned())),
+        time => parse(time).map(RecoveryTarget::At),
     }
 }
 
 /// Formats a moment as a flag that has the same meaning on any machine and at any later time.
-pub fn as_flag(moment: &Moment) -> String {
+pub fn as_flag(moment: &RecoveryTarget) -> String {
     match moment {
-        Moment::At(time) => format!("--to={time}"),
-        Moment::EndOf(id) => format!("--to={id}"),
-        Moment::Before(point) => format!("--before={point}"),
-        Moment::BeforeDeletion(_) => "--to=before-delete".to_owned(),
+        RecoveryTarget::At(time) => format!("--to={time}"),
+        RecoveryTarget::EndOf(id) => format!("--to={id}"),
+        RecoveryTarget::Before(point) => format!("--before={point}"),
+        RecoveryTarget::BeforeDeletion(_) => "--to=before-delete".to_owned(),
         _ => "--to=latest".to_owned(),
     }
 }

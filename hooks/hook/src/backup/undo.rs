@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use midships_client_kubernetes::job::manual::Run;
+use midships_client_kubernetes::job::manual::JobPodState;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::backup::Backup;
@@ -96,7 +96,7 @@ fn run_job(control: &Control, target: &ReleaseHandle) -> Result<String, Problem>
     loop {
         control.pause(Duration::from_secs(1))?;
         match target.request(async |client| client.job_run(&job).await)? {
-            Run::Started {
+            JobPodState::Started {
                 log,
                 exit_code: Some(code),
             } => {
@@ -112,9 +112,11 @@ fn run_job(control: &Control, target: &ReleaseHandle) -> Result<String, Problem>
                     .map(str::to_owned)
                     .ok_or_else(|| failed(reason().as_deref().unwrap_or("see its log")));
             }
-            Run::Pending(why) if began.elapsed() > START_TIMEOUT => return Err(failed(&why)),
-            Run::Lost => return Err(failed("it was deleted, evicted or timed out")),
-            Run::Pending(_) | Run::Started { .. } => {}
+            JobPodState::Pending(why) if began.elapsed() > START_TIMEOUT => {
+                return Err(failed(&why));
+            }
+            JobPodState::Lost => return Err(failed("it was deleted, evicted or timed out")),
+            JobPodState::Pending(_) | JobPodState::Started { .. } => {}
         }
     }
 }

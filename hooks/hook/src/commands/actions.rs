@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use midships_actions::{Action, start};
 use midships_engine::step::Problem;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 
 use crate::input::arguments::ReleaseArguments;
 use crate::input::confirmation::{self, Confirmation};
@@ -115,7 +115,7 @@ pub fn run(request: &ActionCommand) -> Exit {
     )
 }
 
-fn confirm(request: &ActionCommand, place: &Place) -> Result<(), Problem> {
+fn confirm(request: &ActionCommand, place: &ReleaseRef) -> Result<(), Problem> {
     let release = confirmation::release(&place.full_name, &place.namespace);
     let (effect, accept_data_loss, confirmation) = match request {
         ActionCommand::Rebuild {

@@ -10,9 +10,9 @@ use midships_actions::probe;
 use midships_answers::{Column, Problem, QueryResult, table, with_problems};
 use midships_client_kubernetes::Client;
 use midships_model::desired::Desired;
-use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
+use midships_questions_releases::doctor::sites::{self, ClusterSites, Group, Role, Site};
 use midships_questions_releases::doctor::{Diagnosis, Severity, examine, examine_probed};
-use midships_questions_releases::{Place, details, families, releases};
+use midships_questions_releases::{ReleaseRef, details, families, releases};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -253,7 +253,7 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
 }
 
 /// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
-async fn survey(api: &UserApi, namespace: Option<&str>) -> Survey {
+async fn survey(api: &UserApi, namespace: Option<&str>) -> ClusterSites {
     let listed = match releases(api, None).await {
         Err(_) if namespace.is_some() => releases(api, namespace).await,
         listed => listed,
@@ -274,7 +274,7 @@ async fn examine_cluster(
         .releases
         .retain(|it| selected.release.is_some() || families::of_chart(&it.chart).is_some());
     let pending = stream::iter(listed.releases).map(async |release| {
-        let place = Place {
+        let place = ReleaseRef {
             namespace: release.namespace,
             full_name: release.full_name,
         };

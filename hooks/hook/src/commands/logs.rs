@@ -12,7 +12,7 @@ use midships_questions_releases::details::pods_of;
 use midships_questions_releases::logs::files::Directory;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::{Redactor, secrets};
-use midships_questions_releases::{Place, Refusal};
+use midships_questions_releases::{Refusal, ReleaseRef};
 
 use crate::input::arguments::ReleaseArguments;
 use crate::kubernetes::lookup::{UserApi, with_release};
@@ -83,17 +83,17 @@ pub fn logs(arguments: &LogsArguments) -> Exit {
 type ReadErrors = Result<Vec<String>, Refusal>;
 
 impl LogsArguments {
-    fn selects_pod(&self, place: &Place, pod: &str) -> bool {
+    fn selects_pod(&self, place: &ReleaseRef, pod: &str) -> bool {
         self.pod
             .as_ref()
             .is_none_or(|name| name == pod || place.pod_name(name) == pod)
     }
 
-    fn selects(&self, place: &Place, pod: &str, container: &str) -> bool {
+    fn selects(&self, place: &ReleaseRef, pod: &str, container: &str) -> bool {
         self.selects_pod(place, pod) && self.container.as_ref().is_none_or(|name| name == container)
     }
 
-    async fn pods(&self, api: &UserApi, place: &Place) -> Result<Vec<Pod>, Refusal> {
+    async fn pods(&self, api: &UserApi, place: &ReleaseRef) -> Result<Vec<Pod>, Refusal> {
         let pods = pods_of(api, place).await?;
         let Some(name) = &self.pod else {
             return Ok(pods);
@@ -112,7 +112,7 @@ impl LogsArguments {
         )))
     }
 
-    async fn print_containers(&self, api: &UserApi, place: &Place) -> ReadErrors {
+    async fn print_containers(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let mut logs: Vec<_> = pods.iter().flat_map(ContainerLog::of).collect();
         logs.retain(|log| {
@@ -151,7 +151,7 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn print_saved(&self, api: &UserApi, place: &Place) -> ReadErrors {
+    async fn print_saved(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
         let saved = SavedLogs::read(api, place).await?;
         let mut logs = saved.list();
         logs.retain(|log| self.selects(place, &log.pod, &log.container));
@@ -193,7 +193,7 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn list_files(&self, api: &UserApi, place: &Place) -> ReadErrors {
+    async fn list_files(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directories = pods
             .iter()
@@ -227,7 +227,7 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn print_file(&self, api: &UserApi, place: &Place, name: &str) -> ReadErrors {
+    async fn print_file(&self, api: &UserApi, place: &ReleaseRef, name: &str) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directory = pods.first().and_then(Directory::of).ok_or_else(|| {
             Refusal::absent("this pod writes no log files; omit --file to print its container logs")
@@ -246,7 +246,7 @@ impl LogsArguments {
 }
 
 /// Builds the redactor, and warns about each Secret whose values it cannot mask.
-async fn redactor(api: &UserApi, place: &Place) -> Redactor {
+async fn redactor(api: &UserApi, place: &ReleaseRef) -> Redactor {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     for unknown in unknown {
         log::complain(&format!(

@@ -4,10 +4,10 @@ use clap::Args;
 use futures::future::join_all;
 use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_model::model::release_reference;
-use midships_questions_releases::operations::{Counted, Operations};
-use midships_questions_releases::releases::Unknown;
+use midships_questions_releases::operations::{Operations, ProgressCounter};
+use midships_questions_releases::releases::UnreadablePart;
 use midships_questions_releases::summaries::{ServerCheck, Summary, summarize};
-use midships_questions_releases::{self as questions, Place, releases};
+use midships_questions_releases::{self as questions, ReleaseRef, releases};
 use serde::Serialize;
 
 use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
@@ -135,7 +135,7 @@ impl QueryResult for ClusterReleases<Summary> {
     }
 }
 
-pub(super) fn problem(Unknown { part, why }: Unknown) -> Problem {
+pub(super) fn problem(UnreadablePart { part, why }: UnreadablePart) -> Problem {
     Problem::new(part, why)
 }
 
@@ -215,7 +215,7 @@ pub(super) async fn found(
         // Most releases exist in only some clusters.
         if found.releases.is_empty() && context.is_none() {
             let why = "was not found; check the name and --namespace".to_owned();
-            found.unknown.push(Unknown {
+            found.unknown.push(UnreadablePart {
                 part: format!("release {name}"),
                 why,
             });
@@ -295,7 +295,7 @@ impl ReleaseOperations {
     }
 }
 
-fn counted(Counted { done, total, unit }: &Counted) -> String {
+fn counted(ProgressCounter { done, total, unit }: &ProgressCounter) -> String {
     format!(", {done} of {total} {unit}")
 }
 
@@ -304,7 +304,7 @@ pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(arguments, context).await?;
         let all = listed.releases.into_iter().map(|release| {
-            let place = Place {
+            let place = ReleaseRef {
                 namespace: release.namespace.clone(),
                 full_name: release.full_name,
             };
@@ -363,7 +363,7 @@ pub fn topology(arguments: &TopologyArguments) -> Exit {
 
 #[cfg(test)]
 mod tests {
-    use midships_questions_releases::operations::{Last, Plan, Step};
+    use midships_questions_releases::operations::{LastActivity, Plan, Step};
 
     use super::*;
 
@@ -379,11 +379,11 @@ mod tests {
             made: "2026-01-31T12:00:00Z".to_owned(),
             is_reversible: true,
             steps: vec![step("holds"), step("begun")],
-            last: Some(Last {
+            last: Some(LastActivity {
                 step: "slots_moved".to_owned(),
                 is_undoing: false,
                 why: "moving".to_owned(),
-                progress: Some(Counted {
+                progress: Some(ProgressCounter {
                     done: 7,
                     total: 9,
                     unit: "slots".to_owned(),

@@ -5,7 +5,7 @@ use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::{Store, degradation};
 use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
@@ -88,7 +88,7 @@ async fn describe(
             .flat_map(|map| &map.data)
             .filter(|(key, _)| key.starts_with(degradation::LOSS_PREFIX));
         parts.extend(losses.map(|(_, text)| format!("DATA LOSS: {text}")));
-        let place = Place {
+        let place = ReleaseRef {
             namespace: client.namespace().to_owned(),
             full_name: full_name.clone(),
         };

@@ -9,7 +9,7 @@ use futures::future::join_all;
 use jiff::Timestamp;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::{Client, Error, inventory::Change};
-use midships_questions_releases::Place;
+use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::logs::secrets::is_secret_key;
@@ -110,7 +110,7 @@ impl LogSaver {
         client: &Client,
         captured: Vec<CapturedLogs>,
     ) -> Result<(), Box<dyn std::error::Error>> {
-        let place = Place {
+        let place = ReleaseRef {
             namespace: client.namespace().to_owned(),
             full_name: self.full_name.clone(),
         };

@@ -14,7 +14,7 @@ use midships_client_kubernetes::{Client, Error, nodes};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_guards::objects::Object;
-use midships_operations_members::{Command, Group, Member, Order};
+use midships_operations_members::{Command, Group, Member, ServerInstruction};
 
 use super::adapter::{Adapter, PodRemoval, evict};
 use crate::output::log::format_problem;
@@ -55,7 +55,7 @@ pub trait MemberServers {
     fn order<'a>(
         &'a self,
         pod: &'a str,
-        order: Order,
+        order: ServerInstruction,
     ) -> LocalBoxFuture<'a, Result<(), CommandFault>>;
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use midships_client_kubernetes::job::manual::Run;
+use midships_client_kubernetes::job::manual::JobPodState;
 use midships_client_kubernetes::{Client, Selection};
 use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
@@ -85,16 +85,16 @@ async fn relay(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Fail
                 log::complain(&continues(job, client.namespace(), &Selection::current()));
                 return Err(error.into());
             }
-            Ok(Run::Lost) => {
+            Ok(JobPodState::Lost) => {
                 return Err(Failure::Crash(format!(
                     "Job {job} was deleted, evicted or timed out"
                 )));
             }
-            Ok(Run::Pending(why)) if why != reason => {
+            Ok(JobPodState::Pending(why)) if why != reason => {
                 log::complain(&format!("waiting: {why}"));
                 reason = why;
             }
-            Ok(Run::Started { log, exit_code }) => {
+            Ok(JobPodState::Started { log, exit_code }) => {
                 // A retry has a log of its own.
                 let news = log.strip_prefix(printed.as_str()).unwrap_or(&log);
                 news.lines().for_each(print);
@@ -126,7 +126,7 @@ async fn relay(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Fail
                     return Ok(Exit::Crash);
                 }
             }
-            Ok(Run::Pending(_)) | Err(_) => {}
+            Ok(JobPodState::Pending(_)) | Err(_) => {}
         }
     }
 }

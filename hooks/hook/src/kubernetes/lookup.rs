@@ -7,7 +7,7 @@ use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 use midships_questions_releases::access::Access;
 use midships_questions_releases::details::TRANSFER;
-use midships_questions_releases::{Api, Place, Refusal, families};
+use midships_questions_releases::{Api, Refusal, ReleaseRef, families};
 use serde::de::DeserializeOwned;
 
 use super::connection::run_command;
@@ -175,7 +175,7 @@ impl Api for UserApi {
 pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &Place) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &ReleaseRef) -> Result<Exit, Refusal>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
@@ -195,7 +195,7 @@ pub fn with_release(
             log::complain(&absent(release));
             return Ok(Exit::Refused);
         };
-        let place = Place {
+        let place = ReleaseRef {
             namespace: client.namespace().to_owned(),
             full_name,
         };
@@ -222,7 +222,7 @@ pub fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &Place, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &ReleaseRef, &Access) -> Result<Exit, Refusal>,
 ) -> Exit {
     with_release(namespace, release, async |person, place| {
         let (family, access) = families::access(person, place).await?;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use midships_actions::write::Preview;
-use midships_client_kubernetes::{Place, Refusal};
+use midships_client_kubernetes::{Refusal, ReleaseRef};
 use serde_json::json;
 
 use crate::input::arguments::OutputFormat;
@@ -35,7 +35,7 @@ pub enum WriteResult {
 /// A write to messages or clients that is previewed and needs approval.
 pub struct ConfirmedWrite<'a> {
     /// The release that gets the Event. There is none for servers that are named by address.
-    pub release: Option<(&'a UserApi, &'a Place)>,
+    pub release: Option<(&'a UserApi, &'a ReleaseRef)>,
     pub approval: &'a ApprovalFlags,
     pub output: OutputFormat,
 }

@@ -10,7 +10,7 @@ use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_client_kubernetes::{Apply, Error, Reason};
 use midships_engine::remedy::Deployment;
 use midships_engine::step::{Moment, PlanningOutcome};
@@ -83,7 +83,7 @@ pub trait Kubernetes {
         &self,
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
-    ) -> Result<Vec<Stranded>, Error>;
+    ) -> Result<Vec<StrandedPod>, Error>;
 
     /// A section of the release's journal.
     fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault>;

@@ -10,7 +10,7 @@ use crate::objects::Object;
 use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
 use crate::rollout::Rollout;
 use crate::snapshot::{Scope, Snapshot};
-use crate::steps::{Goal, GuardStep, Kind, Target, observed};
+use crate::steps::{GuardStep, Kind, StepGoal, Target, observed};
 use crate::volumes;
 
 /// The point in a hook Job at which a [`Guard`] runs.
@@ -76,33 +76,39 @@ impl<'a> Guard<'a> {
                 .collect()
         };
         let goals = match self.stage {
-            Stage::Protect => vec![(Goal::MembersProtected, protection::protect(rollout, live))],
+            Stage::Protect => vec![(
+                StepGoal::MembersProtected,
+                protection::protect(rollout, live),
+            )],
             Stage::Install => vec![(
-                Goal::BlankClaimsDeleted,
+                StepGoal::BlankClaimsDeleted,
                 claims::of_workloads(rollout, live),
             )],
-            Stage::Resize => vec![(Goal::PodsResized, resize::targets(rollout, live))],
-            Stage::Label => vec![(Goal::ClaimsLabeled, claim_metadata::targets(rollout, live))],
+            Stage::Resize => vec![(StepGoal::PodsResized, resize::targets(rollout, live))],
+            Stage::Label => vec![(
+                StepGoal::ClaimsLabeled,
+                claim_metadata::targets(rollout, live),
+            )],
             Stage::Prepare => vec![
-                (Goal::PodsRelabeled, revisions::relabel(rollout, live)),
+                (StepGoal::PodsRelabeled, revisions::relabel(rollout, live)),
                 (
-                    Goal::RestartsSkipped,
+                    StepGoal::RestartsSkipped,
                     chart_update::skip_restarts(rollout, live),
                 ),
                 (
-                    Goal::PodsRelabeled,
+                    StepGoal::PodsRelabeled,
                     chart_update::allow_revert(rollout, live),
                 ),
-                (Goal::ReplacedClaimsMarked, volumes::mark(rollout, live)),
+                (StepGoal::ReplacedClaimsMarked, volumes::mark(rollout, live)),
             ],
             Stage::Finish if rollout.applied.is_some() => vec![
                 (
-                    Goal::DrainedClaimsMarked,
+                    StepGoal::DrainedClaimsMarked,
                     claims::mark(rollout, live, &self.present),
                 ),
-                (Goal::ProtectionLifted, protection::lift(rollout, live)),
+                (StepGoal::ProtectionLifted, protection::lift(rollout, live)),
                 (
-                    Goal::StatefulSetsOrphaned,
+                    StepGoal::StatefulSetsOrphaned,
                     [
                         chart_update::replace_claim_templates(rollout, live),
                         volumes::outdated_sets(rollout, live),
@@ -110,18 +116,21 @@ impl<'a> Guard<'a> {
                     .concat(),
                 ),
                 (
-                    Goal::UnprovisionedClaimsDeleted,
+                    StepGoal::UnprovisionedClaimsDeleted,
                     volumes::unprovisioned(rollout, live),
                 ),
-                (Goal::JobsDeleted, jobs()),
+                (StepGoal::JobsDeleted, jobs()),
             ],
             Stage::Finish => vec![
-                (Goal::DrainedClaimsDeleted, claims::removed(rollout, live)),
                 (
-                    Goal::ServicesDeleted,
+                    StepGoal::DrainedClaimsDeleted,
+                    claims::removed(rollout, live),
+                ),
+                (
+                    StepGoal::ServicesDeleted,
                     protection::surplus_services(rollout, live),
                 ),
-                (Goal::JobsDeleted, jobs()),
+                (StepGoal::JobsDeleted, jobs()),
             ],
         };
         goals

@@ -138,7 +138,7 @@ pub enum Command {
 /// The end state that a step reaches. Its serialized form is the step's name.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Goal {
+pub(crate) enum StepGoal {
     MembersProtected,
     PodsResized,
     PodsRelabeled,
@@ -155,7 +155,7 @@ pub(crate) enum Goal {
     UnprovisionedClaimsDeleted,
 }
 
-impl Goal {
+impl StepGoal {
     fn reason(self) -> &'static str {
         match self {
             Self::MembersProtected => {
@@ -193,7 +193,7 @@ impl Goal {
 /// A step that makes one kind of change to a list of Kubernetes objects.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct GuardStep {
-    goal: Goal,
+    goal: StepGoal,
     scope: Scope,
     targets: Vec<Target>,
 }
@@ -202,7 +202,7 @@ impl GuardStep {
     /// Creates a step for the targets that still need a change, or returns `None` if there are
     /// none.
     pub(crate) fn new(
-        goal: Goal,
+        goal: StepGoal,
         scope: Scope,
         targets: Vec<Target>,
         snapshot: &Snapshot,
@@ -237,21 +237,21 @@ impl GuardStep {
         let blank = || claim().filter(|claim| Volume::from((*claim).clone()).is_blank);
         let delete = |claim: &PersistentVolumeClaim| Command::DeleteClaim(claim.clone().into());
         match self.goal {
-            Goal::StatefulSetsOrphaned => Some(Command::Orphan(target.clone())),
-            Goal::DrainedClaimsDeleted => claim()
+            StepGoal::StatefulSetsOrphaned => Some(Command::Orphan(target.clone())),
+            StepGoal::DrainedClaimsDeleted => claim()
                 .filter(|claim| claim.annotation(DRAINED) == "true" && !is_wanted(claim, snapshot))
                 .map(delete),
-            Goal::BlankClaimsDeleted => blank().filter(|_| snapshot.is_empty()).map(delete),
-            Goal::UnprovisionedClaimsDeleted => blank().map(delete),
-            Goal::ServicesDeleted => {
+            StepGoal::BlankClaimsDeleted => blank().filter(|_| snapshot.is_empty()).map(delete),
+            StepGoal::UnprovisionedClaimsDeleted => blank().map(delete),
+            StepGoal::ServicesDeleted => {
                 let has_broker = snapshot
                     .sets
                     .iter()
                     .any(|set| set.name() == target.name && !set.is_terminating());
                 (!has_broker).then(|| Command::Delete(target.clone()))
             }
-            Goal::JobsDeleted => Some(Command::Delete(target.clone())),
-            Goal::PodsResized => match Self::unresized(target, snapshot)? {
+            StepGoal::JobsDeleted => Some(Command::Delete(target.clone())),
+            StepGoal::PodsResized => match Self::unresized(target, snapshot)? {
                 pod if !is_requested(pod, &target.resources) => {
                     Some(Command::Resize(target.clone()))
                 }
@@ -277,12 +277,12 @@ impl GuardStep {
     /// Whether the step must wait for a resize or a deletion to finish. A deletion must finish if
     /// the new manifests create an object with the same name.
     fn awaits(&self, target: &Target, snapshot: &Snapshot) -> bool {
-        if self.goal == Goal::PodsResized {
+        if self.goal == StepGoal::PodsResized {
             return Self::unresized(target, snapshot).is_some();
         }
         matches!(
             self.goal,
-            Goal::StatefulSetsOrphaned | Goal::BlankClaimsDeleted
+            StepGoal::StatefulSetsOrphaned | StepGoal::BlankClaimsDeleted
         ) && target.find(snapshot).is_some_and(Object::is_terminating)
     }
 }
@@ -343,7 +343,7 @@ impl Step for GuardStep {
             .iter()
             .find(|target| self.awaits(target, snapshot))
         {
-            Some(target) if commands.is_empty() && self.goal == Goal::PodsResized => {
+            Some(target) if commands.is_empty() && self.goal == StepGoal::PodsResized => {
                 let now = i64::try_from(seen.now).unwrap_or_default();
                 match seen.memory.get("since").copied().unwrap_or(now) {
                     since if now - since > RESIZE_MILLISECONDS => Verdict::Done,
@@ -369,7 +369,7 @@ impl Step for GuardStep {
 
     fn limits(&self) -> Limits {
         // Kubelets finish their resizes at different times, and each result is recorded as it arrives.
-        let more = if self.goal == Goal::PodsResized {
+        let more = if self.goal == StepGoal::PodsResized {
             u32::try_from(self.targets.len()).unwrap_or_default()
         } else {
             0

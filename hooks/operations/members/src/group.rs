@@ -67,9 +67,9 @@ pub struct Member {
     pub role: Role,
     /// Its position in the replication log.
     pub offset: Option<u64>,
-    /// The time of the last [`Order::Fence`], until it is released.
+    /// The time of the last [`ServerInstruction::Fence`], until it is released.
     pub fenced_until: Option<Moment>,
-    /// Whether [`Order::Prefer`] is in effect.
+    /// Whether [`ServerInstruction::Prefer`] is in effect.
     pub is_preferred: bool,
     /// Whether the monitors have seen the preference, and would promote this member.
     pub is_favorite: bool,
@@ -85,7 +85,7 @@ pub struct Member {
     pub uncompared: Option<String>,
     /// Describes the metadata of its fenced master that this replica has not fetched yet.
     pub backlog: Option<String>,
-    /// Whether this replica needs an [`Order::Prefer`] to get the consumer offsets of its fenced master.
+    /// Whether this replica needs an [`ServerInstruction::Prefer`] to get the consumer offsets of its fenced master.
     pub lacks_offsets: bool,
     /// The time since which every restart has followed a clean shutdown and kept the whole log, if
     /// the server records that.
@@ -100,7 +100,7 @@ pub struct Member {
     pub lineage: Lineage,
     /// Whether it is a master that acknowledges a write only after a replica has it.
     pub is_mirrored: bool,
-    /// Whether it is a replica that no failover would choose, as after an [`Order::Fence`].
+    /// Whether it is a replica that no failover would choose, as after an [`ServerInstruction::Fence`].
     pub is_excluded: bool,
     /// When its server was started, if the pod is ready.
     pub ready_since: Option<Moment>,
@@ -230,13 +230,13 @@ impl Member {
 
 /// An instruction for one server. Each is safe to repeat or to deliver late.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Order {
+pub enum ServerInstruction {
     /// Become the monitors' first choice. Without monitors, take over the master's consumer offsets.
     Prefer,
     /// Reject writes. The time bounds how long sends are blocked if no release follows. A replica withdraws from failovers instead, until
     /// it restarts.
     Fence(Moment),
-    /// Undo [`Order::Prefer`] or [`Order::Fence`].
+    /// Undo [`ServerInstruction::Prefer`] or [`ServerInstruction::Fence`].
     Release,
     /// Become the master. Nothing happens if it is one.
     Promote,
@@ -248,7 +248,7 @@ pub enum Order {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Command {
     /// An order for the server of a pod.
-    Server(String, Order),
+    Server(String, ServerInstruction),
     /// Deletes a PVC, unless it has changed since it was observed.
     DeleteClaim(Claim),
     /// Evicts the pod with this name and UID.

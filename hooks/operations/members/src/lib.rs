@@ -1,7 +1,7 @@
 //! User-requested operations on the members of a release: switchover, rebuild, and stopping or
 //! resuming writes.
 //!
-//! Each family describes its servers as [`Group`]s of [`Member`]s and carries out [`Order`]s. The
+//! Each family describes its servers as [`Group`]s of [`Member`]s and carries out [`ServerInstruction`]s. The
 //! decisions are the same for all families.
 //!
 //! Start with [`Request`]. A [`MemberOperation`] validates a request and plans its [`MemberStep`]s.
@@ -14,7 +14,9 @@ mod redundancy;
 mod step;
 mod switchover;
 
-pub use group::{Command, Group, Kind, Member, Order, Role};
+/// The former name of [`ServerInstruction`].
+pub use group::ServerInstruction as Order;
+pub use group::{Command, Group, Kind, Member, Role, ServerInstruction};
 pub use midships_operations_workloads::discard::Lineage;
 pub use operation::{MemberOperation, Request};
 pub use step::MemberStep;

@@ -6,7 +6,7 @@ use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem}
 
 use crate::group::{Group, Kind, Member, Role};
 use crate::rebuild;
-use crate::step::{Goal, MemberStep, Observation, observed};
+use crate::step::{MemberStep, Observation, StepGoal, observed};
 use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 
 /// The operation that a user has requested.
@@ -102,12 +102,12 @@ impl MemberOperation {
         self
     }
 
-    fn switchover(group: &Group, to: Option<&String>) -> Result<Vec<Goal>, String> {
+    fn switchover(group: &Group, to: Option<&String>) -> Result<Vec<StepGoal>, String> {
         let master = group.master()?;
         let switch = |target: &Member| {
             target
                 .unfit()
-                .map_or_else(|| Ok(vec![Goal::switch(&master.pod, &target.pod)]), Err)
+                .map_or_else(|| Ok(vec![StepGoal::switch(&master.pod, &target.pod)]), Err)
         };
         let Some(to) = to else {
             return switch(group.successor()?);
@@ -129,7 +129,7 @@ impl MemberOperation {
         Ok(Vec::from_iter(
             other
                 .filter(|_| !releases(group).is_empty())
-                .map(|other| Goal::switch(&other.pod, to)),
+                .map(|other| StepGoal::switch(&other.pod, to)),
         ))
     }
 
@@ -139,7 +139,7 @@ impl MemberOperation {
         member: &Member,
         claim: &str,
         now: Moment,
-    ) -> Result<Vec<Goal>, PlanningObstacle> {
+    ) -> Result<Vec<StepGoal>, PlanningObstacle> {
         let problem =
             |why: &str, remedy: &str| Problem::new(format!("pod {}", member.pod), why, remedy);
         let accepts_loss = matches!(
@@ -178,13 +178,13 @@ impl MemberOperation {
             && member.role == Role::Master
             && group.kind.has_switchover()
         {
-            goals.push(Goal::MasterSwitched {
+            goals.push(StepGoal::MasterSwitched {
                 from: member.pod.clone(),
                 to: successor.pod.clone(),
                 accepts_loss,
             });
         }
-        goals.push(Goal::VolumeDiscarded {
+        goals.push(StepGoal::VolumeDiscarded {
             pod: member.pod.clone(),
             claim: claim.to_owned(),
             accepts_loss,
@@ -192,7 +192,7 @@ impl MemberOperation {
         Ok(goals)
     }
 
-    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, PlanningObstacle> {
+    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<StepGoal>, PlanningObstacle> {
         let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
         match &self.request {
             Request::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
@@ -218,14 +218,14 @@ impl MemberOperation {
                 !group
                     .member(pod)
                     .is_some_and(|member| rebuild::is_refilled(group, member)),
-                Goal::MemberRefilled { pod: pod.clone() },
+                StepGoal::MemberRefilled { pod: pod.clone() },
             ),
             // An unhealthy group must not keep the release from being stopped.
             Request::Stop => when(
                 !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
-                Goal::WritesStopped,
+                StepGoal::WritesStopped,
             ),
-            Request::Reopen => when(!reopenings(group).is_empty(), Goal::MastersReopened),
+            Request::Reopen => when(!reopenings(group).is_empty(), StepGoal::MastersReopened),
         }
     }
 

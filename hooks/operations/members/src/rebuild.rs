@@ -3,7 +3,7 @@
 use midships_client_kubernetes::nodes::OUT_OF_SERVICE;
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, Kind, Member, Order, Role};
+use crate::group::{Command, Group, Kind, Member, Role, ServerInstruction};
 use crate::redundancy::{self, DiscardObjection};
 use crate::switchover::{NextAction, reopenings, stop_writes, wait_while_serving};
 
@@ -100,7 +100,7 @@ fn is_replica(member: &Member) -> bool {
 pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
     let is_candidate = group.kind.has_switchover() && is_replica(member);
     (is_candidate && member.is_claim_deleted && member.uid.is_some() && !member.is_excluded)
-        .then(|| Command::Server(member.pod.clone(), Order::Fence(Moment::MAX)))
+        .then(|| Command::Server(member.pod.clone(), ServerInstruction::Fence(Moment::MAX)))
 }
 
 /// Whether a rebuilt member has its data again.

@@ -16,7 +16,7 @@ pub(crate) type Observation = Responses<String, Group>;
 /// What a step establishes.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Goal {
+pub(crate) enum StepGoal {
     MasterSwitched {
         from: String,
         to: String,
@@ -37,7 +37,7 @@ pub(crate) enum Goal {
     MastersReopened,
 }
 
-impl Goal {
+impl StepGoal {
     pub(crate) fn switch(from: &str, to: &str) -> Self {
         Self::MasterSwitched {
             from: from.to_owned(),
@@ -51,7 +51,7 @@ impl Goal {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct MemberStep {
     pub(crate) group: String,
-    pub(crate) goal: Goal,
+    pub(crate) goal: StepGoal,
 }
 
 /// The response about a group, or why there is none.
@@ -72,22 +72,22 @@ impl MemberStep {
                 .ok_or_else(|| format!("pod {pod} is not in the values"))
         };
         match &self.goal {
-            Goal::MasterSwitched {
+            StepGoal::MasterSwitched {
                 from,
                 to,
                 accepts_loss,
             } => switchover::next(group, (from, to), *accepts_loss, seen.now),
-            Goal::VolumeDiscarded {
+            StepGoal::VolumeDiscarded {
                 pod,
                 claim,
                 accepts_loss,
             } => rebuild::next(group, member(pod)?, (claim, *accepts_loss), seen.now),
-            Goal::MemberRefilled { pod } if rebuild::is_refilled(group, member(pod)?) => {
+            StepGoal::MemberRefilled { pod } if rebuild::is_refilled(group, member(pod)?) => {
                 Ok(NextAction::Done)
             }
-            Goal::MemberRefilled { pod } => Err(format!("pod {pod} is copying its data")),
-            Goal::WritesStopped => switchover::stop_writes(group, seen.now),
-            Goal::MastersReopened => Ok(match switchover::reopenings(group) {
+            StepGoal::MemberRefilled { pod } => Err(format!("pod {pod} is copying its data")),
+            StepGoal::WritesStopped => switchover::stop_writes(group, seen.now),
+            StepGoal::MastersReopened => Ok(match switchover::reopenings(group) {
                 commands if commands.is_empty() => NextAction::Done,
                 commands => NextAction::Act(commands, "restoring the servers' settings".to_owned()),
             }),
@@ -102,20 +102,20 @@ impl Step for MemberStep {
 
     fn name(&self) -> String {
         match &self.goal {
-            Goal::MasterSwitched { to, .. } => format!("master_switched/{to}"),
-            Goal::VolumeDiscarded { pod, .. } => format!("volume_discarded/{pod}"),
-            Goal::MemberRefilled { pod } => format!("member_refilled/{pod}"),
-            Goal::WritesStopped => format!("writes_stopped/{}", self.group),
-            Goal::MastersReopened => format!("masters_reopened/{}", self.group),
+            StepGoal::MasterSwitched { to, .. } => format!("master_switched/{to}"),
+            StepGoal::VolumeDiscarded { pod, .. } => format!("volume_discarded/{pod}"),
+            StepGoal::MemberRefilled { pod } => format!("member_refilled/{pod}"),
+            StepGoal::WritesStopped => format!("writes_stopped/{}", self.group),
+            StepGoal::MastersReopened => format!("masters_reopened/{}", self.group),
         }
     }
 
     fn limits(&self) -> Limits {
         let seconds = match self.goal {
-            Goal::MasterSwitched { .. } | Goal::WritesStopped => 180,
-            Goal::MastersReopened => 10,
-            Goal::VolumeDiscarded { .. } => 900,
-            Goal::MemberRefilled { .. } => 3600,
+            StepGoal::MasterSwitched { .. } | StepGoal::WritesStopped => 180,
+            StepGoal::MastersReopened => 10,
+            StepGoal::VolumeDiscarded { .. } => 900,
+            StepGoal::MemberRefilled { .. } => 3600,
         };
         Limits {
             seconds,

@@ -2,7 +2,7 @@
 
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, Kind, Member, Order, Role};
+use crate::group::{Command, Group, Kind, Member, Role, ServerInstruction};
 
 /// How long a fence blocks sends if nothing releases it.
 const FENCE: Moment = 120_000;
@@ -18,7 +18,7 @@ pub(crate) enum NextAction {
     Wait(String),
 }
 
-fn order(member: &Member, order: Order, why: String) -> NextAction {
+fn order(member: &Member, order: ServerInstruction, why: String) -> NextAction {
     NextAction::Act(vec![Command::Server(member.pod.clone(), order)], why)
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn releases(group: &Group) -> Vec<Command> {
         .iter()
         .filter(|member| member.is_preferred || member.fenced_until.is_some());
     changed
-        .map(|member| Command::Server(member.pod.clone(), Order::Release))
+        .map(|member| Command::Server(member.pod.clone(), ServerInstruction::Release))
         .collect()
 }
 
@@ -67,7 +67,7 @@ fn catch_up(master: &Member, replica: &Member) -> Option<NextAction> {
     replica.lacks_offsets.then(|| {
         order(
             replica,
-            Order::Prefer,
+            ServerInstruction::Prefer,
             format!("copying the consumer offsets to pod {pod}"),
         )
     })
@@ -81,7 +81,7 @@ fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> NextAction {
     {
         None => order(
             master,
-            Order::Fence(now + FENCE),
+            ServerInstruction::Fence(now + FENCE),
             format!("stopping writes to pod {}", master.pod),
         ),
         Some(until) if now + FENCE < until + IN_FLIGHT => {
@@ -131,7 +131,7 @@ pub(crate) fn next(
         }
         Kind::Monitored if !target.is_preferred => order(
             target,
-            Order::Prefer,
+            ServerInstruction::Prefer,
             format!("making pod {to} the first choice of the Sentinels"),
         ),
         Kind::Monitored if !target.is_favorite => NextAction::Wait(format!(
@@ -143,7 +143,7 @@ pub(crate) fn next(
     Ok(match prepared {
         NextAction::Done => order(
             target,
-            Order::Promote,
+            ServerInstruction::Promote,
             format!("switching over from pod {} to pod {to}", master.pod),
         ),
         next => next,
@@ -154,7 +154,7 @@ fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
     if group.kind == Kind::Monitored && group.announced.as_ref() != Some(&master.pod) {
         return order(
             master,
-            Order::Announce,
+            ServerInstruction::Announce,
             format!("making the Sentinels announce pod {}", master.pod),
         );
     }

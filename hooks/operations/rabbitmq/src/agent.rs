@@ -155,7 +155,7 @@ impl Report {
 /// A hook's instruction to an agent. Repeating one is harmless.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Order {
+pub enum AgentInstruction {
     /// Sets or clears [`Record::join_limit`].
     LimitJoins(Option<u32>),
     /// Enters a mode, restarting the server if necessary.
@@ -167,22 +167,29 @@ pub enum Order {
     Abandon(String),
 }
 
+/// The former name of [`AgentInstruction`].
+pub use self::AgentInstruction as Order;
+
 impl Record {
     /// Applies an order. `cookie` is the digest of the cookie on the volume.
-    pub fn obey(&mut self, order: &Order, cookie: &str) {
+    pub fn obey(&mut self, order: &AgentInstruction, cookie: &str) {
         match order {
-            Order::LimitJoins(limit) => self.join_limit = *limit,
-            Order::Enter(mode) if self.mode != *mode => {
+            AgentInstruction::LimitJoins(limit) => self.join_limit = *limit,
+            AgentInstruction::Enter(mode) if self.mode != *mode => {
                 self.mode = *mode;
                 // A node whose removal is canceled may already have been stopped with `stop_app`.
                 self.restart |= *mode != Mode::Leaving;
             }
-            Order::AdoptCookie(digest) if digest != cookie => {
+            AgentInstruction::AdoptCookie(digest) if digest != cookie => {
                 self.next_cookie = Some(digest.clone());
                 self.restart = true;
             }
-            Order::Abandon(volume) if *volume == self.volume => self.role = Role::Removed,
-            Order::Enter(_) | Order::AdoptCookie(_) | Order::Abandon(_) => {}
+            AgentInstruction::Abandon(volume) if *volume == self.volume => {
+                self.role = Role::Removed
+            }
+            AgentInstruction::Enter(_)
+            | AgentInstruction::AdoptCookie(_)
+            | AgentInstruction::Abandon(_) => {}
         }
     }
 

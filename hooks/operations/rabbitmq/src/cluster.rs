@@ -14,7 +14,7 @@ use midships_engine::step::{Problem, Responses, Unanswered};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use crate::agent::{Mode, Report, Server};
-use crate::{Answer, CommandActivity, Inspection, Names, Query, Read, StreamReplica, health};
+use crate::{Answer, CommandActivity, Inspection, Names, PodQuery, Query, StreamReplica, health};
 
 pub(crate) type Observation = Responses<Query, Answer>;
 
@@ -107,12 +107,12 @@ impl<'a> Cluster<'a> {
             (0..MAX_REPLICAS).filter(|ordinal| inventory.member(&names.pod(*ordinal)).is_some());
         prefetch(
             seen,
-            existing.map(|ordinal| Query::Pod(ordinal, Read::Report)),
+            existing.map(|ordinal| Query::Pod(ordinal, PodQuery::Report)),
         )?;
         let mut reports = BTreeMap::new();
         for entry in &seen.answers {
             match entry {
-                (Query::Pod(_, Read::Report), Ok(Answer::Slow)) => return Err(slow()),
+                (Query::Pod(_, PodQuery::Report), Ok(Answer::Slow)) => return Err(slow()),
                 (_, Ok(Answer::Report(report))) => {
                     reports.insert(report.ordinal, &**report);
                 }
@@ -161,7 +161,11 @@ impl<'a> Cluster<'a> {
         if self.pod(ordinal).is_none() {
             return Err(self.waiting_for(ordinal, "does not exist"));
         }
-        Ok(read!(self.seen, Query::Pod(ordinal, Read::Report), Report))
+        Ok(read!(
+            self.seen,
+            Query::Pod(ordinal, PodQuery::Report),
+            Report
+        ))
     }
 
     /// The ordinals whose report satisfies a condition.
@@ -218,7 +222,7 @@ impl<'a> Cluster<'a> {
 
     /// Runs a query that does not need the management API.
     pub(crate) fn inspect(&self, ordinal: u32, inspection: Inspection) -> Result<&'a [String]> {
-        let query = Query::Pod(ordinal, Read::Inspect(inspection));
+        let query = Query::Pod(ordinal, PodQuery::Inspect(inspection));
         Ok(read!(self.seen, query, Names))
     }
 
@@ -293,7 +297,7 @@ pub(crate) struct Broker<'a> {
 }
 
 impl<'a> Broker<'a> {
-    pub(crate) fn query(self, read: Read) -> Query {
+    pub(crate) fn query(self, read: PodQuery) -> Query {
         Query::Pod(self.ordinal, read)
     }
 
@@ -302,20 +306,20 @@ impl<'a> Broker<'a> {
     }
 
     pub(crate) fn queues(self) -> Result<&'a [Queue]> {
-        Ok(read!(self.seen, self.query(Read::Queues), Queues))
+        Ok(read!(self.seen, self.query(PodQuery::Queues), Queues))
     }
 
     pub(crate) fn depths(self) -> Result<&'a [Queue]> {
-        Ok(read!(self.seen, self.query(Read::Depths), Queues))
+        Ok(read!(self.seen, self.query(PodQuery::Depths), Queues))
     }
 
     pub(crate) fn busy_queues(self) -> Result<&'a [Queue]> {
-        let query = self.query(Read::Inspect(Inspection::BusyQueues));
+        let query = self.query(PodQuery::Inspect(Inspection::BusyQueues));
         Ok(read!(self.seen, query, Queues))
     }
 
     fn definitions(self, selection: Inspection) -> Result<&'a Definitions> {
-        let query = self.query(Read::Inspect(selection));
+        let query = self.query(PodQuery::Inspect(selection));
         Ok(read!(self.seen, query, Definitions))
     }
 
@@ -334,15 +338,15 @@ impl<'a> Broker<'a> {
     }
 
     pub(crate) fn flags(self) -> Result<&'a [FeatureFlag]> {
-        Ok(read!(self.seen, self.query(Read::Flags), Flags))
+        Ok(read!(self.seen, self.query(PodQuery::Flags), Flags))
     }
 
-    pub(crate) fn names(self, read: Read) -> Result<&'a [String]> {
+    pub(crate) fn names(self, read: PodQuery) -> Result<&'a [String]> {
         Ok(read!(self.seen, self.query(read), Names))
     }
 
     pub(crate) fn stream_replicas(self, stream: &Queue) -> Result<&'a [StreamReplica]> {
-        let read = Read::StreamReplicas(stream.vhost.clone(), stream.name.clone());
+        let read = PodQuery::StreamReplicas(stream.vhost.clone(), stream.name.clone());
         Ok(read!(self.seen, self.query(read), StreamReplicas))
     }
 }

@@ -27,6 +27,11 @@ pub use desired::Desired;
 pub use names::Names;
 /// The former name of [`CommandActivity`].
 pub use vocabulary::CommandActivity as Activity;
+/// The former name of [`PodCommand`].
+pub use vocabulary::PodCommand as Write;
+/// The former name of [`PodQuery`].
+pub use vocabulary::PodQuery as Read;
 pub use vocabulary::{
-    Action, Answer, Command, CommandActivity, Inspection, Query, Read, StreamReplica, Write,
+    Action, Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
+    StreamReplica,
 };

@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::Desired;
 use crate::agent::{Report, Role};
 use crate::cluster::{Cluster, PendingReason, Result};
-use crate::steps::Goal;
+use crate::steps::StepGoal;
 use crate::steps::condition::Condition;
 
 /// Which Job is running.
@@ -32,13 +32,13 @@ pub(crate) struct PlanContext<'a> {
     pub(crate) run: JobKind,
 }
 
-pub(crate) type Plan = Result<Vec<Goal>>;
+pub(crate) type Plan = Result<Vec<StepGoal>>;
 
 pub(crate) const NOTHING: Plan = Ok(Vec::new());
 
 impl PlanContext<'_> {
     /// Plans one step unless its condition already holds.
-    fn ensure(&self, step: impl Condition + Into<Goal>) -> Plan {
+    fn ensure(&self, step: impl Condition + Into<StepGoal>) -> Plan {
         match step.assess(&self.cluster)? {
             Verdict::Done => NOTHING,
             Verdict::Fail(problem) => Err(PendingReason::Refused(problem)),

@@ -26,11 +26,11 @@ macro_rules! goals {
         /// Any step, as the journal stores it.
         #[derive(Clone, Debug, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
-        pub(crate) enum Goal {
+        pub(crate) enum StepGoal {
             $($step($module::$step),)*
         }
 
-        impl Goal {
+        impl StepGoal {
             fn condition(&self) -> &dyn Condition {
                 match self {
                     $(Self::$step(step) => step,)*
@@ -38,7 +38,7 @@ macro_rules! goals {
             }
         }
 
-        $(impl From<$module::$step> for Goal {
+        $(impl From<$module::$step> for StepGoal {
             fn from(step: $module::$step) -> Self {
                 Self::$step(step)
             }
@@ -80,11 +80,11 @@ pub struct RabbitmqStep {
     names: Names,
     replicas: u32,
     seconds: u32,
-    goal: Goal,
+    goal: StepGoal,
 }
 
 impl RabbitmqStep {
-    pub(crate) fn new(desired: &Desired, goal: Goal) -> Self {
+    pub(crate) fn new(desired: &Desired, goal: StepGoal) -> Self {
         Self {
             names: desired.names.clone(),
             replicas: desired.values.replicas,

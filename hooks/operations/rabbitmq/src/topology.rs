@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::Write;
+use crate::PodCommand;
 use crate::cluster::{Result, refuse};
 
 /// The field that replaces a password or URI in a definition. It is true if the cluster has the
@@ -187,9 +187,9 @@ impl StoredList {
     }
 
     /// The list is stored as a string, because the server does not preserve all JSON values.
-    pub(crate) fn write(self, entries: impl IntoIterator<Item = impl Serialize>) -> Write {
+    pub(crate) fn write(self, entries: impl IntoIterator<Item = impl Serialize>) -> PodCommand {
         let entries: Vec<_> = entries.into_iter().collect();
         let text = serde_json::to_string(&entries).unwrap_or_default();
-        Write::Declare(self.id(), json!({"value": text}))
+        PodCommand::Declare(self.id(), json!({"value": text}))
     }
 }

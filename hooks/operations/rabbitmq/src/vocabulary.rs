@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use midships_client_kubernetes::growth::Room;
+use midships_client_kubernetes::growth::OrphanPermit;
 use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_rabbitmq::definitions::{Definitions, Id};
@@ -11,7 +11,7 @@ use midships_client_rabbitmq::{FeatureFlag, Queue};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::agent::{Order, Report};
+use crate::agent::{AgentInstruction, Report};
 use crate::cli::Cli;
 
 /// A read-only request to Kubernetes, to this process, or to a pod.
@@ -24,12 +24,12 @@ pub enum Query {
     /// The state of the background commands that this process has started.
     Activity,
     /// A query to the pod with this ordinal.
-    Pod(u32, Read),
+    Pod(u32, PodQuery),
 }
 
 /// A query to one pod.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub enum Read {
+pub enum PodQuery {
     /// The agent's report.
     Report,
     /// All queues with their placement.
@@ -52,7 +52,7 @@ pub enum Read {
     Inspect(Inspection),
 }
 
-/// An extension of [`Read`]. The response is [`Answer::Names`] unless noted.
+/// An extension of [`PodQuery`]. The response is [`Answer::Names`] unless noted.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
 #[non_exhaustive]
 pub enum Inspection {
@@ -77,7 +77,7 @@ pub enum Inspection {
     AccessAttempts,
 }
 
-/// An extension of [`Write`].
+/// An extension of [`PodCommand`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Action {
@@ -124,17 +124,17 @@ pub enum Answer {
     Applied(Option<ConfigMap>),
     /// The response to [`Query::Activity`].
     Activity(CommandActivity),
-    /// The response to [`Read::Report`].
+    /// The response to [`PodQuery::Report`].
     Report(Box<Report>),
-    /// The response to [`Read::Queues`] and [`Read::Depths`].
+    /// The response to [`PodQuery::Queues`] and [`PodQuery::Depths`].
     Queues(Vec<Queue>),
-    /// The response to [`Read::Definitions`].
+    /// The response to [`PodQuery::Definitions`].
     Definitions(Definitions),
-    /// The response to [`Read::Flags`].
+    /// The response to [`PodQuery::Flags`].
     Flags(Vec<FeatureFlag>),
-    /// The response to [`Read::Deprecated`], [`Read::Critical`] and [`Read::Voters`].
+    /// The response to [`PodQuery::Deprecated`], [`PodQuery::Critical`] and [`PodQuery::Voters`].
     Names(Vec<String>),
-    /// The response to [`Read::StreamReplicas`].
+    /// The response to [`PodQuery::StreamReplicas`].
     StreamReplicas(Vec<StreamReplica>),
 }
 
@@ -146,14 +146,14 @@ pub enum Command {
     /// Evicts a pod, or deletes a StatefulSet or an unbound PVC.
     Change(Box<Change>),
     /// Writes to one pod, in order, up to the first failure.
-    Pod(u32, Vec<Write>),
+    Pod(u32, Vec<PodCommand>),
 }
 
 /// A write to one pod.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Write {
+pub enum PodCommand {
     /// Instructs the agent.
-    Order(Order),
+    Order(AgentInstruction),
     /// Runs a CLI tool.
     Cli(Cli),
     /// Creates or updates a definition. The adapter adds its password or URI.
@@ -174,7 +174,7 @@ pub enum Write {
     Act(Action),
 }
 
-impl Write {
+impl PodCommand {
     pub(crate) fn on(self, ordinal: u32) -> Command {
         Command::Pod(ordinal, vec![self])
     }
@@ -186,8 +186,8 @@ impl From<Change> for Command {
     }
 }
 
-impl From<Room> for Command {
-    fn from(room: Room) -> Self {
+impl From<OrphanPermit> for Command {
+    fn from(room: OrphanPermit) -> Self {
         Self::Kubernetes(room.command())
     }
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::time::{Duration, Instant};
 
-use midships_client_redis::migration::{MigrationProgress, Tally, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationProgress, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
 use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
 use midships_model::redis::persistence::Flush;
@@ -118,7 +118,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                 for command in commands {
                     match command {
                         Command::Move(tasks) => {
-                            moved.add(&carry(&client, &tasks, GO, &Tally::default()).await?);
+                            moved.add(&carry(&client, &tasks, GO, &LiveProgress::default()).await?);
                         }
                         Command::Import(tasks) => slot_imports::run(&client, &tasks, GO).await?,
                         Command::Redis { address, request } => {

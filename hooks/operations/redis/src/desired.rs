@@ -66,7 +66,7 @@ pub struct Watch {
 
 /// The kind of external access to the servers of a cluster.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Outside {
+pub enum ExternalAccess {
     /// External access is disabled.
     Closed,
     /// Servers announce the names of their own Services, which may be load balancers for external clients.
@@ -74,6 +74,9 @@ pub enum Outside {
     /// Servers announce node ports. Maps each announce setting to the port of the first server.
     NodePorts(BTreeMap<&'static str, u16>),
 }
+
+/// The former name of [`ExternalAccess`].
+pub use self::ExternalAccess as Outside;
 
 /// The desired state of a Redis release, derived from its values.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -107,7 +110,7 @@ pub struct Desired {
     /// The size of each Sentinel's PVC in MiB, if the Sentinels use PVCs.
     pub sentinel_mebibytes: Option<u64>,
     /// The kind of external access. Only a cluster uses it.
-    pub outside: Outside,
+    pub outside: ExternalAccess,
     /// The Helm revision, if it is known.
     pub revision: Option<u64>,
     /// How long pods may take to come up, in seconds.
@@ -126,9 +129,9 @@ impl Desired {
         let mut desired = Self::without_servers(file, Kind::Cluster, revision);
         desired.domain.clone_from(&values.cluster_domain);
         desired.outside = match values.announced_ports() {
-            ports if !ports.is_empty() => Outside::NodePorts(ports),
-            _ if values.outside.load_balancers => Outside::Balanced,
-            _ => Outside::Closed,
+            ports if !ports.is_empty() => ExternalAccess::NodePorts(ports),
+            _ if values.outside.load_balancers => ExternalAccess::Balanced,
+            _ => ExternalAccess::Closed,
         };
         let servers = values.shards.replicas_per_shard.saturating_add(1);
         let shards = (0..values.shards.count).map(|number| desired.shard(number, servers));
@@ -158,7 +161,7 @@ impl Desired {
     #[must_use]
     pub fn redirecting(mut self, redirects: Redirects) -> Self {
         if redirects.announce_hostnames && self.redirects_to_pod_ips() {
-            self.outside = Outside::Balanced;
+            self.outside = ExternalAccess::Balanced;
             self.digest = hash(&format!("{} {:?}", self.digest, self.outside));
         }
         self
@@ -169,7 +172,7 @@ impl Desired {
     #[must_use]
     pub fn redirects_to_pod_ips(&self) -> bool {
         self.kind == Kind::Cluster
-            && self.outside == Outside::Closed
+            && self.outside == ExternalAccess::Closed
             && self.port != TLS_PORT
             && self.version.has_hostnames()
     }
@@ -249,7 +252,7 @@ impl Desired {
             has_haproxy: false,
             volume_mebibytes: claimed(&groups.persistence.storage),
             sentinel_mebibytes: None,
-            outside: Outside::Closed,
+            outside: ExternalAccess::Closed,
             revision,
             // Half of the Job's time at most, so that time is left to act.
             patience_seconds: (u64::from(values.deadline_seconds()) / 2).min(LONGEST_PATIENCE),
@@ -361,10 +364,10 @@ impl Desired {
     pub fn announcement(&self, shard: u32, place: u32, server: &Server) -> Announcement {
         let at_pod = self.announcement_at_pod(server);
         match &self.outside {
-            Outside::Closed => at_pod,
+            ExternalAccess::Closed => at_pod,
             // With TLS, the certificates are issued for the pods' names.
-            Outside::Balanced if at_pod.by_name => at_pod,
-            Outside::Balanced => Announcement {
+            ExternalAccess::Balanced if at_pod.by_name => at_pod,
+            ExternalAccess::Balanced => Announcement {
                 name: format!(
                     "{}-outside.{}.svc.{}",
                     server.pod, self.namespace, self.domain
@@ -372,7 +375,7 @@ impl Desired {
                 by_name: true,
                 ..at_pod
             },
-            Outside::NodePorts(ports) => {
+            ExternalAccess::NodePorts(ports) => {
                 let above = shard * (MOST_REPLICAS + 1) + place;
                 let ports = ports.iter();
                 let ports = ports

@@ -1,7 +1,7 @@
 //! `grow_volumes`: expands the volumes of servers and Sentinels before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
 use midships_engine::step::{Operation, Phase, PlanningOutcome};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED, has_bound_claim};
@@ -45,7 +45,7 @@ impl Planner for GrowVolumes {
         RedisStep::ClaimsGrown { cluster, claims }
     }
 
-    fn orphan(&self, resized: &Resized<'_>) -> RedisStep {
+    fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> RedisStep {
         RedisStep::RoomMade {
             cluster: self.desired.full_name.clone(),
             stateful_set: resized.set.name.clone(),

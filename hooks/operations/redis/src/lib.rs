@@ -58,9 +58,11 @@ pub mod view;
 pub mod vocabulary;
 mod waits;
 
+/// The former name of [`ExternalAccess`].
+pub use desired::ExternalAccess as Outside;
 /// The former name of [`ProvidedPasswords`].
 pub use desired::ProvidedPasswords as Shown;
-pub use desired::{Desired, Kind, Outside, ProvidedPasswords, Server, Shard, Watch};
+pub use desired::{Desired, ExternalAccess, Kind, ProvidedPasswords, Server, Shard, Watch};
 pub use vocabulary::{Answer, Command, Query};
 
 /// The stored input of the step `pods_replaced`.

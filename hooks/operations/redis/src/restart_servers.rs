@@ -12,7 +12,7 @@ use midships_operations_workloads::operation;
 use crate::desired::{Desired, Server};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::restart::{Renewal, is_outdated};
+use crate::steps::restart::{ServerRestart, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
 use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
@@ -38,11 +38,11 @@ impl RestartServers {
         stateful_set: &str,
         sets: &[StatefulSet],
         pods: &[Pod],
-    ) -> Result<Vec<Renewal>, Unanswered> {
+    ) -> Result<Vec<ServerRestart>, Unanswered> {
         let mut outdated = Vec::new();
         for server in servers {
             if is_outdated(server, stateful_set, sets, pods)? {
-                outdated.push(Renewal {
+                outdated.push(ServerRestart {
                     cluster: self.desired.full_name.clone(),
                     stateful_set: stateful_set.to_owned(),
                     shard: 0,
@@ -70,7 +70,7 @@ impl RestartServers {
         }
         // The sort is stable, so ties stay in pod order.
         outdated.sort_by_key(
-            |Renewal {
+            |ServerRestart {
                  cluster, server, ..
              }| (!view.is_unready(cluster, server), turn(server, view)),
         );
@@ -84,7 +84,7 @@ impl RestartServers {
                     pods,
                 )?);
             }
-            let alone = |renewal: Renewal| RedisStep::ServerRestarted {
+            let alone = |renewal: ServerRestart| RedisStep::ServerRestarted {
                 servers: vec![renewal.server.clone()],
                 watch: None,
                 renewal,

@@ -8,7 +8,7 @@
 //! migration depends on it, because the servers authenticate to each other. The kubelet can take 90
 //! seconds to update a mounted Secret. Only HAProxy has to wait for that.
 
-use midships_client_redis::Holder;
+use midships_client_redis::PasswordHolder;
 use midships_client_redis::connection::is_about_credentials;
 use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered, Verdict};
 use midships_operations_workloads::operation;
@@ -96,7 +96,7 @@ impl RotatePasswords {
         }
         // A server that has not joined its cluster is not ready, but has already read the Secret.
         let responds = |server: &Server| {
-            self.desired.is_cluster() && view.passwords(server, &Holder::Server).is_ok()
+            self.desired.is_cluster() && view.passwords(server, &PasswordHolder::Server).is_ok()
         };
         let servers = self
             .desired
@@ -153,7 +153,7 @@ impl Operation for RotatePasswords {
             wanted.extend(
                 self.desired
                     .servers()
-                    .map(|server| ask_passwords(server, Holder::Server)),
+                    .map(|server| ask_passwords(server, PasswordHolder::Server)),
             );
         }
         if let Ok(told) = self.rotation_targets(View::new(seen)) {

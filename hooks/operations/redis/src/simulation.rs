@@ -30,7 +30,7 @@ use midships_engine::step::Moment;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 
-use crate::desired::{Desired, Kind, Outside, ProvidedPasswords, Server, Shard, Watch};
+use crate::desired::{Desired, ExternalAccess, Kind, ProvidedPasswords, Server, Shard, Watch};
 use crate::requirements::Requirements;
 use crate::steps::leaving::LEAST;
 
@@ -243,7 +243,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
         has_haproxy: false,
         volume_mebibytes: Some(1_024),
         sentinel_mebibytes: None,
-        outside: Outside::Closed,
+        outside: ExternalAccess::Closed,
         revision: None,
         patience_seconds: 600,
         renewal_seconds: 900,

@@ -32,7 +32,7 @@ use self::dead_pods::ReleasePods;
 use self::leaving::SentinelScaleIn;
 use self::migration::{Migration, SlotGoal};
 use self::passwords::RotationTargets;
-use self::restart::Renewal;
+use self::restart::ServerRestart;
 use self::workloads::StatefulSetChange;
 use crate::announcement::Announcement;
 use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
@@ -116,7 +116,7 @@ steps! {
             /// The shards of the cluster.
             shards: Vec<Shard>,
             /// The server and its pod.
-            renewal: Renewal,
+            renewal: ServerRestart,
         } as format!("node_restarted/{}", renewal.server.pod)
             => &restart::NodeRestarted { shards, renewal },
         /// A server outside a cluster is on the current revision, ready, and in sync with its
@@ -127,7 +127,7 @@ steps! {
             /// The Sentinels, if the release has any.
             watch: Option<Watch>,
             /// The server and its pod.
-            renewal: Renewal,
+            renewal: ServerRestart,
         } as format!("server_restarted/{}", renewal.server.pod)
             => &renewal::ServerRestarted { servers, watch: watch.as_ref(), renewal },
         /// A Sentinel is on the current revision, has a quorum, and knows all replicas.
@@ -137,7 +137,7 @@ steps! {
             /// The number of replicas that the Sentinel must know.
             replicas: usize,
             /// The Sentinel and its pod.
-            renewal: Renewal,
+            renewal: ServerRestart,
         } as format!("sentinel_restarted/{}", renewal.server.pod)
             => &renewal::SentinelRestarted { watch, replicas: *replicas, renewal },
         /// The master of a Sentinel release is not being removed, and writes require no more

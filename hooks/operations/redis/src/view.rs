@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::{self as kubernetes, Claim, ConfigMap, Pod, StatefulSet};
 use midships_client_redis::{
-    self as redis, Holder, Information, Node, NodeId, Nodes, Passwords, Request, SlotMigration,
-    Slots,
+    self as redis, Information, Node, NodeId, Nodes, PasswordHolder, Passwords, Request,
+    SlotMigration, Slots,
 };
 use midships_engine::step::{Problem, Responses, Unanswered};
 
@@ -215,7 +215,11 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn passwords(self, server: &Server, holder: &Holder) -> Result<&'a Passwords, Unanswered> {
+    pub fn passwords(
+        self,
+        server: &Server,
+        holder: &PasswordHolder,
+    ) -> Result<&'a Passwords, Unanswered> {
         match self.answer(server, Request::Passwords(holder.clone()))? {
             redis::Answer::Passwords(passwords) => Ok(passwords),
             _ => Err(another(server)),
@@ -384,7 +388,7 @@ pub fn ask_sentinels(watch: &Watch) -> impl Iterator<Item = Query> {
 
 /// The query for the password state of a server or a Sentinel.
 #[must_use]
-pub fn ask_passwords(server: &Server, holder: Holder) -> Query {
+pub fn ask_passwords(server: &Server, holder: PasswordHolder) -> Query {
     Query::redis(&server.address, Request::Passwords(holder))
 }
 

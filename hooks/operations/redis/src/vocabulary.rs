@@ -1,6 +1,6 @@
 //! The queries and commands that the operations issue.
 
-use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_redis as redis;
 use midships_client_redis::migration::Task;
@@ -23,7 +23,7 @@ pub enum Command {
     /// Raise the storage request of a PVC.
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet, orphaning its pods, so that Helm recreates it.
-    MakeRoom(Room),
+    MakeRoom(OrphanPermit),
     /// Change a StatefulSet, a pod or a PVC.
     Change(Box<Change>),
     /// Migrate slots key by key, running the tasks concurrently for a short, bounded time.
@@ -48,8 +48,8 @@ impl Command {
     }
 }
 
-impl From<Room> for Command {
-    fn from(room: Room) -> Self {
+impl From<OrphanPermit> for Command {
+    fn from(room: OrphanPermit) -> Self {
         Self::MakeRoom(room)
     }
 }

@@ -23,7 +23,7 @@ pub(crate) const ENCRYPTION_VARIABLE: &str = "MIDSHIPS_TLS";
 
 /// The desired storage of a component's pods.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct DataPlace {
+pub struct DesiredStorage {
     /// The kind of volume.
     pub mode: StorageMode,
     /// The size in mebibytes; `None` where it does not apply.
@@ -36,7 +36,7 @@ pub struct DataPlace {
     pub host_path: String,
 }
 
-impl DataPlace {
+impl DesiredStorage {
     /// Reads a component's `storage` values.
     #[must_use]
     pub fn of(storage: &Storage) -> Self {
@@ -52,15 +52,15 @@ impl DataPlace {
 
 /// The create-only settings of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Fixed {
+pub struct CreateOnlySettings {
     /// The controllers' consensus protocol.
     pub consensus: String,
     /// The controllers' storage.
-    pub controller_data: DataPlace,
+    pub controller_data: DesiredStorage,
     /// The name servers' storage.
-    pub name_server_data: DataPlace,
+    pub name_server_data: DesiredStorage,
     /// The brokers' storage.
-    pub broker_data: DataPlace,
+    pub broker_data: DesiredStorage,
     /// The first of the `NodePort` numbers that are assigned to brokers.
     pub first_node_port: u32,
     /// The size of a commit log file, in mebibytes.

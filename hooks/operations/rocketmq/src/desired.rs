@@ -18,7 +18,9 @@ use midships_model::rocketmq::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::creation::{DataPlace, Fixed, cluster_of, has_controllers, host_of, port_of};
+use crate::creation::{
+    CreateOnlySettings, DesiredStorage, cluster_of, has_controllers, host_of, port_of,
+};
 pub use midships_engine::step::Phase;
 
 /// The longest that the post-upgrade Job waits for pods to serve before planning, in seconds.
@@ -136,7 +138,7 @@ pub struct Drain {
 
 /// The topics and consumer groups that the values declare.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Declared {
+pub struct DeclaredMetadata {
     /// The entries of the `topics` value.
     pub topics: Vec<Topic>,
     /// The entries of the `consumerGroups` value.
@@ -144,6 +146,9 @@ pub struct Declared {
     /// Whether the release's own name servers give producers the order configuration.
     pub serves_order: bool,
 }
+
+/// The former name of [`DeclaredMetadata`].
+pub use self::DeclaredMetadata as Declared;
 
 /// The desired state of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -171,7 +176,7 @@ pub struct Desired {
     /// The namespaces of key-value configuration that new name servers get, the order configuration first.
     pub key_value_namespaces: Vec<String>,
     /// The settings that cannot change after installation.
-    pub fixed: Fixed,
+    pub fixed: CreateOnlySettings,
     /// Whether servers have a certificate and use TLS between each other.
     pub encrypted: bool,
     /// Whether sends wait until a replica has the message.
@@ -199,7 +204,7 @@ pub struct Desired {
     pub host_paths: Vec<Policy>,
     /// Its declared topics and consumer groups.
     #[serde(default)]
-    pub declared: Declared,
+    pub declared: DeclaredMetadata,
     /// The number of the Helm revision with these values, if known.
     pub revision: Option<u64>,
     /// A digest of the release's names, pod templates and values.
@@ -262,11 +267,11 @@ impl Desired {
                 .into_iter()
                 .chain(values.name_servers.key_value_namespaces.iter().cloned())
                 .collect(),
-            fixed: Fixed {
+            fixed: CreateOnlySettings {
                 consensus: format!("{:?}", values.controllers.consensus),
-                controller_data: DataPlace::of(&values.controllers.storage),
-                name_server_data: DataPlace::of(&values.name_servers.storage),
-                broker_data: DataPlace::of(&values.brokers.storage),
+                controller_data: DesiredStorage::of(&values.controllers.storage),
+                name_server_data: DesiredStorage::of(&values.name_servers.storage),
+                broker_data: DesiredStorage::of(&values.brokers.storage),
                 first_node_port: values.outside.first_node_port.into(),
                 commit_log_file_mebibytes: u64::from(values.brokers.commit_log_file_megabytes),
             },
@@ -289,7 +294,7 @@ impl Desired {
             revision,
             digest: digest(file),
             host_paths: Vec::new(),
-            declared: Declared {
+            declared: DeclaredMetadata {
                 topics: values.topics.clone(),
                 groups: values.consumer_groups.clone(),
                 serves_order: own > 0 && values.name_servers.serves_order(),

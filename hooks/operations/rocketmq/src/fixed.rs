@@ -5,10 +5,14 @@ use midships_engine::step::Problem;
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::BROKER_PORT;
 
+/// The former name of [`CreateOnlySettings`].
+pub use crate::creation::CreateOnlySettings as Fixed;
+/// The former name of [`DesiredStorage`].
+pub use crate::creation::DesiredStorage as DataPlace;
 use crate::creation::{
     CONSENSUS_VARIABLE, ENCRYPTION_VARIABLE, NAME_VARIABLE, cluster_of, host_of, port_of,
 };
-pub use crate::creation::{DataPlace, Fixed};
+pub use crate::creation::{CreateOnlySettings, DesiredStorage};
 use crate::desired::Desired;
 
 /// The `broker.conf` key for the size of a commit log file, in bytes.
@@ -224,7 +228,7 @@ fn name_prefix(name: &str) -> &str {
 /// The refusal for a changed create-only field of a component's storage, if any.
 pub(crate) fn changed_storage(
     set: &StatefulSet,
-    wanted: &DataPlace,
+    wanted: &DesiredStorage,
     section: &str,
 ) -> Option<Problem> {
     let differs = |field: &str, stands: &str, wants: &str| {

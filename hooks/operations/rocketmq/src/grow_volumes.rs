@@ -1,7 +1,7 @@
 //! `grow_volumes`: expands the volumes of brokers, name servers and controllers before Helm applies the new size. No pod restarts.
 
 use midships_client_kubernetes::StatefulSet;
-use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
 use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED};
@@ -52,7 +52,7 @@ impl Planner for GrowVolumes {
         RocketmqStep::ClaimsGrown { cluster, claims }
     }
 
-    fn orphan(&self, resized: &Resized<'_>) -> RocketmqStep {
+    fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> RocketmqStep {
         RocketmqStep::RoomMade {
             cluster: self.desired.full_name.clone(),
             stateful_set: resized.set.name.clone(),

@@ -49,7 +49,7 @@ const NO_GROUP: &str = "MIDSHIPS_NO_CONSUMER";
 
 /// A count of undelivered messages.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub struct Remainder {
+pub struct UndeliveredMessages {
     /// The master's pod.
     pub pod: String,
     /// The recipient that has not read them, such as `group billing`.
@@ -62,7 +62,7 @@ pub struct Remainder {
     pub count: i64,
 }
 
-impl fmt::Display for Remainder {
+impl fmt::Display for UndeliveredMessages {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             pod,
@@ -83,14 +83,14 @@ impl fmt::Display for Remainder {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lag {
     /// The counts, by recipient, topic and queue.
-    pub(crate) remainders: Vec<Remainder>,
+    pub(crate) remainders: Vec<UndeliveredMessages>,
     /// The broadcasting groups, which a drain does not wait for.
     pub(crate) broadcast: BTreeSet<String>,
     /// The POP revive log entries that the broker has not processed.
     ///
     /// The last ones may be acknowledgements, which it never moves past. They count as done once
     /// the log stops changing and no timer message is pending.
-    pub(crate) handed_out: Vec<Remainder>,
+    pub(crate) handed_out: Vec<UndeliveredMessages>,
     /// The sum of the revive log's end offsets and consumed offsets, to detect a change in any of
     /// them.
     pub(crate) places: i64,
@@ -309,7 +309,7 @@ pub(crate) fn without_consumer(
     master: &Broker,
     topic: &TopicConfiguration,
     view: View<'_>,
-) -> Result<Option<Remainder>, Unanswered> {
+) -> Result<Option<UndeliveredMessages>, Unanswered> {
     // Retry and dead-letter topics belong to one group and have their own rules.
     if topic.name.starts_with(RETRY_PREFIX) || is_dead_letters(&topic.name) {
         return Ok(None);
@@ -381,8 +381,14 @@ pub(crate) fn behind(
     Ok(found)
 }
 
-fn remainder(master: &Broker, who: &str, topic: &str, queue: Option<u32>, count: i64) -> Remainder {
-    Remainder {
+fn remainder(
+    master: &Broker,
+    who: &str,
+    topic: &str,
+    queue: Option<u32>,
+    count: i64,
+) -> UndeliveredMessages {
+    UndeliveredMessages {
         pod: master.pod.clone(),
         who: who.to_owned(),
         topic: topic.to_owned(),
@@ -395,7 +401,7 @@ fn remainder(master: &Broker, who: &str, topic: &str, queue: Option<u32>, count:
 pub(crate) fn delayed<'a>(
     master: &Broker,
     view: View<'a>,
-) -> Result<Vec<(&'a str, i64, Remainder)>, Unanswered> {
+) -> Result<Vec<(&'a str, i64, UndeliveredMessages)>, Unanswered> {
     let mut found = Vec::new();
     for (key, value) in view.runtime(&master.address)? {
         let Some(level) = key.strip_prefix(DELAYED) else {
@@ -421,10 +427,13 @@ pub(crate) fn delayed<'a>(
 }
 
 /// The undelivered timer messages. These include pending POP revive entries.
-pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, Unanswered> {
+pub(crate) fn timed(
+    master: &Broker,
+    view: View<'_>,
+) -> Result<Vec<UndeliveredMessages>, Unanswered> {
     let who = "scheduled delivery";
     let topics = view.timer_metrics(&master.address)?.topics.iter();
-    let mut found: Vec<Remainder> = topics
+    let mut found: Vec<UndeliveredMessages> = topics
         .filter(|(_, timed)| timed.count > 0)
         .map(|(topic, timed)| remainder(master, who, topic, None, timed.count))
         .collect();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_rocketmq::Request;
 
@@ -18,7 +18,7 @@ pub enum Command {
     /// Request the expansion of a PVC.
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet and leave its pods running, so that Helm can recreate it.
-    MakeRoom(Room),
+    MakeRoom(OrphanPermit),
     /// Change a StatefulSet, a pod or a PVC.
     Change(Box<Change>),
     /// Send a request to a broker, a name server or a controller.
@@ -36,8 +36,8 @@ impl From<Change> for Command {
     }
 }
 
-impl From<Room> for Command {
-    fn from(room: Room) -> Self {
+impl From<OrphanPermit> for Command {
+    fn from(room: OrphanPermit) -> Self {
         Self::MakeRoom(room)
     }
 }

@@ -3,7 +3,9 @@
 //! A StatefulSet's claim template is immutable. The PVCs are therefore expanded first, and then the StatefulSet is deleted, orphaning
 //! its pods, so that Helm can recreate it with the new size.
 
-use midships_client_kubernetes::growth::{self, ClaimGrowth, GrownClaim, Resized, Room};
+use midships_client_kubernetes::growth::{
+    self, ClaimGrowth, GrownClaim, OrphanPermit, ResizedStatefulSet,
+};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::{Claim, ConfigMap, DataVolume, Pod, StatefulSet};
 use midships_engine::step::{Memory, PlanningOutcome, Progress, Verdict};
@@ -17,12 +19,12 @@ pub fn resized<'a>(
     set: &'a StatefulSet,
     mebibytes: u64,
     field: &'static str,
-) -> Option<Resized<'a>> {
+) -> Option<ResizedStatefulSet<'a>> {
     let DataVolume::Claim { size, .. } = &set.data else {
         return None;
     };
     let before = Bytes(size.clone()).mebibytes()?;
-    (before != mebibytes).then_some(Resized {
+    (before != mebibytes).then_some(ResizedStatefulSet {
         set,
         before,
         after: mebibytes,
@@ -52,10 +54,13 @@ pub trait Planner {
     fn expand(&self, claims: Vec<GrownClaim>) -> Self::Step;
 
     /// The step that deletes a StatefulSet and keeps its pods.
-    fn orphan(&self, resized: &Resized<'_>) -> Self::Step;
+    fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> Self::Step;
 
     /// The StatefulSets whose claim templates have another size.
-    fn resized<'a>(&self, sets: impl IntoIterator<Item = &'a StatefulSet>) -> Vec<Resized<'a>> {
+    fn resized<'a>(
+        &self,
+        sets: impl IntoIterator<Item = &'a StatefulSet>,
+    ) -> Vec<ResizedStatefulSet<'a>> {
         let all = sets.into_iter().filter_map(|set| {
             let (mebibytes, field) = self.wanted(set)?;
             resized(set, mebibytes, field)
@@ -76,7 +81,10 @@ pub trait Planner {
             return PlanningOutcome::Nothing { why };
         }
         let allows_smaller = growth::allows_smaller_size(revision, applied);
-        let (expand, orphan) = (|it| self.expand(it), |it: &Resized<'_>| self.orphan(it));
+        let (expand, orphan) = (
+            |it| self.expand(it),
+            |it: &ResizedStatefulSet<'_>| self.orphan(it),
+        );
         plan(&resized, claims, allows_smaller, expand, orphan)
     }
 }
@@ -88,11 +96,11 @@ pub const UNCHANGED: &str = "volume sizes are unchanged";
 /// With `allows_smaller`, as in a rollback, a smaller size changes only the claim template.
 #[must_use]
 pub fn plan<S>(
-    resized: &[Resized<'_>],
+    resized: &[ResizedStatefulSet<'_>],
     claims: &[Claim],
     allows_smaller: bool,
     expand: impl FnOnce(Vec<GrownClaim>) -> S,
-    orphan: impl FnMut(&Resized<'_>) -> S,
+    orphan: impl FnMut(&ResizedStatefulSet<'_>) -> S,
 ) -> PlanningOutcome<S> {
     if let Some(problem) = resized.iter().find_map(|one| one.refusal(allows_smaller)) {
         return PlanningOutcome::Refused(problem);
@@ -157,7 +165,7 @@ pub fn expand(
 
 /// Evaluates the deletion of a resized StatefulSet. It waits for healthy pods, unless a pod `needs_new_values` to start.
 #[must_use]
-pub fn orphan<C: From<Room> + From<Change>>(
+pub fn orphan<C: From<OrphanPermit> + From<Change>>(
     set: &StatefulSet,
     mebibytes: u64,
     pods: &[Pod],

@@ -197,7 +197,7 @@ impl Queues {
 
 /// An entry of a management API listing of which only the name is needed, such as a virtual host.
 #[derive(serde::Deserialize)]
-struct Named {
+struct NamedEntry {
     name: String,
 }
 
@@ -206,7 +206,7 @@ pub(crate) async fn require_vhost(
     endpoint: &Endpoint,
     vhost: &str,
 ) -> Result<(), Problem> {
-    let vhosts: Vec<Named> = client
+    let vhosts: Vec<NamedEntry> = client
         .get(&endpoint.address, &["vhosts"], &[("columns", "name")])
         .await
         .map_err(|error| failed(endpoint, &error))?;

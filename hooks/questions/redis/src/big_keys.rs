@@ -20,7 +20,7 @@ const MOST_PREFIXES: usize = 10_000;
 
 /// The options for sampling keys.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Sample {
+pub struct SamplingOptions {
     /// The number of keys to sample across all masters.
     pub keys: u64,
     /// The rate limit of the scan.
@@ -30,6 +30,9 @@ pub struct Sample {
     /// The number of prefixes, and of biggest keys per type, to report.
     pub limit: usize,
 }
+
+/// The former name of [`SamplingOptions`].
+pub use self::SamplingOptions as Sample;
 
 /// The biggest keys of a sample.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -104,7 +107,7 @@ impl BigKeys {
     pub async fn ask<S: Servers>(
         servers: &S,
         scope: &Scope,
-        sample: &Sample,
+        sample: &SamplingOptions,
         watching: ProgressCallback<'_>,
     ) -> Self {
         let asking = QuerySession::new(servers);
@@ -130,7 +133,7 @@ impl SampleTotals {
         &mut self,
         asking: &QuerySession<'_, S>,
         portion: KeyBatch,
-        sample: &Sample,
+        sample: &SamplingOptions,
     ) -> Result<(), Problem> {
         let KeyBatch { place, keys } = portion;
         if keys.is_empty() {
@@ -168,7 +171,7 @@ impl SampleTotals {
         Ok(())
     }
 
-    fn count(&mut self, kind: String, big: BigKey, sample: &Sample) {
+    fn count(&mut self, kind: String, big: BigKey, sample: &SamplingOptions) {
         let mut prefix = prefix(&big.key, &sample.separator);
         if self.prefixes.len() >= MOST_PREFIXES && !self.prefixes.contains_key(&prefix) {
             prefix = None;
@@ -190,7 +193,7 @@ impl SampleTotals {
         }
     }
 
-    fn into_report(self, looked: ScanProgress, sample: &Sample) -> BigKeys {
+    fn into_report(self, looked: ScanProgress, sample: &SamplingOptions) -> BigKeys {
         let types = self.types.into_iter();
         let mut types: Vec<TypeSummary> = types
             .map(|(kind, of_type)| TypeSummary { kind, ..of_type })

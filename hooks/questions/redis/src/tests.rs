@@ -7,7 +7,7 @@ use insta::{assert_json_snapshot, assert_snapshot};
 use midships_client_redis::Slot;
 use redis::Value as Raw;
 
-use crate::big_keys::Sample;
+use crate::big_keys::SamplingOptions;
 use crate::keys::KeySearch;
 use crate::simulation::{Simulation, StoredKey, VERSIONS, scope};
 use crate::value::{Content, Limits};
@@ -514,7 +514,7 @@ fn progress_is_told_while_one_looks() {
 
 #[test]
 fn the_biggest_keys_of_a_sample_are_told() {
-    let sample = Sample {
+    let sample = SamplingOptions {
         keys: 10_000,
         rate: Rate::of(FAST),
         separator: ":".into(),
@@ -524,7 +524,7 @@ fn the_biggest_keys_of_a_sample_are_told() {
     assert!(big.looked.is_all());
     assert_snapshot!("big-keys-text", big.text());
     assert_json_snapshot!("big-keys-json", big);
-    let part = Sample {
+    let part = SamplingOptions {
         keys: 3,
         rate: Rate::of(FAST),
         ..sample

@@ -12,7 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 
-use crate::api::{DynApi, Place, Refusal, Result};
+use crate::api::{DynApi, Refusal, ReleaseRef, Result};
 use crate::details::component_of;
 use crate::places::PodRoutes;
 
@@ -34,7 +34,7 @@ impl std::panic::RefUnwindSafe for Access {}
 impl Access {
     pub(crate) async fn read(
         api: &dyn DynApi,
-        place: &Place,
+        place: &ReleaseRef,
         desired: Desired<Value>,
         pods: Vec<Pod>,
         mut secret_names: Vec<String>,

@@ -2,7 +2,7 @@
 
 pub use midships_actions::{ACTION_JOURNAL, Action};
 
-use crate::api::{Api, Place, Result};
+use crate::api::{Api, ReleaseRef, Result};
 
 /// Starts an action, and returns the name of its Job.
 ///
@@ -10,7 +10,7 @@ use crate::api::{Api, Place, Result};
 /// When the action does not fit the release, or the caller may not start it. Refusals that depend on the servers come from the Job.
 pub async fn start(
     api: &impl Api,
-    place: &Place,
+    place: &ReleaseRef,
     action: Action,
     pod: Option<&str>,
 ) -> Result<String> {

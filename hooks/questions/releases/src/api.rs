@@ -1,7 +1,9 @@
 //! Kubernetes API access for release queries. Every request uses the caller's RBAC permissions.
 
 use http::Request;
-pub use midships_client_kubernetes::Place;
+pub use midships_client_kubernetes::ReleaseRef;
+/// The former name of [`ReleaseRef`].
+pub use midships_client_kubernetes::ReleaseRef as Place;
 pub use midships_client_kubernetes::caller::{Api, Refusal, Result};
 pub(crate) use midships_client_kubernetes::caller::{DynApi, resources};
 pub use midships_client_kubernetes::fields::labelled;

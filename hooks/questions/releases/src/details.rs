@@ -22,9 +22,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, Place, Refusal, Result, path};
+use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result, path};
 use crate::operations::{self, Operations};
-use crate::partial::{Unknown, value_or_record};
+use crate::partial::{UnreadablePart, value_or_record};
 
 /// The label that assigns an object to a release. Its value is the release's full name, which
 /// prefixes the names of all the release's objects.
@@ -39,12 +39,16 @@ pub const PLAN: &str = "-plan";
 
 /// Pod counts.
 #[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Ready {
+#[schemars(rename = "Ready")]
+pub struct PodCounts {
     /// Number of ready pods.
     pub ready: u64,
     /// Desired number of pods.
     pub wanted: u64,
 }
+
+/// The former name of [`PodCounts`].
+pub use self::PodCounts as Ready;
 
 /// The state of a Job.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -90,7 +94,7 @@ pub struct Details {
     /// Helm revision.
     pub revision: Option<u64>,
     /// The offering that was installed; null for a built-in chart.
-    pub offering: Option<OfOffering>,
+    pub offering: Option<OfferingOrigin>,
     /// Target revision of a running or failed upgrade.
     pub coming_revision: Option<u64>,
     /// All values, including defaults.
@@ -110,12 +114,13 @@ pub struct Details {
     /// Manually started topic transfers; null if the release does not support them.
     pub transfers: Option<Operations>,
     /// Resources that could not be read.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
 }
 
 /// The offering that a release was installed from.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
-pub struct OfOffering {
+#[schemars(rename = "OfOffering")]
+pub struct OfferingOrigin {
     /// The name of the offering's chart.
     pub chart: String,
     /// Offering version.
@@ -123,6 +128,9 @@ pub struct OfOffering {
     /// Values that exist only in the offering, such as its size.
     pub values: Value,
 }
+
+/// The former name of [`OfferingOrigin`].
+pub use self::OfferingOrigin as OfOffering;
 
 /// A `StatefulSet` or a Deployment.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
@@ -134,7 +142,7 @@ pub struct Workload {
     /// Component, such as `broker`.
     pub component: Option<String>,
     /// Ready and desired pod counts.
-    pub pods: Ready,
+    pub pods: PodCounts,
 }
 
 /// A pod.
@@ -196,7 +204,7 @@ pub struct JobDetails {
 ///
 /// # Errors
 /// If the release does not exist, or the caller may not read it.
-pub async fn desired(api: &impl Api, place: &Place) -> Result<Desired<Value>> {
+pub async fn desired(api: &impl Api, place: &ReleaseRef) -> Result<Desired<Value>> {
     Ok(place.applied(api).await?.desired)
 }
 
@@ -204,7 +212,7 @@ pub async fn desired(api: &impl Api, place: &Place) -> Result<Desired<Value>> {
 ///
 /// # Errors
 /// If the caller may not list pods.
-pub async fn pods_of(api: &impl Api, place: &Place) -> Result<Vec<Pod>> {
+pub async fn pods_of(api: &impl Api, place: &ReleaseRef) -> Result<Vec<Pod>> {
     place.objects(api).await
 }
 
@@ -212,11 +220,11 @@ pub async fn pods_of(api: &impl Api, place: &Place) -> Result<Vec<Pod>> {
 ///
 /// # Errors
 /// If the release does not exist, or the caller may not read it.
-pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
+pub async fn details(api: &impl Api, place: &ReleaseRef) -> Result<Details> {
     read(api, place).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Details>> {
+fn read<'a>(api: &'a dyn DynApi, place: &'a ReleaseRef) -> BoxFuture<'a, Result<Details>> {
     Box::pin(async move {
         let (maps, sets, deployments, pods, claims, jobs, operations) = futures::join!(
             place.hook_objects::<ConfigMap>(api),
@@ -246,7 +254,7 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Detai
         });
         let mut transfers = None;
         if desired.chart == rocketmq::CHART {
-            let place = Place {
+            let place = ReleaseRef {
                 namespace: place.namespace.clone(),
                 full_name: format!("{}{TRANSFER}", place.full_name),
             };
@@ -321,7 +329,7 @@ fn of_set(set: &StatefulSet) -> Workload {
         kind: "StatefulSet",
         name: name_of(&set.metadata),
         component: component_of(&set.metadata),
-        pods: Ready {
+        pods: PodCounts {
             ready: number(set.status.as_ref().and_then(|status| status.ready_replicas)),
             wanted: number(set.spec.as_ref().and_then(|spec| spec.replicas)),
         },
@@ -333,7 +341,7 @@ fn of_deployment(deployment: &Deployment) -> Workload {
         kind: "Deployment",
         name: name_of(&deployment.metadata),
         component: component_of(&deployment.metadata),
-        pods: Ready {
+        pods: PodCounts {
             ready: number(
                 deployment
                     .status

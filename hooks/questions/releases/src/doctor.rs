@@ -63,7 +63,7 @@ use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
-use crate::api::{Api, DynApi, Place, Result};
+use crate::api::{Api, DynApi, ReleaseRef, Result};
 use crate::family::Report;
 use crate::{families, long_stop};
 
@@ -83,7 +83,7 @@ pub enum Depth {
 ///
 /// # Errors
 /// When the release or its pods cannot be read.
-pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
+pub async fn examine(api: &impl Api, place: &ReleaseRef) -> Result<Diagnosis> {
     diagnose(api, place, Depth::Everything, &[]).await
 }
 
@@ -91,7 +91,7 @@ pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
 ///
 /// # Errors
 /// As [`examine`].
-pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<Diagnosis> {
+pub async fn examine_to(api: &impl Api, place: &ReleaseRef, depth: Depth) -> Result<Diagnosis> {
     diagnose(api, place, depth, &[]).await
 }
 
@@ -101,7 +101,7 @@ pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<D
 /// As [`examine`].
 pub async fn examine_probed(
     api: &impl Api,
-    place: &Place,
+    place: &ReleaseRef,
     failures: &[String],
 ) -> Result<Diagnosis> {
     diagnose(api, place, Depth::Everything, failures).await
@@ -111,13 +111,13 @@ pub async fn examine_probed(
 ///
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
-pub async fn topology(api: &impl Api, place: &Place) -> Result<Report> {
+pub async fn topology(api: &impl Api, place: &ReleaseRef) -> Result<Report> {
     diagnosed_topology(api, place).await
 }
 
 fn diagnosed_topology<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
 ) -> LocalBoxFuture<'a, Result<Report>> {
     Box::pin(async move {
         let report = async {
@@ -143,7 +143,7 @@ fn diagnosed_topology<'a>(
 
 pub(crate) fn diagnose<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
     depth: Depth,
     probe_failures: &'a [String],
 ) -> LocalBoxFuture<'a, Result<Diagnosis>> {
@@ -227,7 +227,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
 
 async fn examine_servers(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     seen: &Observation,
     depth: Depth,
     found: &mut Diagnosis,

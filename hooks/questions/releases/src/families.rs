@@ -10,7 +10,7 @@ use midships_model::desired::Desired;
 use serde_json::Value;
 
 use crate::access::Access;
-use crate::api::{Api, DynApi, Place, Refusal, Result};
+use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result};
 use crate::details::component_of;
 use crate::family::Family;
 use crate::places::PodRoutes;
@@ -38,13 +38,13 @@ pub fn is_operation_chart(chart: &str) -> bool {
 ///
 /// # Errors
 /// When the caller may not read the release, its pods or its Secrets, or the chart has no servers.
-pub async fn access(api: &impl Api, place: &Place) -> Result<(&'static Family, Access)> {
+pub async fn access(api: &impl Api, place: &ReleaseRef) -> Result<(&'static Family, Access)> {
     read(api, place).await
 }
 
 pub(crate) fn read<'a>(
     api: &'a dyn DynApi,
-    place: &'a Place,
+    place: &'a ReleaseRef,
 ) -> BoxFuture<'a, Result<(&'static Family, Access)>> {
     Box::pin(async move {
         let (applied, pods) = futures::join!(place.applied(api), place.objects(api));
@@ -65,7 +65,7 @@ pub(crate) fn read<'a>(
 /// Like [`access`], for a release whose values and pods have already been read.
 pub(crate) async fn reach(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     desired: Desired<Value>,
     mut pods: Vec<Pod>,
 ) -> Result<(&'static Family, Access)> {

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use crate::access::Access;
-use crate::api::{Place, Refusal, Result};
+use crate::api::{Refusal, ReleaseRef, Result};
 
 /// Queries a release's servers.
 pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
@@ -31,7 +31,7 @@ pub struct Family {
     /// port-forwarding.
     pub(crate) entrance: fn(&Value) -> (&'static str, u16),
     /// Another release whose pods queries need too.
-    pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
+    pub(crate) neighbor: fn(&Desired<Value>) -> Option<ReleaseRef>,
     /// The workloads of a chart with these values.
     pub(crate) workloads: fn(&str, &Value) -> WorkloadSizes,
     /// The product and its version in the values.
@@ -48,7 +48,7 @@ pub struct Family {
     /// Reports the servers and their roles.
     pub topology: Query,
     /// Further queries without parameters. Each becomes a console endpoint.
-    pub listings: &'static [Listing],
+    pub listings: &'static [QueryEndpoint],
     /// Given a chart and its values, explains why a rolling restart must be refused.
     pub restart_refusal: fn(&str, &Value) -> Option<&'static str>,
 }
@@ -56,7 +56,7 @@ pub struct Family {
 /// A query with its own console endpoint.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Listing {
+pub struct QueryEndpoint {
     /// The path below the release, a plural noun.
     pub path: &'static str,
     /// The `OpenAPI` operation ID.
@@ -66,6 +66,9 @@ pub struct Listing {
     /// The function that queries the servers.
     pub query: Query,
 }
+
+/// The former name of [`QueryEndpoint`].
+pub use self::QueryEndpoint as Listing;
 
 /// The result of a query in every output format.
 #[derive(Debug)]

@@ -21,11 +21,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::access::{TLS_SECRET, text};
-use crate::api::{Api, DynApi, Place, labelled, resources};
+use crate::api::{Api, DynApi, ReleaseRef, labelled, resources};
 use crate::backup_jobs::BackupAction;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, state_of};
 use crate::families;
-use crate::partial::{Unknown, value_or_record};
+use crate::partial::{UnreadablePart, value_or_record};
 use crate::releases::Release;
 
 /// The maximum number of concurrent requests.
@@ -35,7 +35,8 @@ pub(crate) const AT_ONCE: usize = 8;
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Facts {
+#[schemars(rename = "Facts")]
+pub struct ReleaseFacts {
     /// Release namespace.
     pub namespace: String,
     /// Name prefix of the release's objects.
@@ -52,14 +53,17 @@ pub struct Facts {
     pub certificate_expiry: Option<String>,
 }
 
+/// The former name of [`ReleaseFacts`].
+pub use self::ReleaseFacts as Facts;
+
 /// The facts about the releases that have servers.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Inventory {
     /// In the order of the release list.
-    pub releases: Vec<Facts>,
+    pub releases: Vec<ReleaseFacts>,
     /// Resources that could not be read.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
 }
 
 /// Objects by their namespace and release.
@@ -70,7 +74,7 @@ pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>
     api: &dyn DynApi,
     labels: &str,
     releases: &[&Release],
-    unknown: &mut Vec<Unknown>,
+    unknown: &mut Vec<UnreadablePart>,
 ) -> ObjectsByRelease<T> {
     let read = |namespace| resources::<T>(api, namespace).list(labels);
     let namespaces: BTreeSet<_> = releases.iter().map(|it| it.namespace.as_str()).collect();
@@ -106,7 +110,7 @@ pub(crate) fn own<'a, T>(objects: &'a ObjectsByRelease<T>, release: &Release) ->
 pub(crate) async fn with_values<'a>(
     api: &dyn DynApi,
     releases: &'a [Release],
-    unknown: &mut Vec<Unknown>,
+    unknown: &mut Vec<UnreadablePart>,
 ) -> Vec<(&'a Release, Desired<Value>)> {
     let releases = releases.iter();
     let releases: Vec<_> = releases
@@ -114,7 +118,7 @@ pub(crate) async fn with_values<'a>(
         .collect();
     let maps = objects_of::<ConfigMap>(api, OF_HOOKS, &releases, unknown).await;
     let read = releases.into_iter().filter_map(|release| {
-        let place = Place {
+        let place = ReleaseRef {
             namespace: release.namespace.clone(),
             full_name: release.full_name.clone(),
         };
@@ -153,7 +157,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
                 .iter()
                 .find(|it| it.name_any() == template);
             let backup = schedule.and_then(|it| last_backup(full_name, it, own(&jobs, release)));
-            Facts {
+            ReleaseFacts {
                 namespace: release.namespace.clone(),
                 full_name: full_name.clone(),
                 version: families::of_chart(&desired.chart)

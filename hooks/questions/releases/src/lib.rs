@@ -1,7 +1,7 @@
 //! Read-only queries about midships releases, from their Kubernetes objects and their servers. The
 //! CLI and the console both use them.
 //!
-//! A [`Place`] identifies a release, and an [`Api`] sends requests with the user's RBAC
+//! A [`ReleaseRef`] identifies a release, and an [`Api`] sends requests with the user's RBAC
 //! permissions. Start reading at [`releases()`], which lists releases, and [`details()`], which
 //! describes one. [`doctor`] diagnoses a release and suggests fixes, [`families`] registers the
 //! code for each product, and [`logs`] reads and redacts logs.
@@ -39,7 +39,9 @@ pub mod scheduled;
 pub mod servers;
 pub mod summaries;
 
-pub use api::{Api, Place, Refusal, Result};
+/// The former name of [`ReleaseRef`].
+pub use api::ReleaseRef as Place;
+pub use api::{Api, Refusal, ReleaseRef, Result};
 pub use details::{Details, details};
 pub use operations::Operations;
 pub use releases::{Release, Releases, releases};

@@ -9,7 +9,7 @@ use midships_engine::world::StoredJournal;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, DynApi, Place, Result};
+use crate::api::{Api, DynApi, ReleaseRef, Result};
 
 /// Current and past operations.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
@@ -18,7 +18,7 @@ pub struct Operations {
     /// The unfinished plan; null if there is none.
     pub open: Option<Plan>,
     /// Finished plans, newest first.
-    pub finished: Vec<Past>,
+    pub finished: Vec<PastPlan>,
     /// Holder of the operations lease; null if the lease is free.
     pub holder: Option<String>,
     /// The error if the journal cannot be read. `open` and `finished` are then empty.
@@ -40,7 +40,7 @@ pub struct Plan {
     /// The steps, in order.
     pub steps: Vec<Step>,
     /// The most recent action or wait.
-    pub last: Option<Last>,
+    pub last: Option<LastActivity>,
     /// A problem that needs manual action.
     pub problem: Option<Obstacle>,
 }
@@ -57,7 +57,8 @@ pub struct Step {
 /// The most recent action or wait.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Last {
+#[schemars(rename = "Last")]
+pub struct LastActivity {
     /// Step name.
     pub step: String,
     /// Whether the step was being rolled back.
@@ -65,14 +66,18 @@ pub struct Last {
     /// Description of the action or wait.
     pub why: String,
     /// Progress of the step.
-    pub progress: Option<Counted>,
+    pub progress: Option<ProgressCounter>,
     /// Time of this update.
     pub seen: String,
 }
 
+/// The former name of [`LastActivity`].
+pub use self::LastActivity as Last;
+
 /// A progress counter.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Counted {
+#[schemars(rename = "Counted")]
+pub struct ProgressCounter {
     /// Number of completed items.
     pub done: u64,
     /// Total number of items.
@@ -80,6 +85,9 @@ pub struct Counted {
     /// Unit, such as `slots`.
     pub unit: String,
 }
+
+/// The former name of [`ProgressCounter`].
+pub use self::ProgressCounter as Counted;
 
 /// A problem that needs manual action.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
@@ -94,7 +102,8 @@ pub struct Obstacle {
 
 /// A finished plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Past {
+#[schemars(rename = "Past")]
+pub struct PastPlan {
     /// Operation name.
     pub operation: String,
     /// Hook phase: `before` or `after` Helm applies the manifests, or `repair` for self-healing.
@@ -111,15 +120,18 @@ pub struct Past {
     pub problem: Option<Obstacle>,
 }
 
+/// The former name of [`PastPlan`].
+pub use self::PastPlan as Past;
+
 /// Reads the current and past operations of a release.
 ///
 /// # Errors
 /// If the journal does not exist, or the caller may not read it.
-pub async fn of_release(api: &impl Api, place: &Place) -> Result<Operations> {
+pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<Operations> {
     read(api, place).await
 }
 
-pub(crate) async fn read(api: &dyn DynApi, place: &Place) -> Result<Operations> {
+pub(crate) async fn read(api: &dyn DynApi, place: &ReleaseRef) -> Result<Operations> {
     let names = ["journal", "operations"].map(|suffix| format!("{}-{suffix}", place.full_name));
     let maps = || place.resources::<ConfigMap>(api);
     let (journal, lease) = futures::join!(maps().get(&names[0]), maps().get(&names[1]));
@@ -169,11 +181,11 @@ fn plan(open: &OpenPlan, note: Option<ProgressNote>) -> Plan {
         made: instant(open.plan.made),
         is_reversible: open.reversible(),
         steps: steps.collect(),
-        last: note.map(|note| Last {
+        last: note.map(|note| LastActivity {
             step: note.step,
             is_undoing: note.undoing,
             why: note.why,
-            progress: note.progress.map(|progress| Counted {
+            progress: note.progress.map(|progress| ProgressCounter {
                 done: progress.done,
                 total: progress.total,
                 unit: progress.unit,
@@ -184,8 +196,8 @@ fn plan(open: &OpenPlan, note: Option<ProgressNote>) -> Plan {
     }
 }
 
-fn past(finished: &FinishedPlan) -> Past {
-    Past {
+fn past(finished: &FinishedPlan) -> PastPlan {
+    PastPlan {
         operation: finished.operation.clone(),
         phase: finished.phase.clone(),
         ending: match finished.ending {

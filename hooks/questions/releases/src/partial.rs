@@ -7,7 +7,8 @@ use crate::api::Result;
 
 /// A resource that could not be read, because of missing permissions or an API error.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Unknown {
+#[schemars(rename = "Unknown")]
+pub struct UnreadablePart {
     /// The resource.
     pub part: String,
     /// The error message.
@@ -18,12 +19,12 @@ pub struct Unknown {
 pub(crate) fn value_or_record<T>(
     part: &str,
     answer: Result<T>,
-    unknown: &mut Vec<Unknown>,
+    unknown: &mut Vec<UnreadablePart>,
 ) -> Option<T> {
     match answer {
         Ok(answer) => Some(answer),
         Err(problem) => {
-            unknown.push(Unknown {
+            unknown.push(UnreadablePart {
                 part: part.to_owned(),
                 why: problem.detail,
             });

@@ -15,15 +15,19 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, DynApi, Place, Result, labelled, resources};
+use crate::api::{Api, DynApi, ReleaseRef, Result, labelled, resources};
 use crate::backup_jobs::BackupAction;
-pub use crate::details::Ready;
+pub use crate::details::PodCounts;
+/// The former name of [`PodCounts`].
+pub use crate::details::PodCounts as Ready;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
 use crate::doctor::catalog::Kind;
 use crate::families::is_operation_chart;
 pub use crate::health::Health;
 use crate::operations::{self, Operations};
-pub use crate::partial::Unknown;
+pub use crate::partial::UnreadablePart;
+/// The former name of [`UnreadablePart`].
+pub use crate::partial::UnreadablePart as Unknown;
 use crate::partial::value_or_record;
 use crate::scheduled::is_scheduled_job;
 
@@ -49,7 +53,7 @@ pub struct Release {
     /// Release health.
     pub health: Health,
     /// Pod counts; null for an operation chart, or if the workloads could not be read.
-    pub pods: Option<Ready>,
+    pub pods: Option<PodCounts>,
 }
 
 /// The releases that the caller can read.
@@ -58,7 +62,7 @@ pub struct Releases {
     /// Sorted by namespace and name.
     pub releases: Vec<Release>,
     /// Resources that could not be read. If there are any, the list may be incomplete.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
 }
 
 /// A Kubernetes object of which only the name, namespace, labels and annotations are deserialized.
@@ -204,7 +208,7 @@ async fn with_operation_state(api: &dyn DynApi, mut release: Release) -> Release
     }
     release.pods = None;
     if release.health == Health::Serving {
-        let place = Place {
+        let place = ReleaseRef {
             namespace: release.namespace.clone(),
             full_name: release.full_name.clone(),
         };
@@ -249,8 +253,8 @@ async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<Meta
 }
 
 /// The pods of each release, from the column `READY` with cells such as `2/3`.
-fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, Ready> {
-    let mut counts: BTreeMap<ReleaseKey, Ready> = BTreeMap::new();
+fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, PodCounts> {
+    let mut counts: BTreeMap<ReleaseKey, PodCounts> = BTreeMap::new();
     for table in tables {
         let Some(column) = table
             .column_definitions
@@ -348,15 +352,15 @@ fn job_name(job: &Job) -> &str {
 }
 
 /// The finding that the pod counts of a release show.
-pub(crate) fn pod_finding(pods: Ready) -> Option<Kind> {
+pub(crate) fn pod_finding(pods: PodCounts) -> Option<Kind> {
     match pods {
-        Ready { wanted: 0, .. } => Some(Kind::WorkloadMissing),
-        Ready { ready, wanted } => (ready < wanted).then_some(Kind::PodNotReady),
+        PodCounts { wanted: 0, .. } => Some(Kind::WorkloadMissing),
+        PodCounts { ready, wanted } => (ready < wanted).then_some(Kind::PodNotReady),
     }
 }
 
 /// The health according to the findings that lists of objects show. `pods` is `None` if a list could not be read.
-fn health(pods: Option<Ready>, found: [Option<Kind>; 3]) -> Health {
+fn health(pods: Option<PodCounts>, found: [Option<Kind>; 3]) -> Health {
     let found = found.into_iter().flatten();
     match Health::of(found.map(|kind| (kind, kind.definition().severity))) {
         Health::Serving | Health::Degraded if pods.is_none() => Health::Unknown,
@@ -411,7 +415,7 @@ mod tests {
             counts,
             [(
                 key,
-                Ready {
+                PodCounts {
                     ready: 3,
                     wanted: 4
                 }
@@ -423,7 +427,7 @@ mod tests {
     #[test]
     fn an_operation_chart_has_the_state_of_its_last_plan() {
         let state = |ending, has_failed: bool| {
-            let last = operations::Past {
+            let last = operations::PastPlan {
                 operation: "transfer_topic".to_owned(),
                 phase: "after".to_owned(),
                 ending,
@@ -449,11 +453,11 @@ mod tests {
 
     #[test]
     fn health_is_never_guessed() {
-        let all = Some(Ready {
+        let all = Some(PodCounts {
             ready: 2,
             wanted: 2,
         });
-        let some = Some(Ready {
+        let some = Some(PodCounts {
             ready: 1,
             wanted: 2,
         });

@@ -3,7 +3,7 @@
 use midships_questions_redis as of_redis;
 use midships_questions_rocketmq as of_rocketmq;
 
-use crate::api::{Api, Place, Refusal, Result};
+use crate::api::{Api, Refusal, ReleaseRef, Result};
 pub use crate::families::redis::RedisPods;
 pub use crate::families::rocketmq::RocketmqPods;
 use crate::families::{self, redis, rocketmq};
@@ -23,7 +23,7 @@ pub enum Servers {
 /// # Errors
 /// If the caller may not read the release or its password, or the release has no servers that can
 /// be queried.
-pub async fn of_release(api: &impl Api, place: &Place) -> Result<Servers> {
+pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<Servers> {
     let (family, access) = families::access(api, place).await?;
     if family.name == redis::FAMILY.name {
         redis::connect(&access).map(|(pods, scope)| Servers::Redis(pods, scope))

@@ -7,11 +7,11 @@ use futures::{StreamExt, stream};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, DynApi, Place};
+use crate::api::{Api, DynApi, ReleaseRef};
 use crate::doctor::catalog::Kind;
 use crate::doctor::{Depth, Diagnosis, Finding, diagnose};
 use crate::families;
-use crate::releases::{Health, Ready, Release, Releases, Unknown, pod_finding};
+use crate::releases::{Health, PodCounts, Release, Releases, UnreadablePart, pod_finding};
 
 /// The longest list whose servers are queried by default.
 const SHORT_LIST: usize = 16;
@@ -36,12 +36,16 @@ pub use self::ServerCheck as Check;
 /// What a release's health is based on.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
-pub enum Source {
+#[schemars(rename = "Source")]
+pub enum HealthSource {
     /// Kubernetes objects alone. A ready server may still reject writes.
     Kubernetes,
     /// Kubernetes objects and the servers' responses.
     Servers,
 }
+
+/// The former name of [`HealthSource`].
+pub use self::HealthSource as Source;
 
 /// [`Health`] with the states that it lacks.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -81,9 +85,9 @@ pub struct Summary {
     /// Its health.
     pub health: State,
     /// How many pods are ready; null if the workloads could not be read.
-    pub pods: Option<Ready>,
+    pub pods: Option<PodCounts>,
     /// What the health is based on.
-    pub source: Source,
+    pub source: HealthSource,
     /// What is wrong; null if the release is serving.
     pub cause: Option<String>,
     /// IDs of the findings about pending work, such as `restart-pending`. Empty if the release was not examined.
@@ -98,7 +102,7 @@ pub struct Summaries {
     /// Sorted by namespace and name.
     pub releases: Vec<Summary>,
     /// Resources that could not be read. If there are any, the list may be incomplete.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
 }
 
 impl Summary {
@@ -128,9 +132,9 @@ impl Summary {
             health: State::Started(release.health),
             pods: release.pods,
             source: if diagnosis.is_some_and(|diagnosis| diagnosis.has_queried_servers) {
-                Source::Servers
+                HealthSource::Servers
             } else {
-                Source::Kubernetes
+                HealthSource::Kubernetes
             },
             cause: cause.map(str::to_owned),
             pending: findings
@@ -157,7 +161,7 @@ fn complete(
         let is_checked = check == ServerCheck::Always
             || (check == ServerCheck::IfFast && listed.releases.len() <= SHORT_LIST);
         let summaries = listed.releases.into_iter().map(async |release| {
-            let place = Place {
+            let place = ReleaseRef {
                 namespace: release.namespace.clone(),
                 full_name: release.full_name.clone(),
             };

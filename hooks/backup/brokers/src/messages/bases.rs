@@ -7,13 +7,15 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{RetentionSchedule, microseconds};
-use midships_backup::continuous::{Base, now};
+use midships_backup::continuous::{BaseBackup, now};
 use midships_backup::metadata::{self, Document, Export};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 
-use super::format::{BaseDocument, BaseGroupState, FORMAT, PRODUCT, QueueEndsByTopic, Sample};
+use super::format::{
+    BaseDocument, BaseGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
+};
 use super::session::RecorderSession;
 use super::survey::{BrokerStatus, Brokers};
 use super::topic_table::TopicTable;
@@ -128,7 +130,7 @@ fn create_base(
     let ready = now().max(session.writer.queue.state().head.last_frame);
     let manifest = session.writer.create_base(control, &|draft| {
         let mut contents = metadata::write(draft, export.clone())?;
-        Base::mark(&mut contents, ready, first_segment);
+        BaseBackup::mark(&mut contents, ready, first_segment);
         Ok(contents)
     })?;
     Ok((manifest.id, ready, origin))
@@ -201,7 +203,11 @@ fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
 
 /// Reads the end offset of every queue from the group's master. Queues come from both the topic
 /// table and the consumer offsets, because some system queues have offsets but no topic.
-async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<QueueEndsByTopic> {
+async fn queue_ends(
+    brokers: &Brokers,
+    number: usize,
+    sample: &MasterSample,
+) -> Result<QueueEndsByTopic> {
     let mut ends = QueueEndsByTopic::new();
     for (name, count) in TopicTable::of(&sample.tables)?.queues {
         ends.insert(name, (0..count).map(|queue| (queue, 0)).collect());

@@ -1,7 +1,7 @@
 //! The storage format of a RocketMQ recording.
 //!
 //! A frame whose shard is a broker group's number holds bytes of that group's commit log. If the
-//! shard also has the [`SAMPLE`] bit, the frame holds a chunk of a JSON [`Sample`], and the frame's
+//! shard also has the [`SAMPLE`] bit, the frame holds a chunk of a JSON [`MasterSample`], and the frame's
 //! offset is the number of bytes of that sample that follow.
 
 use std::collections::BTreeMap;
@@ -58,7 +58,7 @@ impl Coverage {
 /// The tables and commit log offsets of a broker group's master, as read in one recorder tick.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Sample {
+pub(super) struct MasterSample {
     /// The first offset of the master's commit log.
     pub start: u64,
     /// The commit log's end offset before the tables were read. The last messages before this
@@ -90,7 +90,7 @@ pub(super) struct Sample {
     pub is_removed: bool,
 }
 
-impl Sample {
+impl MasterSample {
     /// Merges a later sample into this one. The caller must first take `deleted` and `probes` out
     /// of the later sample.
     pub fn update(&mut self, mut later: Self) {
@@ -161,7 +161,7 @@ pub(super) struct BaseGroupState {
     pub start: u64,
     /// The time of the last sample that `sample` includes.
     pub sampled: i64,
-    pub sample: Sample,
+    pub sample: MasterSample,
     /// The next offset of each queue, by topic. This is the only record of a queue whose messages
     /// have all expired.
     pub ends: QueueEndsByTopic,

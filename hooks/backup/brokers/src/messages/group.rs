@@ -13,7 +13,7 @@ use midships_engine::step::Problem;
 use midships_operations_rocketmq::copies::queue_ends::Queue;
 use serde_json::{Map, Value, json};
 
-use super::format::Sample;
+use super::format::MasterSample;
 use super::numbering::QueueRenumbering;
 use super::scan::{GroupScan, damaged};
 use super::survey::{BrokerStatus, hours};
@@ -74,7 +74,7 @@ impl GroupPlan {
         if sample.file_size == 0 {
             // The group has no sample before the restore point, so use its first later sample. Keep
             // only the definitions, because offsets from a later time would skip messages.
-            sample = Sample {
+            sample = MasterSample {
                 start: 0,
                 before: 0,
                 sequence: 0,

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use serde_json::Value;
 
-use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample};
+use super::format::{Coverage, MasterSample, QueueEnds, QueueEndsByTopic};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::{TableVersion, TopicTable};
 
@@ -118,7 +118,7 @@ pub(super) struct TopicHistory {
 
 impl TopicHistory {
     /// Assigns the next sequence number to `sample`, and moves its evidence into the history.
-    pub fn review(&mut self, sample: &mut Sample) -> Result<()> {
+    pub fn review(&mut self, sample: &mut MasterSample) -> Result<()> {
         self.count += 1;
         sample.sequence = self.count;
         if self.count == 1 {
@@ -150,7 +150,7 @@ impl TopicHistory {
 
     /// Like [`Self::review`], for a base. A base repeats the last sample with all its tables, and
     /// adds the end offsets of all queues.
-    pub fn review_base(&mut self, sample: &mut Sample, ends: QueueEndsByTopic) -> Result<()> {
+    pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
         // The base repeats the last sample, so no topic was deleted in between.
         (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
         self.review(sample)?;
@@ -189,7 +189,7 @@ impl TopicHistory {
         }
     }
 
-    fn change(&self, version: Option<TableVersion>, sample: &Sample) -> TopicTableChange {
+    fn change(&self, version: Option<TableVersion>, sample: &MasterSample) -> TopicTableChange {
         TopicTableChange {
             sequence: self.count,
             after: self.last_before,
@@ -200,7 +200,7 @@ impl TopicHistory {
         }
     }
 
-    fn note_changes(&mut self, table: &TopicTable, sample: &Sample) {
+    fn note_changes(&mut self, table: &TopicTable, sample: &MasterSample) {
         let (Some(version), earlier) = (table.version, self.table.as_ref()) else {
             return;
         };
@@ -226,7 +226,7 @@ impl TopicHistory {
         }
     }
 
-    fn note_removals(&mut self, table: &TopicTable, sample: &Sample) -> Result<()> {
+    fn note_removals(&mut self, table: &TopicTable, sample: &MasterSample) -> Result<()> {
         let Some(earlier) = &self.table else {
             return Ok(());
         };

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use midships_backup::codec::Identities;
-use midships_backup::continuous::{Archive, Base, Chain, Frame, Timeline, shown};
+use midships_backup::continuous::{Archive, BaseBackup, Chain, Frame, Timeline, shown};
 use midships_backup::metadata;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
@@ -12,7 +12,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
-use super::format::{BaseDocument, FORMAT, PRODUCT, SAMPLE, SKEW, Sample};
+use super::format::{BaseDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
 use super::group::GroupPlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::scan::{GroupScan, damaged};
@@ -53,7 +53,7 @@ pub struct Plan<'a> {
     /// The plan of each broker group, indexed by group number.
     pub groups: Vec<GroupPlan>,
     chain: &'a Chain,
-    base: &'a Base,
+    base: &'a BaseBackup,
     identities: &'a Identities,
     /// The time of the last frame that the restore has to read.
     horizon: i64,
@@ -150,7 +150,11 @@ impl Recording {
         })
     }
 
-    fn origin(&self, control: &Control, point: Point) -> Result<(&Chain, &Base, BaseDocument)> {
+    fn origin(
+        &self,
+        control: &Control,
+        point: Point,
+    ) -> Result<(&Chain, &BaseBackup, BaseDocument)> {
         let (chain, base) = self.timeline.origin(&self.release, point.time)?;
         let source = Source::backup(
             &chain.base_store(),
@@ -278,7 +282,7 @@ impl FrameDispatcher {
         let Some(scan) = self.scans.get_mut(&group) else {
             return Ok(());
         };
-        let sample: Sample = serde_json::from_slice(&pieces).map_err(damaged)?;
+        let sample: MasterSample = serde_json::from_slice(&pieces).map_err(damaged)?;
         let is_before_cut = is_end || frame.time <= time;
         match sample.is_removed {
             true if frame.time <= scan.origin.since => {}

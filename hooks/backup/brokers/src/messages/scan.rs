@@ -9,7 +9,7 @@ use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
-use super::format::{BaseGroupState, Sample};
+use super::format::{BaseGroupState, MasterSample};
 use super::history::TopicHistory;
 use super::pops::OpenPopCheckpoints;
 use super::runs::TopicRuns;
@@ -67,13 +67,13 @@ pub(super) struct GroupScan {
     pub messages_before: BTreeMap<u64, u64>,
     /// The first sample of a group that has none in the base, even if it was taken after the
     /// restore point.
-    pub first_sample: Option<Sample>,
+    pub first_sample: Option<MasterSample>,
     pub is_cut: bool,
     /// The commit log's end offset in the base's sample.
     pub base_end: u64,
     has_reviewed_base: bool,
     log: Option<Splitter>,
-    waiting: VecDeque<Sample>,
+    waiting: VecDeque<MasterSample>,
 }
 
 impl GroupScan {
@@ -165,7 +165,12 @@ impl GroupScan {
 
     /// Adds a sample. A sample from after the restore point is not applied: it only supplies
     /// evidence about the topic changes just before that point.
-    pub fn add_sample(&mut self, time: i64, mut sample: Sample, is_before_cut: bool) -> Result<()> {
+    pub fn add_sample(
+        &mut self,
+        time: i64,
+        mut sample: MasterSample,
+        is_before_cut: bool,
+    ) -> Result<()> {
         if time <= self.origin.since {
             return Ok(());
         }

@@ -13,7 +13,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::anchor::MessageAnchor;
-use super::format::{Coverage, QueueEndsByTopic, SKEW, Sample};
+use super::format::{Coverage, MasterSample, QueueEndsByTopic, SKEW};
 use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
 use super::tap::{CommitLogTap, ReplicationSource};
@@ -33,7 +33,7 @@ const SCATTERED_BYTES: u64 = 32 << 10;
 pub(super) struct GroupState {
     pub tap: CommitLogTap,
     /// The time of the last recorded sample, and all recorded samples merged into one.
-    pub sample: Mutex<Option<(i64, Sample)>>,
+    pub sample: Mutex<Option<(i64, MasterSample)>>,
     /// The last recorded message of each earlier tick, until a master confirms that it has the
     /// message.
     unverified: Mutex<Vec<MessageAnchor>>,
@@ -151,9 +151,9 @@ impl RecorderSession<'_> {
             match (state.head.logs()[number].is_removed, number < count) {
                 (true, true) => restart_log_copy(state, number),
                 (false, false) => {
-                    Sample {
+                    MasterSample {
                         is_removed: true,
-                        ..Sample::default()
+                        ..MasterSample::default()
                     }
                     .push(state, number);
                     let time = state.head.last_frame;
@@ -405,14 +405,14 @@ impl RecorderSession<'_> {
             Some(it) if it.address != master.address => SampleInterval::Failover,
             _ => SampleInterval::Ordinary,
         };
-        let mut sample = Sample {
+        let mut sample = MasterSample {
             start: master.log.start,
             before: master.log.end.saturating_sub(master.log.unindexed),
             file_size: master.file_size(),
             version: master.version,
             names: ["brokerClusterName", "brokerName"].map(|key| master.setting(key).to_owned()),
             tables: changes,
-            ..Sample::default()
+            ..MasterSample::default()
         };
         let read =
             async |ends: &mut QueueEndsByTopic| brokers.read_ends(&master.address, ends).await;
@@ -440,7 +440,7 @@ impl RecorderSession<'_> {
             boot: log.boot,
             was_down: false,
         });
-        *locked(&group.sample) = Some((time, Sample { tables, ..sample }));
+        *locked(&group.sample) = Some((time, MasterSample { tables, ..sample }));
         Ok(true)
     }
 

@@ -10,7 +10,7 @@ use midships_backup::continuous::Frame;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::{Value, json};
 
-use super::format::{BaseDocument, BaseGroupState, SAMPLE, Sample};
+use super::format::{BaseDocument, BaseGroupState, MasterSample, SAMPLE};
 use super::group::GroupPlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::plan::{FrameDispatcher, Point};
@@ -97,19 +97,19 @@ impl Broker {
         );
     }
 
-    fn sample(&mut self) -> Sample {
+    fn sample(&mut self) -> MasterSample {
         self.tables.0.insert(
             TOPICS.to_owned(),
             json!({"topicConfigTable": self.topics}).to_string(),
         );
-        Sample {
+        MasterSample {
             before: self.log.len() as u64,
             end: self.log.len() as u64,
             file_size: FILE_SIZE,
             names: ["old".to_owned(), "old-0".to_owned()],
             tables: self.tables.clone(),
             deleted: std::mem::take(&mut self.deleted),
-            ..Sample::default()
+            ..MasterSample::default()
         }
     }
 
@@ -119,7 +119,13 @@ impl Broker {
         self.record_sample(&sample, group, second, frames);
     }
 
-    fn record_sample(&mut self, sample: &Sample, group: u32, second: i64, frames: &mut Frames) {
+    fn record_sample(
+        &mut self,
+        sample: &MasterSample,
+        group: u32,
+        second: i64,
+        frames: &mut Frames,
+    ) {
         let mut push = |shard, offset, bytes: &[u8]| {
             let time = frames
                 .last()
@@ -210,9 +216,9 @@ fn history(seed: u64) -> (Frames, Vec<Vec<Queues>>) {
             0 => brokers.push(Broker::default()),
             1 if brokers.len() > 1 => {
                 brokers.pop();
-                let sample = serde_json::to_vec(&Sample {
+                let sample = serde_json::to_vec(&MasterSample {
                     is_removed: true,
-                    ..Sample::default()
+                    ..MasterSample::default()
                 })
                 .unwrap();
                 frames.push((

@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 use serde_json::{Map, Value, json};
 
-use super::format::{Sample, has_messages};
+use super::format::{MasterSample, has_messages};
 use super::history::{TopicDeletion, TopicEvidence};
 use super::runs::TopicRuns;
 use super::scan::GroupScan;
@@ -26,7 +26,7 @@ pub(super) struct RestoredTopics {
 }
 
 impl RestoredTopics {
-    pub fn of(scan: &GroupScan, sample: &Sample) -> Result<Self> {
+    pub fn of(scan: &GroupScan, sample: &MasterSample) -> Result<Self> {
         let (history, untraced) = (&scan.history, TopicEvidence::default());
         let seen = history
             .traces
@@ -138,7 +138,7 @@ impl RestoredTopics {
         &mut self,
         name: &str,
         (topic, trace): (&TopicRuns, &TopicEvidence),
-        sample: &Sample,
+        sample: &MasterSample,
     ) {
         let deletion = self.deletions.entry(name.to_owned()).or_default();
         let positions = topic.runs().map(|run| run.first.position);

@@ -9,7 +9,7 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
-use super::format::{Coverage, QueueEnds, QueueEndsByTopic, Sample, has_messages};
+use super::format::{Coverage, MasterSample, QueueEnds, QueueEndsByTopic, has_messages};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
@@ -176,7 +176,7 @@ impl DeletionWatcher {
         interval: SampleInterval,
         read: impl AsyncFn(&mut QueueEndsByTopic) -> Result<()>,
         tables: &Tables,
-        sample: &mut Sample,
+        sample: &mut MasterSample,
     ) -> Result<ProbeResults> {
         let earlier = locked(watch).table.clone();
         let (table, is_changed) = match &earlier {

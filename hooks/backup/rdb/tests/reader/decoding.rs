@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use midships_rdb::{Element, Error, Format, Item, Reader, Shape};
+use midships_rdb::{DecodableType, Element, Error, Format, Item, Reader};
 
 use crate::{SERVERS, read, recording};
 
@@ -13,7 +13,7 @@ const END: &[u8] = b"\xff\0\0\0\0\0\0\0\0";
 pub fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
     let (mut reader, mut found) = (Reader::new(source)?, BTreeMap::new());
     while let Some(item) = reader.next_item()? {
-        if !matches!(item, Item::Key(key) if Shape::of(key.kind).is_some()) {
+        if !matches!(item, Item::Key(key) if DecodableType::of(key.kind).is_some()) {
             continue;
         }
         let mut text = String::new();

@@ -2,7 +2,7 @@
 
 use midships_backup::Result;
 use midships_backup::codec::{Identities, damaged};
-use midships_backup::continuous::{Base, Chain};
+use midships_backup::continuous::{BaseBackup, Chain};
 use midships_engine::task::Control;
 
 use super::parser::{Command, Parser};
@@ -27,7 +27,7 @@ pub(super) trait CommandVisitor {
 pub(super) fn read(
     control: &Control,
     identities: &Identities,
-    (chain, base): (&Chain, &Base),
+    (chain, base): (&Chain, &BaseBackup),
     until: i64,
     visitor: &mut dyn CommandVisitor,
 ) -> Result<()> {

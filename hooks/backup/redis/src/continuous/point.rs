@@ -52,7 +52,7 @@ impl fmt::Display for Point {
 /// The recovery target that a user requests.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Moment {
+pub enum RecoveryTarget {
     /// The end of the newest window. Refused if the release had far more data earlier.
     Latest,
     /// The end of the chain with this ID.
@@ -64,3 +64,6 @@ pub enum Moment {
     /// Just before the last deletion or flush of a key that matches one of these patterns.
     BeforeDeletion(Vec<String>),
 }
+
+/// The former name of [`RecoveryTarget`].
+pub use self::RecoveryTarget as Moment;

@@ -63,14 +63,17 @@ pub struct ReplayOptions<'a> {
 pub use self::ReplayOptions as Choices;
 
 /// The rebuilt data of a point, as a temporary backup. Dropping it deletes the files.
-pub struct Replayed {
+pub struct ReplayedBackup {
     /// The backup to restore from.
     pub source: Source,
     failures: FailedCommands,
     _directory: TempDir,
 }
 
-impl Replayed {
+/// The former name of [`ReplayedBackup`].
+pub use self::ReplayedBackup as Replayed;
+
+impl ReplayedBackup {
     /// Describes the commands that were skipped, and their keys. `None` if the data is exact.
     #[must_use]
     pub fn skipped(&self) -> Option<String> {
@@ -116,7 +119,7 @@ impl Recording {
         control: &Control,
         point: Point,
         workshop: ReplayEnvironment,
-    ) -> Result<Replayed> {
+    ) -> Result<ReplayedBackup> {
         self.replay_with(control, point, workshop, ReplayOptions::default())
     }
 
@@ -130,7 +133,7 @@ impl Recording {
         point: Point,
         workshop: ReplayEnvironment,
         choices: ReplayOptions,
-    ) -> Result<Replayed> {
+    ) -> Result<ReplayedBackup> {
         let (chain, base) = self.origin(point)?;
         let source = Source::backup(
             &chain.base_store(),
@@ -179,7 +182,7 @@ impl Recording {
                 }),
             }
         })?;
-        Ok(Replayed {
+        Ok(ReplayedBackup {
             source: Source::backup(&destination.store, &manifest.id, Identities::default())?,
             failures: failures.into_inner(),
             _directory: directory,

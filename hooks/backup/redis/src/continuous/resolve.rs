@@ -1,31 +1,31 @@
 //! Resolves a requested recovery target to a position in a chain.
 
 use midships_backup::Result;
-use midships_backup::continuous::{Base, Chain, shown};
+use midships_backup::continuous::{BaseBackup, Chain, shown};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::Recording;
 use super::history::{Effect, Search};
-use super::point::{Moment, Point};
+use super::point::{Point, RecoveryTarget};
 
 impl Recording {
     /// Finds the log position that corresponds to `moment`.
     ///
     /// # Errors
     /// When that moment cannot be restored. The message names the nearest times that can.
-    pub fn resolve(&self, control: &Control, moment: &Moment) -> Result<Point> {
+    pub fn resolve(&self, control: &Control, moment: &RecoveryTarget) -> Result<Point> {
         let Self {
             timeline, release, ..
         } = self;
         let point = match moment {
-            Moment::Latest => Point::after(timeline.end_of_latest(control, release)?),
-            Moment::EndOf(id) => Point::after(timeline.end_of(release, id)?),
-            Moment::At(time) => {
+            RecoveryTarget::Latest => Point::after(timeline.end_of_latest(control, release)?),
+            RecoveryTarget::EndOf(id) => Point::after(timeline.end_of(release, id)?),
+            RecoveryTarget::At(time) => {
                 Point::after(timeline.within_window(release, time.as_microsecond())?)
             }
-            Moment::Before(point) => *point,
-            Moment::BeforeDeletion(keys) => {
+            RecoveryTarget::Before(point) => *point,
+            RecoveryTarget::BeforeDeletion(keys) => {
                 let mut search = Search::new(keys, 1);
                 search.ignores = Some(Effect::Written);
                 let event = self.history(control, &search)?.pop().ok_or_else(|| {
@@ -46,7 +46,7 @@ impl Recording {
     }
 
     /// The chain and the newest base from which a point can be reached.
-    pub(super) fn origin(&self, point: Point) -> Result<(&Chain, &Base)> {
+    pub(super) fn origin(&self, point: Point) -> Result<(&Chain, &BaseBackup)> {
         self.timeline.origin(&self.release, point.time)
     }
 }

@@ -14,7 +14,7 @@ use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Shape, Value};
+use midships_rdb::{DecodableType, Format, Item, Key, MAX_STRING, Payload, Reader, Value};
 
 use super::aof;
 use super::dry_run::{DryRun, conversion_format};
@@ -398,7 +398,7 @@ impl Inspector<'_> {
             let large = LargeValue {
                 bytes: value.bytes,
                 master,
-                shape: Shape::of(key.kind),
+                shape: DecodableType::of(key.kind),
                 skeleton: None,
                 is_checked,
             };

@@ -8,7 +8,7 @@ use midships_backup::manifest::Object;
 use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Element, Error, Item, Payload, Reader, Shape, Skeleton};
+use midships_rdb::{DecodableType, Element, Error, Item, Payload, Reader, StreamSkeleton};
 
 use super::dry_run::DryRun;
 use super::target::Target;
@@ -28,8 +28,8 @@ pub(super) struct LargeValue {
     pub bytes: u64,
     pub master: usize,
     /// The data type of a value that is written in pieces; `None` if it goes into one `RESTORE`.
-    pub shape: Option<Shape>,
-    pub skeleton: Option<Skeleton>,
+    pub shape: Option<DecodableType>,
+    pub skeleton: Option<StreamSkeleton>,
     /// Whether the value is known to be writable without a trial decoding.
     pub is_checked: bool,
 }
@@ -143,7 +143,7 @@ impl LargeValueChecker<'_> {
             };
             return Err(unconvertible(object, reader.name(), target, &error));
         }
-        let limit = if large.shape == Some(Shape::String) {
+        let limit = if large.shape == Some(DecodableType::String) {
             target.max_string
         } else {
             target.max_payload

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_client_redis::{SLOTS, slot_of};
-use midships_rdb::{Element, Key, Reader, Shape, Skeleton};
+use midships_rdb::{DecodableType, Element, Key, Reader, StreamSkeleton};
 
 use super::dry_run::frame;
 use super::inspection::InspectedFile;
@@ -45,7 +45,7 @@ pub(super) fn temporary_name(checksum: u64, slot: u16) -> Vec<u8> {
 pub(super) struct PiecewiseWriter<'p, 'a> {
     pipeline: &'p mut Pipeline<'a>,
     file: &'p InspectedFile,
-    shape: Shape,
+    shape: DecodableType,
     temporary: Vec<u8>,
     /// The encoded words of the next command. `count` also includes the words of the current record that have yet to be decoded.
     words: Vec<u8>,
@@ -63,7 +63,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
     pub fn new(
         pipeline: &'p mut Pipeline<'a>,
         file: &'p InspectedFile,
-        shape: Shape,
+        shape: DecodableType,
         slot: u16,
     ) -> Self {
         Self {
@@ -87,7 +87,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
         target: &Target,
         reader: &mut Reader,
         key: &Key,
-        skeleton: Option<&Skeleton>,
+        skeleton: Option<&StreamSkeleton>,
     ) -> Result<()> {
         let object = &self.file.object;
         self.pipeline.delete(&self.temporary)?;
@@ -101,7 +101,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
                 .move_key("RENAMENX", reader.name(), &self.temporary)?;
             self.pipeline.delete(&self.temporary)?;
         }
-        if let Some(Skeleton { kind, value, .. }) = skeleton {
+        if let Some(StreamSkeleton { kind, value, .. }) = skeleton {
             let payload =
                 frame(target.format, *kind, value).map_err(|error| damaged(&object.file, error))?;
             self.command("RESTORE", &[b"0", &payload])?;
@@ -109,7 +109,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
         let decoded = reader.decode(target.format, &mut |element| self.element(element));
         let sent = decoded.and_then(|()| Ok(self.end_command()?));
         sent.map_err(|error| self.pipeline.cause(unreadable(object, &error)))?;
-        if let Some(Skeleton { counters, .. }) = skeleton {
+        if let Some(StreamSkeleton { counters, .. }) = skeleton {
             self.command(
                 "XSETID",
                 &counters.iter().map(String::as_bytes).collect::<Vec<_>>(),
@@ -144,9 +144,9 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
     /// Sends lookups to complete the server's incremental rehashing, which frees the old buckets of a hash table that has grown.
     fn finish_rehashing(&mut self) -> Result<()> {
         let lookup = match self.shape {
-            Shape::Set => "SISMEMBER",
-            Shape::SortedSet => "ZSCORE",
-            Shape::Hash => "HEXISTS",
+            DecodableType::Set => "SISMEMBER",
+            DecodableType::SortedSet => "ZSCORE",
+            DecodableType::Hash => "HEXISTS",
             _ => return Ok(()),
         };
         let buckets = self.records.next_power_of_two() - self.records;
@@ -154,7 +154,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
     }
 
     fn element(&mut self, element: Element) -> io::Result<()> {
-        let is_string = self.shape == Shape::String;
+        let is_string = self.shape == DecodableType::String;
         match element {
             Element::Record(words) => {
                 if self.is_open || self.words.len() > MAX_BYTES || self.count >= MAX_WORDS {
@@ -163,7 +163,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
                 self.count += words;
                 self.records += 1;
                 // `XADD` adds only one entry, so each stream entry needs its own command.
-                if self.shape == Shape::Stream {
+                if self.shape == DecodableType::Stream {
                     self.send_words()?;
                 }
             }

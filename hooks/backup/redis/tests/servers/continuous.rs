@@ -10,7 +10,7 @@ mod replay;
 mod standby;
 
 use midships_backup_redis::continuous::history::{Effect, Search};
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
 
 use self::recorder::Recorder;
@@ -63,7 +63,9 @@ fn a_flushed_cluster_is_restored_into_one_server() {
             (Effect::Flushed, 3)
         ]
     );
-    let restored = recorder.restored(&Moment::Before(events[2].point)).unwrap();
+    let restored = recorder
+        .restored(&RecoveryTarget::Before(events[2].point))
+        .unwrap();
     assert_eq!(restored.run("DBSIZE"), "50");
     assert_eq!(restored.run("EXISTS key:7 after"), "0");
     assert_eq!(
@@ -96,7 +98,7 @@ fn a_deleted_key_comes_back_alone() {
     recorder.settle();
     let keys = patterns("cart");
     let replayed = recorder
-        .replay(&Moment::BeforeDeletion(keys.clone()))
+        .replay(&RecoveryTarget::BeforeDeletion(keys.clone()))
         .unwrap();
     restore_with(&replayed.source, &server, Never, |options| {
         options.keys = &keys;

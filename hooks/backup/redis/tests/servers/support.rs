@@ -12,7 +12,7 @@ use midships_backup::draft::Destination;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::connection::Connection;
-use midships_backup_redis::restore::{Options, Overwrite, Restore, Restored};
+use midships_backup_redis::restore::{Options, Overwrite, Restore, RestoreCounts};
 use midships_backup_redis::{Servers, backup};
 use midships_client_redis::{Client, Information};
 use midships_engine::task::{Control, Task};
@@ -265,7 +265,7 @@ pub fn plain(path: &Path) -> Source {
     .unwrap()
 }
 
-pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result<Restored> {
+pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result<RestoreCounts> {
     restore_with(source, target, overwrite, |_| ())
 }
 
@@ -274,7 +274,7 @@ pub fn restore_with<'a>(
     target: &Server,
     overwrite: Overwrite,
     choose: impl Fn(&mut Options<'a>) + Sync,
-) -> Result<Restored> {
+) -> Result<RestoreCounts> {
     in_task(|control| {
         let mut options = Options::default();
         choose(&mut options);

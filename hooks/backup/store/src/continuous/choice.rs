@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::{Base, Chain, Head, Timeline, now, shown};
+use super::{BaseBackup, Chain, Head, Timeline, now, shown};
 use crate::Result;
 use crate::store::Store;
 use crate::waiting::poll;
@@ -117,7 +117,7 @@ impl Timeline {
 
     /// Finds the chain and the newest base from which `time` can be restored. A base is usable only
     /// once the log has been confirmed past it.
-    pub fn origin(&self, release: &Store, time: i64) -> Result<(&Chain, &Base)> {
+    pub fn origin(&self, release: &Store, time: i64) -> Result<(&Chain, &BaseBackup)> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
         let mut origins = chains
             .filter(|chain| time <= chain.head.until)

@@ -3,7 +3,7 @@
 //! Each broker group and each shard is also compared separately, because the loss of one hardly
 //! shows in the total.
 
-use super::{Base, Chain};
+use super::{BaseBackup, Chain};
 use crate::latest::has_collapsed;
 
 /// Smaller shards are not compared, because they can lose half of their keys in normal use.
@@ -45,7 +45,7 @@ impl Chain {
         let (head, count) = (&self.head, self.head.cursors.len() as u64);
         let base = self.bases.iter().rfind(|base| base.ready <= head.through);
         let shard = |index: usize| {
-            let in_base = |base: &Base| base.manifest.contents.objects.get(index)?.items;
+            let in_base = |base: &BaseBackup| base.manifest.contents.objects.get(index)?.items;
             let recorded = head.shards.get(index);
             let (keys, counted) = if let Some(recorded) = recorded {
                 (recorded.keys, recorded.keys)
@@ -82,7 +82,8 @@ impl Chain {
     /// Whether the group was added or removed during this chain. A base's item count is its number
     /// of groups.
     fn has_scaled(&self, group: usize) -> bool {
-        let lacks_it = |base: &Base| base.manifest.items().is_some_and(|it| it <= group as u64);
+        let lacks_it =
+            |base: &BaseBackup| base.manifest.items().is_some_and(|it| it <= group as u64);
         self.ends_without(group)
             || (group < self.head.logs.len() && self.bases.iter().any(lacks_it))
     }

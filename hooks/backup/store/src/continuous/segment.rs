@@ -15,7 +15,7 @@ use midships_engine::task::Control;
 use ring::digest::{Context, SHA256};
 
 use super::numbered::file;
-use super::{Base, Chain};
+use super::{BaseBackup, Chain};
 use crate::Result;
 use crate::codec::{Encoding, Identities};
 use crate::upload::Upload;
@@ -165,7 +165,7 @@ impl Chain {
         &self,
         control: &Control,
         identities: &Identities,
-        base: &Base,
+        base: &BaseBackup,
         until: i64,
         visit: &mut dyn FnMut(Frame) -> Result<()>,
     ) -> Result<()> {

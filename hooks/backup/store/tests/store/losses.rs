@@ -1,6 +1,6 @@
 //! `latest` and the retention after one broker group or shard has lost its data. The heads have the keys of version 0.5.0, except `shards`.
 
-use midships_backup::continuous::{Archive, Base, Head};
+use midships_backup::continuous::{Archive, BaseBackup, Head};
 use midships_backup::draft::Destination;
 use midships_backup::metadata::{self, Document, Export};
 use serde_json::{Value, json};
@@ -54,7 +54,7 @@ impl Release {
         in_task(|control| {
             bases.create(control, &|draft| {
                 let mut contents = metadata::write(draft, export.clone())?;
-                Base::mark(&mut contents, 10 * number, 0);
+                BaseBackup::mark(&mut contents, 10 * number, 0);
                 Ok(contents)
             })
         })

@@ -9,7 +9,7 @@ use midships_backup::codec::{Encoding, Identities};
 use midships_backup::continuous::recorder::{
     FullCopyBackoff, Host, Reporter, Settings, Status, Writer,
 };
-use midships_backup::continuous::{Archive, Base, Chain, Cursor, Head, now};
+use midships_backup::continuous::{Archive, BaseBackup, Chain, Cursor, Head, now};
 use midships_backup::draft::Destination;
 use midships_backup::store::Store;
 use midships_engine::task::Control;
@@ -99,7 +99,7 @@ fn chains(store: &Store) -> Vec<Chain> {
 fn add_base(control: &Control, writer: &Writer, ready: i64) {
     let created = writer.create_base(control, &|draft| {
         let mut contents = write(draft, b"x")?;
-        Base::mark(&mut contents, ready, 0);
+        BaseBackup::mark(&mut contents, ready, 0);
         Ok(contents)
     });
     created.unwrap();

@@ -10,7 +10,7 @@ use crate::error::Result;
 
 /// The state of a Job's newest pod.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Run {
+pub enum JobPodState {
     /// Its container has not started, for this reason.
     Pending(String),
     /// Its container runs or has ended.
@@ -23,6 +23,9 @@ pub enum Run {
     /// The Job ended without an exit code from its container.
     Lost,
 }
+
+/// The former name of [`JobPodState`].
+pub use self::JobPodState as Run;
 
 impl Client {
     /// Starts a Job without retries, with edited container arguments. If `counts`, its success updates the CronJob's
@@ -138,7 +141,7 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    pub async fn job_run(&self, job: &str) -> Result<Run> {
+    pub async fn job_run(&self, job: &str) -> Result<JobPodState> {
         let is_unfinished = self.job_unfinished(job).await?;
         let pod = newest(self.pods_of_job(job, "").await?).unwrap_or_default();
         let (name, status) = (
@@ -159,7 +162,7 @@ impl Client {
                 ..LogParams::default()
             };
             let log = self.resources::<Pod>().log(&name, &options).await?;
-            return Ok(Run::Started {
+            return Ok(JobPodState::Started {
                 log,
                 exit_code: state.terminated.map(|end| end.exit_code),
             });
@@ -171,9 +174,9 @@ impl Client {
         let reason = reason
             .unwrap_or_else(|| format!("no pod has started; see `kubectl describe job {job}`"));
         Ok(if is_unfinished {
-            Run::Pending(reason)
+            JobPodState::Pending(reason)
         } else {
-            Run::Lost
+            JobPodState::Lost
         })
     }
 

@@ -14,7 +14,7 @@ use midships_backup::store::Store;
 use midships_backup_brokers::messages::{
     BrokerDiscovery, Brokers, GroupPlan, MessageCounts, Plan, Point, Recording, Tables,
 };
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -83,7 +83,7 @@ fn write(
 pub fn download(
     control: &Control,
     (store, identities): (Store, Identities),
-    moment: &Moment,
+    moment: &RecoveryTarget,
     directory: &Path,
 ) -> Result<String, Problem> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();

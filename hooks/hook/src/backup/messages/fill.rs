@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use indicatif::HumanBytes;
 use midships_backup_brokers::messages::{GroupPlan, MessageCounts, Plan, Point, Recording, Tables};
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -28,10 +28,10 @@ pub fn runtime() -> Result<Runtime, Problem> {
 }
 
 /// The latest time that a moment can mean, in Unix microseconds.
-pub fn latest_time(moment: &Moment) -> i64 {
+pub fn latest_time(moment: &RecoveryTarget) -> i64 {
     match moment {
-        Moment::At(time) => time.as_microsecond(),
-        Moment::Latest => i64::MAX,
+        RecoveryTarget::At(time) => time.as_microsecond(),
+        RecoveryTarget::Latest => i64::MAX,
         _ => i64::MIN,
     }
 }
@@ -39,12 +39,12 @@ pub fn latest_time(moment: &Moment) -> i64 {
 pub fn resolve(
     control: &Control,
     recording: &Recording,
-    moment: &Moment,
+    moment: &RecoveryTarget,
 ) -> Result<Point, Problem> {
     match moment {
-        Moment::Latest => recording.latest(control),
-        Moment::EndOf(id) => recording.end_of(control, Some(id)),
-        Moment::At(time) => recording.at(time.as_microsecond()),
+        RecoveryTarget::Latest => recording.latest(control),
+        RecoveryTarget::EndOf(id) => recording.end_of(control, Some(id)),
+        RecoveryTarget::At(time) => recording.at(time.as_microsecond()),
         _ => Err(Problem::new(
             "the moment",
             "only Redis has events",

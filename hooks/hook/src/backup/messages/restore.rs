@@ -11,7 +11,7 @@ use futures::future::join_all;
 use midships_backup::metadata::{Document, Metadata};
 use midships_backup_brokers::messages::{BrokerStatus, Brokers, GroupPlan, Plan, Point, Recording};
 use midships_backup_brokers::rocketmq::Rocketmq;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_client_kubernetes::{Answer, Client, Query};
 use midships_client_rocketmq::Request;
 use midships_engine::step::Problem;
@@ -88,7 +88,7 @@ struct RestoreJob<'a> {
 pub fn run(
     arguments: &RestoreArguments,
     settings: &ReleaseSettings,
-    moment: &Moment,
+    moment: &RecoveryTarget,
 ) -> Result<(), Failure> {
     if !arguments.keys.is_empty() || !matches!(arguments.overwrite, Overwrite::Never) {
         return Err(Problem::new(
@@ -203,7 +203,7 @@ fn require_fit(plan: &[GroupPlan], groups: &[Vec<BrokerStatus>]) -> Result<(), P
 }
 
 impl RestoreJob<'_> {
-    fn run(&self, request: &str, moment: &Moment) -> Result<String, Problem> {
+    fn run(&self, request: &str, moment: &RecoveryTarget) -> Result<String, Problem> {
         let (saved, earlier) = match self.control.checkpoint::<Checkpoint>() {
             Some(it) if it.finished_by.is_some() && it.finished_by != job_name() => {
                 (None, it.point)
@@ -238,7 +238,7 @@ impl RestoreJob<'_> {
         });
         if state.staged.is_none() {
             (state.point, state.resolved_by) = (Some(point), job_name());
-        } else if state.resolved_by != job_name() && matches!(moment, Moment::Latest) {
+        } else if state.resolved_by != job_name() && matches!(moment, RecoveryTarget::Latest) {
             self.control.log(&format!(
                 "WARNING: finishing the interrupted restore to {}; for a later time, {NEW_RELEASE}",
                 point.time()

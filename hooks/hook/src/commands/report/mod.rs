@@ -11,7 +11,7 @@ use clap::Args;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::version::Info;
 use midships_questions_releases::logs::secrets;
-use midships_questions_releases::{Api, Place, Refusal};
+use midships_questions_releases::{Api, Refusal, ReleaseRef};
 use serde_json::json;
 
 use self::archive::Archive;
@@ -66,7 +66,7 @@ pub fn report(arguments: &ReportArguments) -> Exit {
 }
 
 /// Writes all parts to the archive, and returns the number of missing ones.
-async fn write(file: File, name: String, api: &UserApi, place: &Place) -> io::Result<usize> {
+async fn write(file: File, name: String, api: &UserApi, place: &ReleaseRef) -> io::Result<usize> {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     let mut archive = Archive::new(file, name, redactor);
     for unknown in unknown {

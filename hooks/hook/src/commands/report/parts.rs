@@ -16,7 +16,7 @@ use midships_questions_releases::doctor::examine;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::releases::full_names;
-use midships_questions_releases::{Place, Refusal};
+use midships_questions_releases::{Refusal, ReleaseRef};
 use serde_json::Value;
 
 use super::archive::Archive;
@@ -42,7 +42,11 @@ const KINDS: [(&str, &str); 11] = [
 ];
 
 /// Adds every part. Only a failure to write the archive is an error.
-pub(super) async fn add_all(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+pub(super) async fn add_all(
+    archive: &mut Archive,
+    api: &UserApi,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     findings(archive, api, place).await?;
     objects(archive, api, place).await?;
     events(archive, api, place).await?;
@@ -51,7 +55,7 @@ pub(super) async fn add_all(archive: &mut Archive, api: &UserApi, place: &Place)
     saved_logs(archive, api, place).await
 }
 
-async fn findings(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn findings(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
     let Some(diagnosis) = archive.known("findings", Box::pin(examine(api, place)).await) else {
         return Ok(());
     };
@@ -61,7 +65,7 @@ async fn findings(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Re
 
 async fn items(
     api: &UserApi,
-    place: &Place,
+    place: &ReleaseRef,
     (group, kind): (&str, &str),
     labels: &str,
 ) -> Result<Vec<Value>, Refusal> {
@@ -71,7 +75,7 @@ async fn items(
         .await
 }
 
-async fn objects(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn objects(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
     let labels = format!("{CLUSTER}={}", place.full_name);
     let lists = join_all(KINDS.map(|kind| items(api, place, kind, &labels))).await;
     for ((_, kind), list) in KINDS.into_iter().zip(lists) {
@@ -109,7 +113,7 @@ fn configuration(archive: &mut Archive, map: &Value) -> io::Result<()> {
     Ok(())
 }
 
-async fn events(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn events(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
     let (events, releases) = futures::join!(
         items(api, place, ("/api/v1", "events"), ""),
         full_names(api, &place.namespace)
@@ -144,7 +148,7 @@ fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
             .any(|other| other.len() > full_name.len() && is_named_after(other))
 }
 
-async fn journals(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn journals(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
     for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL, COPIES_JOURNAL] {
         let name = format!("journal.{section}txt");
         let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
@@ -160,7 +164,11 @@ async fn journals(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Re
     Ok(())
 }
 
-async fn container_logs(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn container_logs(
+    archive: &mut Archive,
+    api: &UserApi,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     let pods = archive.known("logs", pods_of(api, place).await);
     let logs = pods.iter().flatten().flat_map(ContainerLog::of);
     let mut texts = stream::iter(logs)
@@ -179,7 +187,7 @@ async fn container_logs(archive: &mut Archive, api: &UserApi, place: &Place) -> 
     Ok(())
 }
 
-async fn saved_logs(archive: &mut Archive, api: &UserApi, place: &Place) -> io::Result<()> {
+async fn saved_logs(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
     let Some(saved) = archive.known("saved-logs", SavedLogs::read(api, place).await) else {
         return Ok(());
     };

@@ -13,7 +13,7 @@ use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{
-    Answer, Command, CommandActivity, Inspection, Query, Read, Write,
+    Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
 };
 
 use super::nodes::NodeClient;
@@ -30,7 +30,7 @@ type SlowRequest<T> = BackgroundRequest<Result<T, Unanswered>>;
 #[derive(Debug)]
 pub struct RabbitmqAdapter {
     nodes: Arc<NodeClient>,
-    slow_reads: RefCell<BTreeMap<(u32, Read), SlowRequest<Answer>>>,
+    slow_reads: RefCell<BTreeMap<(u32, PodQuery), SlowRequest<Answer>>>,
     slow_write: RefCell<Option<SlowRequest<()>>>,
     /// The failure of a slow write, which is reported in place of the next attempt.
     late_failure: RefCell<Option<Unanswered>>,
@@ -74,7 +74,7 @@ impl RabbitmqAdapter {
         &self,
         kubernetes: &Client,
         ordinal: u32,
-        read: &Read,
+        read: &PodQuery,
     ) -> Result<Answer, Unanswered> {
         let key = (ordinal, read.clone());
         self.slow_reads
@@ -100,7 +100,7 @@ impl RabbitmqAdapter {
         &self,
         kubernetes: &Client,
         ordinal: u32,
-        writes: Vec<Write>,
+        writes: Vec<PodCommand>,
     ) -> Result<(), Unanswered> {
         if let Some(failure) = self.late_failure.take() {
             return Err(failure);
@@ -110,8 +110,8 @@ impl RabbitmqAdapter {
             return Ok(());
         }
         self.rebalances
-            .set(self.rebalances.get() + u32::from(writes.contains(&Write::Rebalance)));
-        if writes.contains(&Write::Cli(Cli::RestoreAccess)) {
+            .set(self.rebalances.get() + u32::from(writes.contains(&PodCommand::Rebalance)));
+        if writes.contains(&PodCommand::Cli(Cli::RestoreAccess)) {
             self.access_attempts
                 .borrow_mut()
                 .push(self.nodes.names.pod(ordinal));
@@ -137,7 +137,7 @@ impl Adapter for RabbitmqAdapter {
 
     async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, Unanswered> {
         let answer = match query {
-            Query::Pod(_, Read::Inspect(Inspection::AccessAttempts)) => {
+            Query::Pod(_, PodQuery::Inspect(Inspection::AccessAttempts)) => {
                 Ok(Answer::Names(self.access_attempts.borrow().clone()))
             }
             Query::Pod(ordinal, read) => return self.read(kubernetes, *ordinal, read).await,

@@ -17,7 +17,7 @@ use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
 use midships_engine::journal::hash;
 use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, MAX_REPLICAS};
-use midships_operations_rabbitmq::agent::{Mode, Order, Record, Report, Role, Server};
+use midships_operations_rabbitmq::agent::{AgentInstruction, Mode, Record, Report, Role, Server};
 use midships_operations_rabbitmq::cli::ACCESS_FILE;
 use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 use midships_operations_rabbitmq::topology::full_access;
@@ -134,7 +134,7 @@ async fn report(
 async fn order(
     State(agent): State<Arc<Agent>>,
     headers: HeaderMap,
-    Json(order): Json<Order>,
+    Json(order): Json<AgentInstruction>,
 ) -> Result<(), ErrorResponse> {
     authenticate(&headers)?;
     agent

@@ -9,7 +9,7 @@ use midships_client_rabbitmq::{Client, Queue};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_model::rabbitmq::{MANAGEMENT_PORT, Values};
-use midships_operations_members::{Group, Kind, Order};
+use midships_operations_members::{Group, Kind, ServerInstruction};
 use midships_operations_rabbitmq::Names;
 use midships_operations_rabbitmq::redundancy::is_unplaced;
 
@@ -152,7 +152,11 @@ impl MemberServers for RabbitmqMembers {
         })
     }
 
-    fn order<'a>(&'a self, pod: &'a str, _: Order) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
+    fn order<'a>(
+        &'a self,
+        pod: &'a str,
+        _: ServerInstruction,
+    ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
         Box::pin(async move { Err(declined(pod, "RabbitMQ nodes have no master")) })
     }
 }

@@ -8,7 +8,9 @@ use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::agent::{Report, Server};
 use midships_operations_rabbitmq::cli::{self, Cli};
 use midships_operations_rabbitmq::redundancy::UNKNOWN_COUNT;
-use midships_operations_rabbitmq::{Action, Answer, Inspection, Names, Read, Write, health};
+use midships_operations_rabbitmq::{
+    Action, Answer, Inspection, Names, PodCommand, PodQuery, health,
+};
 use serde_json::{Value, json};
 
 use super::credentials::Credentials;
@@ -108,33 +110,35 @@ impl NodeClient {
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
-        read: &Read,
+        read: &PodQuery,
     ) -> Result<Answer, Error> {
         let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
         Ok(match read {
-            Read::Report => Answer::Report(Box::new(self.verified_report(ordinal, address).await?)),
-            Read::Inspect(inspection) => {
+            PodQuery::Report => {
+                Answer::Report(Box::new(self.verified_report(ordinal, address).await?))
+            }
+            PodQuery::Inspect(inspection) => {
                 Box::pin(self.inspect(kubernetes, ordinal, inspection)).await?
             }
-            Read::Queues => Answer::Queues(client.queue_placement(address).await?),
-            Read::Depths => Answer::Queues(client.classic_queue_depths(address).await?),
-            Read::Definitions => Answer::Definitions(without_secrets(
+            PodQuery::Queues => Answer::Queues(client.queue_placement(address).await?),
+            PodQuery::Depths => Answer::Queues(client.classic_queue_depths(address).await?),
+            PodQuery::Definitions => Answer::Definitions(without_secrets(
                 &self.credentials,
                 client.definitions(address).await?,
             )),
-            Read::Flags => Answer::Flags(client.feature_flags(address).await?),
-            Read::Deprecated => Answer::Names(
+            PodQuery::Flags => Answer::Flags(client.feature_flags(address).await?),
+            PodQuery::Deprecated => Answer::Names(
                 [
                     client.deprecated_features_in_use(address).await?,
                     client.deprecated_client_features(address).await?,
                 ]
                 .concat(),
             ),
-            Read::Critical => Answer::Names(client.quorum_critical(address).await?),
-            Read::Voters(vhost, queue) => {
+            PodQuery::Critical => Answer::Names(client.quorum_critical(address).await?),
+            PodQuery::Voters(vhost, queue) => {
                 Answer::Names(client.voters(address, vhost, queue).await?)
             }
-            Read::StreamReplicas(vhost, stream) => {
+            PodQuery::StreamReplicas(vhost, stream) => {
                 let output = self
                     .run(
                         kubernetes,
@@ -157,11 +161,11 @@ impl NodeClient {
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
-        write: &Write,
+        write: &PodCommand,
     ) -> Result<(), Error> {
         let (client, address) = (&self.writer, &self.names.address(ordinal, MANAGEMENT_PORT));
         match write {
-            Write::Order(order) => self
+            PodCommand::Order(order) => self
                 .reader
                 .post(
                     &self.names.address(ordinal, AGENT_PORT),
@@ -170,32 +174,32 @@ impl NodeClient {
                 )
                 .await
                 .map(drop),
-            Write::Cli(command) => self
+            PodCommand::Cli(command) => self
                 .run(kubernetes, ordinal, command.arguments())
                 .await
                 .map(drop),
-            Write::Declare(id, fields) => {
+            PodCommand::Declare(id, fields) => {
                 declare(client, &self.credentials, address, id, fields.clone()).await
             }
-            Write::Act(Action::RecordLoss { pod, cause, queues }) => {
+            PodCommand::Act(Action::RecordLoss { pod, cause, queues }) => {
                 let recorded = loss::record(kubernetes, &self.full_name, pod, cause, queues).await;
                 recorded.map_err(|error| Error::Unreachable {
                     why: error.to_string(),
                 })
             }
-            Write::Act(_) => Err(unsupported()),
-            Write::Delete(id) => client.delete(address, id).await,
-            Write::DeleteIfEmpty(vhost, queue) => {
+            PodCommand::Act(_) => Err(unsupported()),
+            PodCommand::Delete(id) => client.delete(address, id).await,
+            PodCommand::DeleteIfEmpty(vhost, queue) => {
                 client.delete_empty_queue(address, vhost, queue).await
             }
-            Write::AddReplica(vhost, queue, node) => {
+            PodCommand::AddReplica(vhost, queue, node) => {
                 client.add_replica(address, vhost, queue, node).await
             }
-            Write::RemoveReplica(vhost, queue, node) => {
+            PodCommand::RemoveReplica(vhost, queue, node) => {
                 client.remove_replica(address, vhost, queue, node).await
             }
-            Write::EnableFlag(name) => client.enable_feature_flag(address, name).await,
-            Write::Rebalance => client.rebalance(address).await,
+            PodCommand::EnableFlag(name) => client.enable_feature_flag(address, name).await,
+            PodCommand::Rebalance => client.rebalance(address).await,
         }
     }
 

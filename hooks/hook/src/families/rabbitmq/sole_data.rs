@@ -6,7 +6,7 @@ use midships_client_rabbitmq::{Error, Queue, QueueType};
 use midships_operations_rabbitmq::redundancy::{
     UNKNOWN_COUNT, can_spare, leader_offset, retains_messages, unreplicated,
 };
-use midships_operations_rabbitmq::{Answer, Inspection, Read};
+use midships_operations_rabbitmq::{Answer, Inspection, PodQuery};
 
 use crate::output::log;
 
@@ -31,14 +31,14 @@ pub fn describe(queue: &Queue) -> String {
 }
 
 /// Reads from the node with an ordinal.
-pub trait NodeReader: AsyncFn(u32, Read) -> Result<Answer, Error> {}
+pub trait NodeReader: AsyncFn(u32, PodQuery) -> Result<Answer, Error> {}
 
-impl<F: AsyncFn(u32, Read) -> Result<Answer, Error>> NodeReader for F {}
+impl<F: AsyncFn(u32, PodQuery) -> Result<Answer, Error>> NodeReader for F {}
 
 async fn has_caught_up(read: &impl NodeReader, peer: u32, stream: &Queue, node: &str) -> bool {
     let mut offset = None;
     for _ in 0..STREAM_READS {
-        let status = Read::StreamReplicas(stream.vhost.clone(), stream.name.clone());
+        let status = PodQuery::StreamReplicas(stream.vhost.clone(), stream.name.clone());
         if let Ok(Answer::StreamReplicas(replicas)) = read(peer, status).await {
             offset = offset.or_else(|| leader_offset(&replicas));
             if offset.is_some_and(|offset| can_spare(stream, node, &replicas, offset)) {
@@ -52,10 +52,10 @@ async fn has_caught_up(read: &impl NodeReader, peer: u32, stream: &Queue, node: 
 /// Lists the queues and streams that depend on `node`. Returns `None` if `peer` does not list the
 /// queues.
 async fn dependent_queues(read: &impl NodeReader, peer: u32, node: &String) -> Option<Vec<String>> {
-    let Answer::Queues(placed) = read(peer, Read::Queues).await.ok()? else {
+    let Answer::Queues(placed) = read(peer, PodQuery::Queues).await.ok()? else {
         return None;
     };
-    let Answer::Queues(mut classic) = read(peer, Read::Depths).await.ok()? else {
+    let Answer::Queues(mut classic) = read(peer, PodQuery::Depths).await.ok()? else {
         return None;
     };
     // With Mnesia, the placement omits a queue whose node has been down since the cluster started.
@@ -103,7 +103,7 @@ impl SingleCopyData {
         // Count the retained messages last, so that the result is as fresh as possible when the PVC
         // is deleted.
         let retained = if retains_messages(plugins) {
-            match read(ordinal, Read::Inspect(Inspection::RetainedMessages)).await {
+            match read(ordinal, PodQuery::Inspect(Inspection::RetainedMessages)).await {
                 Ok(Answer::Names(mut count)) => count.pop(),
                 _ => Some(UNKNOWN_COUNT.to_owned()),
             }
@@ -138,13 +138,13 @@ mod tests {
     ) -> SingleCopyData {
         let read = async |_, read| {
             Ok(match read {
-                Read::Queues => Answer::Queues(from_value(
+                PodQuery::Queues => Answer::Queues(from_value(
                     json!([{"name": "s", "type": "stream", "members": ["a", "b", "c"]}]),
                 )?),
-                Read::Depths => Answer::Queues(from_value(
+                PodQuery::Depths => Answer::Queues(from_value(
                     json!([{"name": "q", "type": "classic", "node": classic}]),
                 )?),
-                Read::StreamReplicas(..) => Answer::StreamReplicas(from_value(json!([
+                PodQuery::StreamReplicas(..) => Answer::StreamReplicas(from_value(json!([
                     {"node": "a", "role": "writer", "offset": 9},
                     {"node": "b", "role": "replica", "offset": 9},
                     {"node": "c", "role": "replica", "offset": offset},

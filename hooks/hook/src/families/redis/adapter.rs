@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
-use midships_client_redis::migration::{MigrationProgress, Tally, Task, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationProgress, Task, carry};
 use midships_client_redis::site_role;
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
@@ -172,7 +172,7 @@ impl RedisAdapter {
 
     /// Migrates slots key by key, for the duration of one command.
     async fn migrate_slots(&self, tasks: &[Task]) -> Result<(), CommandFault> {
-        let (tally, begun) = (Tally::default(), Instant::now());
+        let (tally, begun) = (LiveProgress::default(), Instant::now());
         let carried = carry(&self.client, tasks, GO, &tally);
         // The outcome is unknown, because some slots may have been migrated before the error.
         let fault = |why| {

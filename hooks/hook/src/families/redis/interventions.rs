@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::redis::{Connect, Intervention, Protection, Selector};
-use midships_client_kubernetes::Place;
+use midships_actions::redis::{Connect, Intervention, ProtectedClients, Selector};
+use midships_client_kubernetes::ReleaseRef;
 use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
 use midships_questions_releases::families::redis::connect_with;
@@ -98,9 +98,9 @@ impl Options {
         let asked = &self.common.asked;
         let protect = |pods: &[Pod]| {
             if includes_own {
-                Protection::default()
+                ProtectedClients::default()
             } else {
-                Protection::of(pods)
+                ProtectedClients::of(pods)
             }
         };
         let Some(release) = &asked.release else {
@@ -150,8 +150,8 @@ impl Options {
         intervention: &'a Intervention,
         servers: &'a [String],
         connect: Connect<'a>,
-        protection: &'a Protection,
-        release: Option<(&UserApi, &Place)>,
+        protection: &'a ProtectedClients,
+        release: Option<(&UserApi, &ReleaseRef)>,
     ) -> Exit {
         let plan = intervention.plan(servers, connect, protection).await;
         let write = ConfirmedWrite {

@@ -11,7 +11,7 @@ use midships_client_redis::{Answer, CallError, Client, Failover, Information, Re
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::Stream;
-use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
+use midships_operations_members::{Group, Kind, Lineage, Member, Role, ServerInstruction};
 use midships_operations_redis::{Desired, Server, standby};
 
 use crate::engine::members::{MemberServers, declined};
@@ -347,7 +347,7 @@ impl MemberServers for RedisMembers {
     fn order<'a>(
         &'a self,
         pod: &'a str,
-        order: Order,
+        order: ServerInstruction,
     ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
         Box::pin(async move {
             let server = self
@@ -359,20 +359,22 @@ impl MemberServers for RedisMembers {
                 .get(PRIORITY)
                 .map_or("100", String::as_str);
             match order {
-                Order::Prefer => {
+                ServerInstruction::Prefer => {
                     self.ask(server, &["CONFIG", "SET", PRIORITY, PREFERRED])
                         .await
                 }
-                Order::Release => self.ask(server, &["CONFIG", "SET", PRIORITY, usual]).await,
-                Order::Promote if self.desired.is_cluster() => self
+                ServerInstruction::Release => {
+                    self.ask(server, &["CONFIG", "SET", PRIORITY, usual]).await
+                }
+                ServerInstruction::Promote if self.desired.is_cluster() => self
                     .client
                     .call(&server.address, &Request::Failover(Failover::Agreed))
                     .await
                     .map(drop)
                     .map_err(|error| error.to_string()),
-                Order::Promote => self.hand_over(server).await,
-                Order::Announce => self.announce(server).await,
-                Order::Fence(_) => self.exclude(server).await,
+                ServerInstruction::Promote => self.hand_over(server).await,
+                ServerInstruction::Announce => self.announce(server).await,
+                ServerInstruction::Fence(_) => self.exclude(server).await,
             }
             .map_err(|why| declined(pod, why))
         })

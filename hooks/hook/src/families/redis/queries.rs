@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
-use midships_questions_redis::big_keys::Sample;
+use midships_questions_redis::big_keys::SamplingOptions;
 use midships_questions_redis::keys::KeySearch;
 use midships_questions_redis::value::Limits;
 use midships_questions_redis::{
@@ -159,7 +159,7 @@ async fn run_query(
             limit,
             pace,
         } => {
-            let sample = Sample {
+            let sample = SamplingOptions {
                 keys: *sample,
                 rate: Rate::of(pace.rate),
                 separator: separators.as_ref().unwrap_or(prefix_separator).clone(),

@@ -8,7 +8,7 @@ use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq::{Client, Election, Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
+use midships_operations_members::{Group, Kind, Lineage, Member, Role, ServerInstruction};
 use midships_operations_rocketmq::view::{
     ALL_IN_SYNC_SETTING, ID_SETTING, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
 };
@@ -164,13 +164,15 @@ impl RocketmqMembers {
     async fn request(
         &self,
         broker: &Broker,
-        order: Order,
+        order: ServerInstruction,
     ) -> Result<(String, Request), &'static str> {
         let (until, permission, waits_for_all) = match order {
             // The permission routes producers to other groups, but it does not expire.
-            Order::Fence(until) => (until, (!self.is_stopping).then_some(READ_ONLY), true),
-            Order::Release => (0, Some(OPEN), self.desired.synchronous),
-            Order::Promote => {
+            ServerInstruction::Fence(until) => {
+                (until, (!self.is_stopping).then_some(READ_ONLY), true)
+            }
+            ServerInstruction::Release => (0, Some(OPEN), self.desired.synchronous),
+            ServerInstruction::Promote => {
                 let (leader, election) =
                     self.election(broker).await.ok_or("no controller leads")?;
                 let elected = election
@@ -187,7 +189,9 @@ impl RocketmqMembers {
                     },
                 ));
             }
-            Order::Prefer | Order::Announce => return Err("RocketMQ has no monitors"),
+            ServerInstruction::Prefer | ServerInstruction::Announce => {
+                return Err("RocketMQ has no monitors");
+            }
         };
         let mut properties = vec![(REFUSE_UNTIL_SETTING, until.to_string())];
         properties.extend(permission.map(|permission| (PERMISSION_SETTING, permission.to_owned())));
@@ -343,13 +347,13 @@ impl MemberServers for RocketmqMembers {
     fn order<'a>(
         &'a self,
         pod: &'a str,
-        order: Order,
+        order: ServerInstruction,
     ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
         Box::pin(async move {
             let broker = self
                 .broker(pod)
                 .ok_or_else(|| declined(pod, "is not a broker"))?;
-            if order == Order::Prefer {
+            if order == ServerInstruction::Prefer {
                 for pair in self
                     .pairs(pod)
                     .await

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use midships_actions::rocketmq::resend::Resend;
 use midships_actions::rocketmq::reset::{Reset, Target};
-use midships_client_kubernetes::{Place, Refusal, Selection};
+use midships_client_kubernetes::{Refusal, ReleaseRef, Selection};
 use midships_client_rocketmq::{Client, Timeouts};
 use midships_engine::step::Problem;
 use midships_engine::task::Task;
@@ -29,7 +29,7 @@ use crate::output::log::{self, note};
 use crate::output::response::print;
 
 /// The release, unless the name servers are given by address.
-pub type TargetRelease<'a> = Option<(&'a UserApi, &'a Place)>;
+pub type TargetRelease<'a> = Option<(&'a UserApi, &'a ReleaseRef)>;
 
 /// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
 const TASK: Task = Task {

@@ -9,7 +9,7 @@ use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_client_kubernetes::{Apply, Client, Error, Reason, Store};
 use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::{Scope, Snapshot};
@@ -121,7 +121,7 @@ impl Kubernetes for JobRuntime {
         &self,
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
-    ) -> Result<Vec<Stranded>, Error> {
+    ) -> Result<Vec<StrandedPod>, Error> {
         self.request(async |client| client.stranded(pods, claims).await)
     }
 

@@ -11,7 +11,7 @@ use midships_engine::world::CommandFault;
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
 use midships_operations_guards::Workload;
-use midships_operations_members::{Command, Group, Kind, Order};
+use midships_operations_members::{Command, Group, Kind, ServerInstruction};
 use midships_operations_rocketmq::Phase as Hook;
 use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
@@ -272,7 +272,7 @@ impl MemberServers for SimulatedFamily {
     fn order<'a>(
         &'a self,
         pod: &'a str,
-        order: Order,
+        order: ServerInstruction,
     ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
         let command = Command::Server(pod.to_owned(), order);
         Box::pin(async move { self.process.release.servers().perform(&command) })

@@ -10,7 +10,7 @@ use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::step::Moment;
-use midships_operations_members::{Command, Order};
+use midships_operations_members::{Command, ServerInstruction};
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP, STOPPED_AT};
 use serde_json::json;
 
@@ -295,7 +295,7 @@ fn deleted_claim(it: &Rc<Release>, _: &mut Revision) {
 fn abandoned_fence(it: &Rc<Release>, _: &mut Revision) {
     it.run(&Ask::Action(Action::Switchover));
     let master = it.servers().master(0).unwrap().name.clone();
-    let fence = Command::Server(master, Order::Fence(Moment::MAX));
+    let fence = Command::Server(master, ServerInstruction::Fence(Moment::MAX));
     it.servers().perform(&fence).unwrap();
 }
 

@@ -9,7 +9,7 @@ use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_client_kubernetes::{Apply, Error, Reason};
 use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::objects::Object;
@@ -149,7 +149,7 @@ impl Kubernetes for Rc<Process> {
         Ok(self.objects()?.live.pods.iter().map(zone).collect())
     }
 
-    fn stranded(&self, _: &[Pod], _: &[PersistentVolumeClaim]) -> Result<Vec<Stranded>, Error> {
+    fn stranded(&self, _: &[Pod], _: &[PersistentVolumeClaim]) -> Result<Vec<StrandedPod>, Error> {
         Ok(self.release.servers().stranded())
     }
 

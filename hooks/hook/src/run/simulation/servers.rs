@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Claim;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Command, Group, Kind, Lineage, Order, Role};
+use midships_operations_members::{Command, Group, Kind, Lineage, Role, ServerInstruction};
 use midships_operations_rocketmq::copies::vocabulary::Volume;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -404,16 +404,16 @@ impl Servers {
             Command::Server(pod, _) if !self.get(pod).responds() => {
                 return refuse("connection refused");
             }
-            Command::Server(pod, Order::Fence(until)) if self.get(pod).is_master => {
+            Command::Server(pod, ServerInstruction::Fence(until)) if self.get(pod).is_master => {
                 self.get(pod).fence = Some((*until, lasts));
             }
-            Command::Server(pod, Order::Fence(_)) => self.get(pod).is_excluded = true,
-            Command::Server(pod, Order::Prefer) => self.get(pod).is_preferred = true,
-            Command::Server(pod, Order::Release) => {
+            Command::Server(pod, ServerInstruction::Fence(_)) => self.get(pod).is_excluded = true,
+            Command::Server(pod, ServerInstruction::Prefer) => self.get(pod).is_preferred = true,
+            Command::Server(pod, ServerInstruction::Release) => {
                 (self.get(pod).fence, self.get(pod).is_preferred) = (None, false);
             }
-            Command::Server(pod, Order::Announce) => self.announced.clone_from(pod),
-            Command::Server(pod, Order::Promote) => {
+            Command::Server(pod, ServerInstruction::Announce) => self.announced.clone_from(pod),
+            Command::Server(pod, ServerInstruction::Promote) => {
                 let target = self.get(pod).clone();
                 assert!(
                     !target.is_claim_deleted,
@@ -521,9 +521,9 @@ impl Servers {
             .any(|server| server.name == pod && server.pod == Pod::Stranded)
     }
 
-    pub fn stranded(&self) -> Vec<Stranded> {
+    pub fn stranded(&self) -> Vec<StrandedPod> {
         let lost = self.all.iter().filter(|it| it.pod == Pod::Stranded);
-        lost.map(|it| Stranded::new(&it.name, &it.claim(), "node", true))
+        lost.map(|it| StrandedPod::new(&it.name, &it.claim(), "node", true))
             .collect()
     }
 

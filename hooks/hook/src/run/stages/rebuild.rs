@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use midships_client_kubernetes::Error;
 use midships_client_kubernetes::fields::condition;
-use midships_client_kubernetes::nodes::{self, Stranded};
+use midships_client_kubernetes::nodes::{self, StrandedPod};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::{PlanningOutcome, Problem};
 use midships_operations_guards::objects::Object;
@@ -34,7 +34,7 @@ const ABSENCE: SignedDuration = SignedDuration::from_mins(10);
 const POLL: Duration = Duration::from_secs(5);
 
 /// A missing Node counts as fenced only when a pod has waited for it for [`ABSENCE`].
-fn doubt_absences(stranded: &mut [Stranded], pods: &[Pod], now: Timestamp) {
+fn doubt_absences(stranded: &mut [StrandedPod], pods: &[Pod], now: Timestamp) {
     for one in stranded.iter_mut().filter(|one| one.is_absent) {
         let pod = pods.iter().find(|pod| pod.name() == one.pod);
         let since = pod.and_then(|pod| {
@@ -47,7 +47,7 @@ fn doubt_absences(stranded: &mut [Stranded], pods: &[Pod], now: Timestamp) {
 }
 
 /// The members whose volumes are on a node that is down, whether or not their pods have left it.
-fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<Stranded>, Error> {
+fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<StrandedPod>, Error> {
     let selector = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
     let pods: Vec<Pod> = env.list(&selector)?;
     if !pods.iter().any(nodes::is_unschedulable) {
@@ -60,7 +60,7 @@ fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<Stranded>, Erro
         pods.iter()
             .filter(|pod| nodes::is_cut_off(pod))
             .filter_map(|pod| {
-                Some(Stranded::new(
+                Some(StrandedPod::new(
                     pod.name(),
                     "",
                     pod.spec.as_ref()?.node_name.as_deref()?,
@@ -74,7 +74,7 @@ fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<Stranded>, Erro
 /// The PVCs that self-healing may discard, by pod: those on one fenced node whose data other members provably hold. `skip` gets the
 /// reason for each that it may not.
 fn dispensable(
-    stranded: &[Stranded],
+    stranded: &[StrandedPod],
     preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
     skip: impl Fn(&str),
 ) -> Result<BTreeMap<String, String>, Failure> {
@@ -100,7 +100,7 @@ fn dispensable(
             one.node
         ));
     } else {
-        for Stranded { pod, claim, .. } in stranded {
+        for StrandedPod { pod, claim, .. } in stranded {
             match preview(&Request::Discard(pod.clone(), claim.clone()))? {
                 PlanningOutcome::Refused(problem)
                 | PlanningOutcome::Wait {
@@ -254,7 +254,7 @@ mod tests {
             let unschedulable =
                 json!({"type": "PodScheduled", "status": "False", "lastTransitionTime": since});
             let pod = json!({"metadata": {"name": "a"}, "status": {"conditions": [unschedulable]}});
-            let mut stranded = [Stranded::new("a", "claim", "node", true)];
+            let mut stranded = [StrandedPod::new("a", "claim", "node", true)];
             stranded[0].is_absent = true;
             doubt_absences(&mut stranded, &[serde_json::from_value(pod).unwrap()], now);
             let claims = dispensable(

@@ -4,7 +4,7 @@ use midships_client_kubernetes::Claim;
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Command, Group, Kind, Lineage, Member, Order, Role};
+use midships_operations_members::{Command, Group, Kind, Lineage, Member, Role, ServerInstruction};
 
 const REPLICA: Role = Role::Replica { is_in_sync: true };
 const TICK: Moment = 700;
@@ -140,21 +140,25 @@ impl Simulation for Servers {
 
     fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
-            Command::Server(pod, Order::Prefer) if self.group.kind != Kind::Monitored => {
+            Command::Server(pod, ServerInstruction::Prefer)
+                if self.group.kind != Kind::Monitored =>
+            {
                 self.member(pod).lacks_offsets = false;
             }
-            Command::Server(pod, Order::Prefer) => self.member(pod).is_preferred = true,
-            Command::Server(pod, Order::Fence(_)) if self.member(pod).role != Role::Master => {
+            Command::Server(pod, ServerInstruction::Prefer) => self.member(pod).is_preferred = true,
+            Command::Server(pod, ServerInstruction::Fence(_))
+                if self.member(pod).role != Role::Master =>
+            {
                 self.member(pod).is_excluded = true;
             }
-            Command::Server(pod, Order::Fence(until)) => {
+            Command::Server(pod, ServerInstruction::Fence(until)) => {
                 self.member(pod).fenced_until = Some(*until);
             }
-            Command::Server(pod, Order::Release) => {
+            Command::Server(pod, ServerInstruction::Release) => {
                 (self.member(pod).is_preferred, self.member(pod).fenced_until) = (false, None);
             }
-            Command::Server(pod, Order::Promote) => self.promote(pod),
-            Command::Server(pod, Order::Announce) => {
+            Command::Server(pod, ServerInstruction::Promote) => self.promote(pod),
+            Command::Server(pod, ServerInstruction::Announce) => {
                 if self.group.announced.as_ref() != Some(pod) && !self.member(pod).is_favorite {
                     self.violation =
                         Some("the monitors may have promoted another replica".to_owned());

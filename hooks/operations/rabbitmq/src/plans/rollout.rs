@@ -7,7 +7,7 @@ use crate::steps::credentials::CookieAdopted;
 use crate::steps::lockout::UnmanagedPodReplaced;
 use crate::steps::replicas::ReplicasAdded;
 use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
-use crate::{Inspection, Query, Read};
+use crate::{Inspection, PodQuery, Query};
 
 pub(crate) fn replace_pods(context: &PlanContext<'_>) -> Plan {
     context.ensure(DeadPodsReplaced {
@@ -27,7 +27,7 @@ pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
     // first, and can then add the missing replicas.
     let mut needed = Vec::new();
     if pods.len() > 1 && cluster.entry().is_err() {
-        let obstacles = |ordinal| Query::Pod(ordinal, Read::Inspect(Inspection::StopObstacles));
+        let obstacles = |ordinal| Query::Pod(ordinal, PodQuery::Inspect(Inspection::StopObstacles));
         prefetch(
             cluster.seen,
             pods.iter().map(|(ordinal, _)| obstacles(*ordinal)),

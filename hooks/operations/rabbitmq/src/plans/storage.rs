@@ -1,6 +1,6 @@
 //! Immutable fields, volume expansion and StatefulSet resets.
 
-use midships_client_kubernetes::growth::{GrownClaim, Resized};
+use midships_client_kubernetes::growth::{GrownClaim, ResizedStatefulSet};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::PlanningOutcome;
 use midships_model::fields::{Storage, StorageMode};
@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::{NOTHING, Plan, PlanContext};
 use crate::cluster::{PendingReason, refuse};
-use crate::steps::Goal;
+use crate::steps::StepGoal;
 use crate::steps::storage::{ClaimsExpanded, PodsOrphaned, StatefulSetReset};
 
 pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
@@ -66,18 +66,18 @@ pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
 }
 
 impl Planner for PlanContext<'_> {
-    type Step = Goal;
+    type Step = StepGoal;
 
     fn wanted(&self, _: &StatefulSet) -> Option<(u64, &'static str)> {
         let size = &self.desired.values.persistence.storage.size;
         Some((size.mebibytes()?, "persistence.storage.size"))
     }
 
-    fn expand(&self, claims: Vec<GrownClaim>) -> Goal {
+    fn expand(&self, claims: Vec<GrownClaim>) -> StepGoal {
         ClaimsExpanded { claims }.into()
     }
 
-    fn orphan(&self, resized: &Resized<'_>) -> Goal {
+    fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> StepGoal {
         let mebibytes = resized.after;
         PodsOrphaned { mebibytes }.into()
     }

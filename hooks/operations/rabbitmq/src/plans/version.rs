@@ -5,7 +5,7 @@ use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::Read;
+use crate::PodQuery;
 use crate::cluster::{Broker, Result, refuse};
 use crate::names::listed;
 use crate::steps::definitions::FlagsEnabled;
@@ -79,7 +79,7 @@ fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Res
             continue;
         }
         if entry
-            .names(Read::Deprecated)?
+            .names(PodQuery::Deprecated)?
             .iter()
             .any(|used| used == feature)
         {

@@ -15,7 +15,7 @@ use super::replicas::{BATCH, id};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::{listed, short};
 use crate::topology::StoredList;
-use crate::{Action, Command, Write};
+use crate::{Action, Command, PodCommand};
 
 /// The remedy when a node's messages cannot be counted. An upgrade restarts a node that an
 /// interrupted scale-in has stopped.
@@ -115,7 +115,7 @@ pub(crate) fn record_loss<'a>(
     }
     pods.into_iter()
         .map(|(pod, queues)| {
-            Write::Act(Action::RecordLoss { pod, cause, queues }).on(entry.ordinal)
+            PodCommand::Act(Action::RecordLoss { pod, cause, queues }).on(entry.ordinal)
         })
         .collect()
 }
@@ -198,7 +198,7 @@ impl Condition for ClassicQueuesMoved {
             .filter(|(queue, _)| definitions.contains_key(&id(queue)))
             .zip(targets.cycle())
             .map(|((queue, _), target)| {
-                let mut writes = vec![Write::DeleteIfEmpty(
+                let mut writes = vec![PodCommand::DeleteIfEmpty(
                     queue.vhost.clone(),
                     queue.name.clone(),
                 )];
@@ -206,7 +206,9 @@ impl Condition for ClassicQueuesMoved {
                     Id::Binding(binding) => binding.target() == id(queue),
                     _ => **other == id(queue),
                 });
-                writes.extend(own.map(|(id, fields)| Write::Declare(id.clone(), fields.clone())));
+                writes.extend(
+                    own.map(|(id, fields)| PodCommand::Declare(id.clone(), fields.clone())),
+                );
                 Command::Pod(target, writes)
             });
         let record = save(entry, queues.iter().map(|(queue, _)| *queue))?;
@@ -245,7 +247,7 @@ fn redeclare(entry: Broker<'_>) -> Assessment {
     Ok(act(
         missing
             .into_iter()
-            .map(|(id, fields)| Write::Declare(id, fields).on(entry.ordinal)),
+            .map(|(id, fields)| PodCommand::Declare(id, fields).on(entry.ordinal)),
         why,
     ))
 }
@@ -274,7 +276,7 @@ impl Condition for QueuesRestored {
             "confirming that all displaced queues exist"
         ));
         Ok(act(
-            [Write::Delete(StoredList::DISPLACED.id()).on(entry.ordinal)],
+            [PodCommand::Delete(StoredList::DISPLACED.id()).on(entry.ordinal)],
             "clearing the list of displaced queues",
         ))
     }

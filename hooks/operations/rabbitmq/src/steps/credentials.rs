@@ -8,11 +8,11 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, require};
-use crate::agent::{Order, Report};
+use crate::agent::{AgentInstruction, Report};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster};
 use crate::topology::{difference, full_access};
-use crate::{Inspection, Write};
+use crate::{Inspection, PodCommand};
 
 /// After this many attempts, a lockout is attributed to the configuration, which only a restart
 /// changes.
@@ -25,7 +25,7 @@ pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
     };
     let may_help = cluster.inspect(ordinal, Inspection::AccessAttempts)?.len() < ACCESS_ATTEMPTS;
     Ok(act(
-        may_help.then(|| Write::Cli(Cli::RestoreAccess).on(ordinal)),
+        may_help.then(|| PodCommand::Cli(Cli::RestoreAccess).on(ordinal)),
         format!("restoring the user `{INTERNAL_USER}`"),
     ))
 }
@@ -43,7 +43,7 @@ pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
             .is_none_or(|found| difference(id, &full_access(), found).is_some())
     });
     Ok(act(
-        missing.map(|id| Write::Declare(id, full_access()).on(broker.ordinal)),
+        missing.map(|id| PodCommand::Declare(id, full_access()).on(broker.ordinal)),
         format!("granting the user `{INTERNAL_USER}` access to new virtual hosts"),
     ))
 }
@@ -96,7 +96,10 @@ impl Condition for CookieAdopted {
         require!(act(
             unordered
                 .into_iter()
-                .map(|ordinal| Write::Order(Order::AdoptCookie(cookie.clone())).on(ordinal)),
+                .map(
+                    |ordinal| PodCommand::Order(AgentInstruction::AdoptCookie(cookie.clone()))
+                        .on(ordinal)
+                ),
             "restarting all nodes with the new Erlang cookie",
         ));
         match cluster.matching(is_outdated).first() {

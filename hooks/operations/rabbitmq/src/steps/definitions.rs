@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::condition::{Assessment, Condition, require};
-use crate::Write;
+use crate::PodCommand;
 use crate::cluster::Cluster;
 use crate::names::listed;
 use crate::topology::{StoredList, difference, is_pruned};
@@ -57,7 +57,7 @@ impl Condition for DefinitionsApplied {
         let names = listed(differing.clone().map(|(id, _)| id));
         let writes = claim
             .into_iter()
-            .chain(differing.map(|(id, fields)| Write::Declare(id.clone(), fields.clone())));
+            .chain(differing.map(|(id, fields)| PodCommand::Declare(id.clone(), fields.clone())));
         require!(act(
             writes.map(|write| write.on(entry.ordinal)),
             format!("declaring {names}"),
@@ -70,7 +70,7 @@ impl Condition for DefinitionsApplied {
             .rev()
             .filter(|id| found.contains_key(id))
             .cloned()
-            .map(Write::Delete);
+            .map(PodCommand::Delete);
         Ok(act(
             deletions
                 .chain(release)
@@ -119,7 +119,7 @@ impl Condition for FlagsEnabled {
         Ok(act(
             missing
                 .into_iter()
-                .map(|flag| Write::EnableFlag(flag).on(entry.ordinal)),
+                .map(|flag| PodCommand::EnableFlag(flag).on(entry.ordinal)),
             why,
         ))
     }

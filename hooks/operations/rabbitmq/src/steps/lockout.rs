@@ -13,7 +13,7 @@ use super::restart::stage;
 use crate::agent::{Report, Role, Server};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, PendingReason};
-use crate::{Inspection, Write};
+use crate::{Inspection, PodCommand};
 
 /// How long the lockout must persist, to rule out a slow node or a stale readiness status.
 const CONFIRMATION_SECONDS: i64 = 10;
@@ -100,7 +100,7 @@ impl Condition for UnmanagedPodReplaced {
                 .matching(|other| other.record.role != Role::Member)
                 .is_empty()
         {
-            Write::Cli(Cli::StopApp).on(self.ordinal)
+            PodCommand::Cli(Cli::StopApp).on(self.ordinal)
         } else {
             Change::Evict(pod.clone()).into()
         };

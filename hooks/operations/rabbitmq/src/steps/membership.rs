@@ -9,11 +9,11 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::restore_user;
 use super::replicas::ReplicasRemoved;
 use super::restart::explain_critical;
-use crate::agent::{Mode, Order};
+use crate::agent::{AgentInstruction, Mode};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, PendingReason};
 use crate::names::short;
-use crate::{Command, Read, Write};
+use crate::{Command, PodCommand, PodQuery};
 
 /// The members admit only ordinals below a limit, and no desired node is leaving.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -33,15 +33,17 @@ impl Condition for JoinsLimited {
             .into_iter()
             .filter(|ordinal| *ordinal < cluster.replicas);
         require!(act(
-            kept.map(|ordinal| Write::Order(Order::Enter(Mode::Normal)).on(ordinal)),
+            kept.map(
+                |ordinal| PodCommand::Order(AgentInstruction::Enter(Mode::Normal)).on(ordinal)
+            ),
             "restarting the node that an unfinished scale-in stopped",
         ));
         let outdated =
             cluster.matching(|report| report.has_data() && report.record.join_limit != self.limit);
         Ok(act(
-            outdated
-                .into_iter()
-                .map(|ordinal| Write::Order(Order::LimitJoins(self.limit)).on(ordinal)),
+            outdated.into_iter().map(|ordinal| {
+                PodCommand::Order(AgentInstruction::LimitJoins(self.limit)).on(ordinal)
+            }),
             if self.limit.is_some() {
                 "keeping the removed nodes from joining again"
             } else {
@@ -101,13 +103,13 @@ impl Condition for NodeRemoved {
                     "is needed for a majority while other nodes are down; start their pods",
                 ));
             }
-            let critical = cluster.broker(ordinal)?.names(Read::Critical)?;
+            let critical = cluster.broker(ordinal)?.names(PodQuery::Critical)?;
             if !is_last && !critical.is_empty() {
                 return explain_critical(cluster, ordinal, critical);
             }
             let writes = vec![
-                Write::Order(Order::Enter(Mode::Leaving)),
-                Write::Cli(Cli::StopApp),
+                PodCommand::Order(AgentInstruction::Enter(Mode::Leaving)),
+                PodCommand::Cli(Cli::StopApp),
             ];
             return Ok(act(
                 record.into_iter().chain([Command::Pod(ordinal, writes)]),
@@ -119,7 +121,7 @@ impl Condition for NodeRemoved {
             .then_some(Cli::ForceStreamCoordinator)
             .into_iter()
             .chain([Cli::Forget(node.clone())]);
-        let command = Command::Pod(entry.ordinal, commands.map(Write::Cli).collect());
+        let command = Command::Pod(entry.ordinal, commands.map(PodCommand::Cli).collect());
         Ok(act(
             record.into_iter().chain([command]),
             format!("removing {} from the cluster", short(node)),
@@ -148,7 +150,10 @@ impl Condition for NodeForgotten {
             "removing {}, which lost its data, from the cluster",
             short(&node)
         );
-        Ok(act([Write::Cli(Cli::Forget(node)).on(entry.ordinal)], why))
+        Ok(act(
+            [PodCommand::Cli(Cli::Forget(node)).on(entry.ordinal)],
+            why,
+        ))
     }
 }
 

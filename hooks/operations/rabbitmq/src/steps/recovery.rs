@@ -10,11 +10,11 @@ use super::classic;
 use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
-use crate::agent::{Mode, Order};
+use crate::agent::{AgentInstruction, Mode};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, PendingReason, Result, refuse};
 use crate::names::listed;
-use crate::{Command, Write};
+use crate::{Command, PodCommand};
 
 /// Whether a queue has surviving replicas, but too few to elect a leader ever again.
 pub(crate) fn lost_quorum(queue: &Queue, is_lost: impl Fn(&String) -> bool) -> bool {
@@ -47,13 +47,13 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
     let leftovers = gone
         .into_iter()
         .filter(|queue| queue.is_replicated() || !entry.server.lists(&queue.node));
-    let deletions = leftovers.map(|queue| vec![Write::Delete(id(queue))]);
+    let deletions = leftovers.map(|queue| vec![PodCommand::Delete(id(queue))]);
     // A stream without a leader keeps listing a removed replica, so all its lost replicas are removed in one command.
     let removals = surviving.into_iter().map(|queue| {
         let lost = queue.members.iter().filter(|node| is_lost(node));
         let demotion =
             (queue.kind == QueueType::Stream && lost_quorum(queue, &is_lost)).then(|| {
-                Write::Cli(Cli::DemoteStreamLeader(
+                PodCommand::Cli(Cli::DemoteStreamLeader(
                     queue.vhost.clone(),
                     queue.name.clone(),
                 ))
@@ -115,7 +115,8 @@ impl Condition for LostReplicasRemoved {
                 )));
             };
             if queue.kind == QueueType::Quorum {
-                let force = Write::Cli(Cli::ForceQueue(queue.vhost.clone(), queue.name.clone()));
+                let force =
+                    PodCommand::Cli(Cli::ForceQueue(queue.vhost.clone(), queue.name.clone()));
                 return Ok(act(
                     [force.on(survivor)],
                     format!("forcing {} to continue from one replica", id(queue)),
@@ -170,14 +171,17 @@ impl MajorityForced {
         act(
             [Command::Pod(
                 self.survivor,
-                commands.into_iter().map(Write::Cli).collect(),
+                commands.into_iter().map(PodCommand::Cli).collect(),
             )],
             why,
         )
     }
 
     fn enter(&self, mode: Mode, why: &str) -> Verdict<Command> {
-        act([Write::Order(Order::Enter(mode)).on(self.survivor)], why)
+        act(
+            [PodCommand::Order(AgentInstruction::Enter(mode)).on(self.survivor)],
+            why,
+        )
     }
 
     /// Removes every trace of the other nodes from the running survivor.
@@ -239,10 +243,12 @@ impl Condition for MajorityForced {
             .iter()
             .filter(|(ordinal, other)| **ordinal != self.survivor && other.has_data());
         require!(act(
-            others.map(|(ordinal, other)| Write::Order(Order::Abandon(
-                other.record.volume.clone()
-            ))
-            .on(*ordinal)),
+            others.map(
+                |(ordinal, other)| PodCommand::Order(AgentInstruction::Abandon(
+                    other.record.volume.clone()
+                ))
+                .on(*ordinal)
+            ),
             "stopping the other surviving nodes, whose data will be moved aside",
         ));
         if report.record.restart {
@@ -261,7 +267,7 @@ impl Condition for MajorityForced {
         if let Verdict::Act { commands, .. } = &mut verdict
             && let Some(Command::Pod(_, writes)) = commands.first_mut()
         {
-            writes.insert(0, Write::Cli(Cli::ForceStreamCoordinator));
+            writes.insert(0, PodCommand::Cli(Cli::ForceStreamCoordinator));
         }
         Ok(verdict)
     }

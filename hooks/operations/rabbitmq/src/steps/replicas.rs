@@ -14,7 +14,7 @@ use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, PendingReason, prefetch};
 use crate::names::{listed, short};
 use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
-use crate::{Inspection, Read, Write};
+use crate::{Inspection, PodCommand, PodQuery};
 
 /// How many queues are inspected or changed between two observations.
 pub(crate) const BATCH: usize = 32;
@@ -26,19 +26,19 @@ pub(crate) fn id(queue: &Queue) -> Id {
     Id::Queue(queue.vhost.clone(), queue.name.clone())
 }
 
-fn addition(queue: &Queue, node: &str) -> Write {
+fn addition(queue: &Queue, node: &str) -> PodCommand {
     let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
     match queue.kind {
-        QueueType::Stream => Write::Cli(Cli::AddStreamReplica(vhost, name, node)),
-        _ => Write::AddReplica(vhost, name, node),
+        QueueType::Stream => PodCommand::Cli(Cli::AddStreamReplica(vhost, name, node)),
+        _ => PodCommand::AddReplica(vhost, name, node),
     }
 }
 
-pub(crate) fn removal(queue: &Queue, node: &str) -> Write {
+pub(crate) fn removal(queue: &Queue, node: &str) -> PodCommand {
     let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
     match queue.kind {
-        QueueType::Stream => Write::Cli(Cli::RemoveStreamReplica(vhost, name, node)),
-        _ => Write::RemoveReplica(vhost, name, node),
+        QueueType::Stream => PodCommand::Cli(Cli::RemoveStreamReplica(vhost, name, node)),
+        _ => PodCommand::RemoveReplica(vhost, name, node),
     }
 }
 
@@ -197,7 +197,7 @@ impl Condition for ReplicasRemoved {
         }
         let left = queues.len() + streams.len();
         queues.truncate(BATCH);
-        let voters = |queue: &Queue| Read::Voters(queue.vhost.clone(), queue.name.clone());
+        let voters = |queue: &Queue| PodQuery::Voters(queue.vhost.clone(), queue.name.clone());
         prefetch(
             cluster.seen,
             queues.iter().map(|queue| entry.query(voters(queue))),
@@ -249,7 +249,7 @@ impl Condition for LeadersBalanced {
         if cluster.activity.rebalances > 0 {
             require!(pause(cluster, 10, &why));
         }
-        Ok(act([Write::Rebalance.on(entry.ordinal)], why))
+        Ok(act([PodCommand::Rebalance.on(entry.ordinal)], why))
     }
 }
 

@@ -12,7 +12,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::ReplicasAdded;
 use crate::cluster::{Cluster, PendingReason, Result};
 use crate::names::{listed, short};
-use crate::{Inspection, Read};
+use crate::{Inspection, PodQuery};
 
 pub(super) fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
     let names = cluster.names;
@@ -42,7 +42,7 @@ pub(super) fn explain_critical(
     critical: &[String],
 ) -> Assessment {
     let broker = cluster.broker(ordinal)?;
-    let mirrored = broker.names(Read::Inspect(Inspection::UnsynchronizedQueues))?;
+    let mirrored = broker.names(PodQuery::Inspect(Inspection::UnsynchronizedQueues))?;
     let mut offline = broker.queues()?.iter().filter_map(|queue| {
         Some((
             queue,
@@ -134,7 +134,7 @@ impl Condition for NodeRestarted {
             Stage::Ready => return Ok(Verdict::Done),
         };
         cluster.agreed()?;
-        let critical = cluster.broker(self.ordinal)?.names(Read::Critical)?;
+        let critical = cluster.broker(self.ordinal)?.names(PodQuery::Critical)?;
         if !critical.is_empty() {
             // A queue that was declared while the previous node was down may have too few replicas.
             require!(self.growth.assess(cluster)?);

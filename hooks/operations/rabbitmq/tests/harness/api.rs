@@ -12,7 +12,8 @@ use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::agent::Role;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{
-    Action, Answer, Command, CommandActivity, Inspection, Query, Read, StreamReplica, Write,
+    Action, Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
+    StreamReplica,
 };
 
 use crate::simulator::{CATCH_UP, CRASHING, PENDING, Process, Simulator, names, template};
@@ -177,15 +178,15 @@ impl Simulator {
         self.forbid(self.is_needed(ordinal), violation);
     }
 
-    fn read(&mut self, ordinal: u32, read: &Read) -> Result<Answer, Unanswered> {
+    fn read(&mut self, ordinal: u32, read: &PodQuery) -> Result<Answer, Unanswered> {
         ensure(
-            self.is_running(ordinal) || (self.has_agent(ordinal) && *read == Read::Report),
+            self.is_running(ordinal) || (self.has_agent(ordinal) && *read == PodQuery::Report),
             "connection refused",
         )?;
         let needs_login = !matches!(
             read,
-            Read::Report
-                | Read::Inspect(
+            PodQuery::Report
+                | PodQuery::Inspect(
                     Inspection::AccessAttempts
                         | Inspection::StopObstacles
                         | Inspection::RetainedMessages
@@ -203,16 +204,16 @@ impl Simulator {
             stability: "stable".to_owned(),
         };
         Ok(match read {
-            Read::Report => Answer::Report(Box::new(self.report(ordinal))),
-            Read::Queues => Answer::Queues(self.queue_list()),
-            Read::Depths => {
+            PodQuery::Report => Answer::Report(Box::new(self.report(ordinal))),
+            PodQuery::Queues => Answer::Queues(self.queue_list()),
+            PodQuery::Depths => {
                 let queues = self.queue_list().into_iter();
                 Answer::Queues(queues.filter(|queue| !queue.is_replicated()).collect())
             }
-            Read::Definitions => panic!("all definitions may not fit into a Job's memory"),
-            Read::Inspect(inspection) => self.inspect(ordinal, inspection),
-            Read::Flags => Answer::Flags(vec![flag("khepri_db"), flag("stable")]),
-            Read::Deprecated => {
+            PodQuery::Definitions => panic!("all definitions may not fit into a Job's memory"),
+            PodQuery::Inspect(inspection) => self.inspect(ordinal, inspection),
+            PodQuery::Flags => Answer::Flags(vec![flag("khepri_db"), flag("stable")]),
+            PodQuery::Deprecated => {
                 let is_mirrored = self
                     .definitions
                     .values()
@@ -225,11 +226,11 @@ impl Simulator {
                         .collect(),
                 )
             }
-            Read::Critical => {
+            PodQuery::Critical => {
                 Answer::Names([self.critical(ordinal), self.unsynchronized.clone()].concat())
             }
-            Read::Voters(_, name) => Answer::Names(nodes(self.voters(&self.queues[name]))),
-            Read::StreamReplicas(_, name) => {
+            PodQuery::Voters(_, name) => Answer::Names(nodes(self.voters(&self.queues[name]))),
+            PodQuery::StreamReplicas(_, name) => {
                 let stream = &self.queues[name];
                 let voters = self.voters(stream);
                 let running = stream
@@ -359,19 +360,22 @@ impl Simulator {
         Ok(())
     }
 
-    fn write(&mut self, ordinal: u32, write: &Write) -> Result<(), Unanswered> {
-        let needs_server = !matches!(write, Write::Order(_) | Write::Cli(Cli::ForceMetadata));
+    fn write(&mut self, ordinal: u32, write: &PodCommand) -> Result<(), Unanswered> {
+        let needs_server = !matches!(
+            write,
+            PodCommand::Order(_) | PodCommand::Cli(Cli::ForceMetadata)
+        );
         ensure(
             self.has_agent(ordinal) && (!needs_server || self.is_running(ordinal)),
             "connection refused",
         )?;
         match write {
-            Write::Order(order) => {
+            PodCommand::Order(order) => {
                 let disk = self.disks.get_mut(&ordinal).unwrap();
                 disk.record.obey(order, &disk.cookie);
             }
-            Write::Cli(command) => self.run_cli(ordinal, command)?,
-            Write::Declare(id, fields) => {
+            PodCommand::Cli(command) => self.run_cli(ordinal, command)?,
+            PodCommand::Declare(id, fields) => {
                 if let Id::Queue(_, name) = id
                     && !self.queues.contains_key(name)
                 {
@@ -385,7 +389,7 @@ impl Simulator {
                 };
                 self.definitions.insert(id.clone(), stored);
             }
-            Write::DeleteIfEmpty(_, name) => {
+            PodCommand::DeleteIfEmpty(_, name) => {
                 ensure(
                     self.queues
                         .get(name)
@@ -394,14 +398,16 @@ impl Simulator {
                 )?;
                 self.delete_queue(name);
             }
-            Write::Delete(Id::Queue(_, name)) => self.delete_queue(name),
-            Write::Delete(id) => drop(self.definitions.remove(id)),
-            Write::AddReplica(_, name, node) => self.add_replica(name, node)?,
-            Write::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
-            Write::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
-            Write::Act(Action::RecordLoss { queues, .. }) => self.reported.extend(queues.clone()),
-            Write::Act(other) => panic!("unexpected write: {other:?}"),
-            Write::Rebalance => {
+            PodCommand::Delete(Id::Queue(_, name)) => self.delete_queue(name),
+            PodCommand::Delete(id) => drop(self.definitions.remove(id)),
+            PodCommand::AddReplica(_, name, node) => self.add_replica(name, node)?,
+            PodCommand::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
+            PodCommand::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
+            PodCommand::Act(Action::RecordLoss { queues, .. }) => {
+                self.reported.extend(queues.clone())
+            }
+            PodCommand::Act(other) => panic!("unexpected write: {other:?}"),
+            PodCommand::Rebalance => {
                 self.rebalances += 1;
                 for (index, queue) in self
                     .queues

@@ -1,6 +1,6 @@
 //! The commands of a role change.
 
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 
 use crate::vocabulary::Command;
 
@@ -20,7 +20,7 @@ pub enum SiteCommand {
         /// The `run_id` that the server reported, which changes with every restart.
         run_id: String,
         /// The role change or related action to carry out.
-        order: Order,
+        order: RoleChangeCommand,
     },
     /// Changes the ConfigMap with the state of the site.
     Record {

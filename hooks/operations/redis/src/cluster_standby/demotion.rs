@@ -1,7 +1,7 @@
 //! The steps that turn a cluster into a standby. Its data stays on the servers until the feeder may replace it.
 
 use midships_client_redis::SLOTS;
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
@@ -123,7 +123,7 @@ pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observatio
     let nodes = site.members(seen).filter(|one| !one.is_standby());
     let orders: Vec<_> = nodes
         .filter(|one| !one.is_loading())
-        .map(|one| one.order(Order::Demote))
+        .map(|one| one.order(RoleChangeCommand::Demote))
         .collect();
     if orders.is_empty() {
         site.all_respond(seen)?;

@@ -1,7 +1,7 @@
 //! The steps that prepare the servers of a promoted standby for the usual steps that form a cluster.
 
 use midships_client_redis::SLOTS;
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -26,7 +26,7 @@ pub(super) fn stray_slots_dropped(
             masters
                 .member(&master.server.pod, seen)
                 .zip(stray)
-                .map(|(one, stray)| one.order(Order::DropSlots(stray))),
+                .map(|(one, stray)| one.order(RoleChangeCommand::DropSlots(stray))),
         );
     }
     Ok(act(orders, "giving up the slots of stray keys"))
@@ -59,7 +59,7 @@ pub(super) fn servers_reset(site: &Site, pods: &[String], seen: &Observation) ->
     let orders: Vec<_> = listed
         .members(seen)
         .filter(|one| is_left_over(*one, seen))
-        .map(|one| one.order(Order::Join))
+        .map(|one| one.order(RoleChangeCommand::Join))
         .collect();
     if orders.is_empty() {
         return listed.all_respond(seen).map(|()| Verdict::Done);

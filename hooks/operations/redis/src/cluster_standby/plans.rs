@@ -14,7 +14,7 @@ use super::joining::{is_left_over, others_serve};
 use super::promotion::{describe, masters_restarted, newest_copy};
 use super::saving::baselines;
 use super::site::{BACK_OFF_SECONDS, Member, Site};
-use super::step::{Goal, SiteStep};
+use super::step::{SiteStep, StepGoal};
 use crate::desired::Desired;
 use crate::layout;
 use crate::query::{Observation, Query};
@@ -66,7 +66,7 @@ fn refuse<T>(
 }
 
 fn recorded(site: &Site, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
-    Goal::StateRecorded {
+    StepGoal::StateRecorded {
         entries,
         why: why.to_owned(),
     }
@@ -179,31 +179,31 @@ impl SiteOperation {
             .filter(|_| has_standby && record.promotion.is_none())
         {
             Some(begun) if begun.chain.is_empty() || site.is_confirmed || owned.is_empty() => {
-                vec![Goal::ServersDemoted { fence: None }]
+                vec![StepGoal::ServersDemoted { fence: None }]
             }
             Some(begun) => vec![
-                Goal::ServersDemoted {
+                StepGoal::ServersDemoted {
                     fence: Some(begun.id),
                 },
-                Goal::RecordingSealed,
+                StepGoal::RecordingSealed,
             ],
             // The lossless path: every write is recorded before a server is demoted.
             None if records && !site.is_confirmed && !has_standby && owned.len() == SLOTS => vec![
-                Goal::WritesStopped { fence: id },
-                Goal::HandoverRecorded { id, drains: true },
-                Goal::ServersDemoted { fence: Some(id) },
-                Goal::RecordingSealed,
+                StepGoal::WritesStopped { fence: id },
+                StepGoal::HandoverRecorded { id, drains: true },
+                StepGoal::ServersDemoted { fence: Some(id) },
+                StepGoal::RecordingSealed,
             ],
             // The nodes have neither slots nor keys, so there is nothing to lose.
             None if owned.is_empty() && !nodes.iter().any(|one| one.has_keys()) => {
-                vec![Goal::ServersDemoted { fence: None }]
+                vec![StepGoal::ServersDemoted { fence: None }]
             }
             // Unrecorded writes may be lost. The user has accepted that with `discardLocalData`, or
             // there are no keys.
             None if site.is_confirmed || !nodes.iter().any(|one| one.has_keys()) => {
                 vec![
-                    Goal::HandoverRecorded { id, drains: false },
-                    Goal::ServersDemoted { fence: None },
+                    StepGoal::HandoverRecorded { id, drains: false },
+                    StepGoal::ServersDemoted { fence: None },
                 ]
             }
             None if record.promotion.is_some() => {
@@ -229,7 +229,7 @@ impl SiteOperation {
                 );
             }
         };
-        let saved = Goal::DataSaved {
+        let saved = StepGoal::DataSaved {
             before: baselines(site.nodes(seen)),
             is_required: true,
         };
@@ -276,7 +276,7 @@ impl SiteOperation {
 
     fn follow(&self, seen: &Observation) -> Vec<SiteStep> {
         let is_done = matches!(standby_following(&self.site, seen), Ok(Verdict::Done));
-        Vec::from_iter((!is_done).then(|| Goal::StandbyFollowing.at(&self.site)))
+        Vec::from_iter((!is_done).then(|| StepGoal::StandbyFollowing.at(&self.site)))
     }
 
     fn promote(&self, seen: &Observation) -> Steps {
@@ -289,7 +289,7 @@ impl SiteOperation {
             return self.cancel_demotion(&record, seen);
         }
         let (site, id) = (self.unscaled(seen)?, attempt(seen));
-        let restart = Goal::MastersRestarted.at(&site);
+        let restart = StepGoal::MastersRestarted.at(&site);
         Ok(match &record {
             Record {
                 promotion: Some(copy),
@@ -305,17 +305,18 @@ impl SiteOperation {
                 handover: Some(begun),
                 ..
             } if site.has_cluster(seen) && !begun.holders.is_empty() => {
-                vec![Goal::DemotionReversed { id }.at(&site), restart]
+                vec![StepGoal::DemotionReversed { id }.at(&site), restart]
             }
             _ => {
                 // Servers that still run as cluster nodes have a new volume or never formed a complete cluster, so demote them first.
                 let demoted = (!site.nodes(seen).is_empty())
-                    .then(|| Goal::ServersDemoted { fence: None }.at(&site.responding(seen)));
-                let chosen = Goal::CopyChosen {
+                    .then(|| StepGoal::ServersDemoted { fence: None }.at(&site.responding(seen)));
+                let chosen = StepGoal::CopyChosen {
                     id,
                     skips_feeder: false,
                 };
-                let goals = [Goal::PromotionAnnounced { id }, chosen].map(|goal| goal.at(&site));
+                let goals =
+                    [StepGoal::PromotionAnnounced { id }, chosen].map(|goal| goal.at(&site));
                 demoted.into_iter().chain(goals).chain([restart]).collect()
             }
         })
@@ -330,7 +331,7 @@ impl SiteOperation {
         let mut steps = Vec::new();
         if site.members(seen).any(is_affected) {
             site.all_respond(seen)?;
-            steps.push(Goal::WritesResumed.at(site));
+            steps.push(StepGoal::WritesResumed.at(site));
             steps.push(recorded(
                 site,
                 remove(&[HANDOVER]),
@@ -343,7 +344,7 @@ impl SiteOperation {
                 .into_iter()
                 .filter(|one| one.has_failed_to_save()),
         );
-        let saved = (!before.is_empty()).then_some(Goal::DataSaved {
+        let saved = (!before.is_empty()).then_some(StepGoal::DataSaved {
             before,
             is_required: false,
         });
@@ -366,7 +367,7 @@ impl SiteOperation {
         let mut steps = forming.map(|copy| form(site, copy)).unwrap_or_default();
         if !pods.is_empty() && (forming.is_some() || others_serve(site, &pods, seen)) {
             // After the apply, the usual operations attach the reset servers to their masters.
-            steps.push(Goal::ServersReset { pods }.at(&site.responding(seen)));
+            steps.push(StepGoal::ServersReset { pods }.at(&site.responding(seen)));
         } else if !pods.is_empty() {
             return Ok(steps);
         }
@@ -415,7 +416,7 @@ fn form(site: &Site, copy: &Dataset) -> Vec<SiteStep> {
         },
         RedisStep::ClusterServing { shards },
     ];
-    let strays = known.map(|_| Goal::StraySlotsDropped { slots }.at(&masters));
+    let strays = known.map(|_| StepGoal::StraySlotsDropped { slots }.at(&masters));
     let done = recorded(
         &masters,
         vec![set(PROMOTION, &served), set(PROMOTED, &report)],

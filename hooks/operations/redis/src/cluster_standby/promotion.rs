@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
     ANNOUNCED, Dataset, INTENT, ORIGIN, PROMOTION, Record, STOP, ShardServer, Stop, StopResponse,
@@ -354,11 +354,11 @@ fn promote(one: Member) -> Option<SiteCommand> {
         && one.info.text("aof_last_write_status") != Some("err");
     // The file must be complete before the order, because a crash could follow it.
     if has_aof || one.info.value("rdb_changes_since_last_save") == Some(0_u64) && !one.is_saving() {
-        Some(one.order(Order::Promote))
+        Some(one.order(RoleChangeCommand::Promote))
     } else if one.is_saving() {
         None
     } else {
-        Some(one.order(Order::Save))
+        Some(one.order(RoleChangeCommand::Save))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
@@ -69,7 +69,7 @@ pub(super) fn data_saved(
             return Verdict::Fail(no_room(one));
         }
         if saves <= u64::from(is_required) {
-            orders.push(one.order(Order::Save));
+            orders.push(one.order(RoleChangeCommand::Save));
         }
     }
     match busy {

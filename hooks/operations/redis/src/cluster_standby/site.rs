@@ -1,7 +1,7 @@
 //! The servers and the stored state of one site, as every step of a role change observes them.
 
 use midships_client_redis::role::MIN_REPLICAS;
-use midships_client_redis::site_role::{self, Order};
+use midships_client_redis::site_role::{self, RoleChangeCommand};
 use midships_client_redis::size::Size;
 use midships_client_redis::{self as redis, Information, Request};
 use midships_engine::journal::hash;
@@ -115,7 +115,8 @@ impl Member<'_> {
         } else {
             ""
         };
-        site_role::has_order(self.info).then(|| self.order(Order::Withdraw(address.to_owned())))
+        site_role::has_order(self.info)
+            .then(|| self.order(RoleChangeCommand::Withdraw(address.to_owned())))
     }
 
     pub fn is_saving(self) -> bool {
@@ -126,7 +127,7 @@ impl Member<'_> {
         self.info.text("rdb_last_bgsave_status") == Some("err")
     }
 
-    pub fn order(self, order: Order) -> SiteCommand {
+    pub fn order(self, order: RoleChangeCommand) -> SiteCommand {
         SiteCommand::Order {
             address: self.server.address.clone(),
             run_id: self.info.text("run_id").unwrap_or_default().to_owned(),

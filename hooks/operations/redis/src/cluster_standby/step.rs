@@ -33,12 +33,12 @@ pub enum SiteStep {
 pub struct RoleChangeStep {
     site: Site,
     #[serde(flatten)]
-    goal: Goal,
+    goal: StepGoal,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(tag = "condition", rename_all = "snake_case")]
-pub(super) enum Goal {
+pub(super) enum StepGoal {
     DataSaved {
         before: SaveBaselines,
         is_required: bool,
@@ -79,7 +79,7 @@ pub(super) enum Goal {
     },
 }
 
-impl Goal {
+impl StepGoal {
     pub(super) fn at(self, site: &Site) -> SiteStep {
         SiteStep::Own(RoleChangeStep {
             site: site.clone(),
@@ -91,20 +91,20 @@ impl Goal {
 impl RoleChangeStep {
     fn name(&self) -> String {
         match &self.goal {
-            Goal::DataSaved { .. } => "data_saved",
-            Goal::DemotionReversed { .. } => "demotion_reversed",
-            Goal::PromotionAnnounced { .. } => "promotion_announced",
-            Goal::WritesStopped { .. } => "writes_stopped",
-            Goal::WritesResumed => "writes_resumed",
-            Goal::HandoverRecorded { .. } => "handover_recorded",
-            Goal::ServersDemoted { .. } => "servers_demoted",
-            Goal::RecordingSealed => "recording_sealed",
-            Goal::CopyChosen { .. } => "copy_chosen",
-            Goal::MastersRestarted => "masters_restarted",
-            Goal::StraySlotsDropped { .. } => "stray_slots_dropped",
-            Goal::ServersReset { .. } => "servers_reset",
-            Goal::StandbyFollowing => "standby_following",
-            Goal::StateRecorded { entries, .. } => {
+            StepGoal::DataSaved { .. } => "data_saved",
+            StepGoal::DemotionReversed { .. } => "demotion_reversed",
+            StepGoal::PromotionAnnounced { .. } => "promotion_announced",
+            StepGoal::WritesStopped { .. } => "writes_stopped",
+            StepGoal::WritesResumed => "writes_resumed",
+            StepGoal::HandoverRecorded { .. } => "handover_recorded",
+            StepGoal::ServersDemoted { .. } => "servers_demoted",
+            StepGoal::RecordingSealed => "recording_sealed",
+            StepGoal::CopyChosen { .. } => "copy_chosen",
+            StepGoal::MastersRestarted => "masters_restarted",
+            StepGoal::StraySlotsDropped { .. } => "stray_slots_dropped",
+            StepGoal::ServersReset { .. } => "servers_reset",
+            StepGoal::StandbyFollowing => "standby_following",
+            StepGoal::StateRecorded { entries, .. } => {
                 return format!(
                     "state_recorded/{}",
                     entries.first().map_or("", |(key, _)| key)
@@ -117,44 +117,48 @@ impl RoleChangeStep {
     fn assess(&self, direction: Direction, seen: &Observation) -> Assessment {
         let site = &self.site;
         match (&self.goal, direction) {
-            (Goal::WritesResumed, _) | (Goal::WritesStopped { .. }, Direction::Undoing) => {
+            (StepGoal::WritesResumed, _) | (StepGoal::WritesStopped { .. }, Direction::Undoing) => {
                 demotion::writes_resumed(site, seen)
             }
-            (Goal::HandoverRecorded { id, .. }, Direction::Undoing) => {
+            (StepGoal::HandoverRecorded { id, .. }, Direction::Undoing) => {
                 demotion::handover_removed(site, *id, seen)
             }
-            (Goal::CopyChosen { id, .. }, Direction::Undoing) => {
+            (StepGoal::CopyChosen { id, .. }, Direction::Undoing) => {
                 promotion::copy_released(site, *id, seen)
             }
-            (Goal::PromotionAnnounced { id }, Direction::Undoing) => {
+            (StepGoal::PromotionAnnounced { id }, Direction::Undoing) => {
                 promotion::announcement_withdrawn(site, *id, seen)
             }
             (_, Direction::Undoing) => Ok(Verdict::Done),
             (
-                Goal::DataSaved {
+                StepGoal::DataSaved {
                     before,
                     is_required,
                 },
                 _,
             ) => Ok(saving::data_saved(site, before, *is_required, seen)),
-            (Goal::DemotionReversed { id }, _) => demotion::demotion_reversed(site, *id, seen),
-            (Goal::PromotionAnnounced { id }, _) => promotion::promotion_announced(site, *id, seen),
-            (Goal::WritesStopped { fence }, _) => demotion::writes_stopped(site, *fence, seen),
-            (Goal::HandoverRecorded { id, drains }, _) => {
+            (StepGoal::DemotionReversed { id }, _) => demotion::demotion_reversed(site, *id, seen),
+            (StepGoal::PromotionAnnounced { id }, _) => {
+                promotion::promotion_announced(site, *id, seen)
+            }
+            (StepGoal::WritesStopped { fence }, _) => demotion::writes_stopped(site, *fence, seen),
+            (StepGoal::HandoverRecorded { id, drains }, _) => {
                 demotion::handover_recorded(site, *id, *drains, seen)
             }
-            (Goal::ServersDemoted { fence }, _) => demotion::servers_demoted(site, *fence, seen),
-            (Goal::RecordingSealed, _) => demotion::recording_sealed(site, seen),
-            (Goal::CopyChosen { id, skips_feeder }, _) => {
+            (StepGoal::ServersDemoted { fence }, _) => {
+                demotion::servers_demoted(site, *fence, seen)
+            }
+            (StepGoal::RecordingSealed, _) => demotion::recording_sealed(site, seen),
+            (StepGoal::CopyChosen { id, skips_feeder }, _) => {
                 promotion::copy_chosen(site, *id, *skips_feeder, seen)
             }
-            (Goal::MastersRestarted, _) => promotion::masters_restarted(site, seen),
-            (Goal::StraySlotsDropped { slots }, _) => {
+            (StepGoal::MastersRestarted, _) => promotion::masters_restarted(site, seen),
+            (StepGoal::StraySlotsDropped { slots }, _) => {
                 joining::stray_slots_dropped(site, slots, seen)
             }
-            (Goal::ServersReset { pods }, _) => joining::servers_reset(site, pods, seen),
-            (Goal::StandbyFollowing, _) => following::standby_following(site, seen),
-            (Goal::StateRecorded { entries, why }, _) => Ok(if site.has(entries, seen)? {
+            (StepGoal::ServersReset { pods }, _) => joining::servers_reset(site, pods, seen),
+            (StepGoal::StandbyFollowing, _) => following::standby_following(site, seen),
+            (StepGoal::StateRecorded { entries, why }, _) => Ok(if site.has(entries, seen)? {
                 Verdict::Done
             } else {
                 site.write(entries.clone(), why)
@@ -182,10 +186,10 @@ impl Step for SiteStep {
         };
         Limits {
             seconds: match goal {
-                Goal::HandoverRecorded { .. } => DRAIN_SECONDS,
-                Goal::WritesStopped { .. } | Goal::WritesResumed | Goal::RecordingSealed => {
-                    2 * DRAIN_SECONDS
-                }
+                StepGoal::HandoverRecorded { .. } => DRAIN_SECONDS,
+                StepGoal::WritesStopped { .. }
+                | StepGoal::WritesResumed
+                | StepGoal::RecordingSealed => 2 * DRAIN_SECONDS,
                 _ => site.seconds.max(Limits::default().seconds) + BACK_OFF_SECONDS,
             },
             // Each shard may be saved and restarted at its own time.
@@ -228,11 +232,11 @@ impl Step for SiteStep {
             Self::Own(step) => {
                 matches!(
                     step.goal,
-                    Goal::DataSaved { .. }
-                        | Goal::PromotionAnnounced { .. }
-                        | Goal::WritesStopped { .. }
-                        | Goal::HandoverRecorded { .. }
-                        | Goal::CopyChosen { .. }
+                    StepGoal::DataSaved { .. }
+                        | StepGoal::PromotionAnnounced { .. }
+                        | StepGoal::WritesStopped { .. }
+                        | StepGoal::HandoverRecorded { .. }
+                        | StepGoal::CopyChosen { .. }
                 )
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{
-    self as redis, Holder, Information, NodeId, Request, Role, Slot, Slots,
+    self as redis, Information, NodeId, PasswordHolder, Request, Role, Slot, Slots,
 };
 use midships_engine::step::Unanswered;
 
@@ -25,7 +25,7 @@ impl Cluster {
             return Err(silent("connection refused"));
         }
         match request {
-            Request::Passwords(Holder::Sentinel(_)) => {
+            Request::Passwords(PasswordHolder::Sentinel(_)) => {
                 let one = self
                     .sentinels
                     .get(address)

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{
-    self as redis, Failover, Health, Holder, Information, Link, Migration, Node, NodeId, Nodes,
-    Request, Role, SlotMigration, Slots, Stage,
+    self as redis, Failover, Health, Information, Link, Migration, Node, NodeId, Nodes,
+    PasswordHolder, Request, Role, SlotMigration, Slots, Stage,
 };
 use midships_engine::step::{Moment, Unanswered};
 
@@ -389,7 +389,7 @@ impl SimulatedServer {
         request: &Request,
     ) -> Option<redis::Answer> {
         Some(match request {
-            Request::Passwords(Holder::Server) => self.passwords.told(shown),
+            Request::Passwords(PasswordHolder::Server) => self.passwords.told(shown),
             Request::Nodes => redis::Answer::Nodes(self.nodes()),
             Request::Users => redis::Answer::Users(BTreeSet::new()),
             Request::Libraries => redis::Answer::Libraries(BTreeMap::new()),

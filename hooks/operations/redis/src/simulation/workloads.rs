@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
 use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
 use midships_client_redis::{Role, Slots};
 use midships_engine::simulation::BEGINNING;
@@ -198,7 +198,7 @@ impl Cluster {
     }
 
     /// Deletes a StatefulSet, orphaning its pods.
-    pub(super) fn make_room(&mut self, room: &Room) {
+    pub(super) fn make_room(&mut self, room: &OrphanPermit) {
         let name = room.stateful_set();
         let small = self.claims.iter().any(|(claim, (asked, there, _))| {
             claim.starts_with(&format!("data-{name}-")) && there < asked

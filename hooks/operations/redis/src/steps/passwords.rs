@@ -1,6 +1,6 @@
 //! Configures running servers and Sentinels with the passwords of the Secret.
 
-use midships_client_redis::{Holder, Password, Passwords, Request};
+use midships_client_redis::{Password, PasswordHolder, Passwords, Request};
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::{remembering, wait};
 use serde::{Deserialize, Serialize};
@@ -33,10 +33,13 @@ pub struct RotationTargets {
 
 impl RotationTargets {
     /// Each server and Sentinel, with its kind.
-    fn holders(&self) -> impl Iterator<Item = (&Server, Holder)> {
-        let servers = self.servers.iter().map(|server| (server, Holder::Server));
+    fn holders(&self) -> impl Iterator<Item = (&Server, PasswordHolder)> {
+        let servers = self
+            .servers
+            .iter()
+            .map(|server| (server, PasswordHolder::Server));
         let sentinels = self.watch.iter().flat_map(|watch| {
-            let of_master = || Holder::Sentinel(watch.master_name.clone());
+            let of_master = || PasswordHolder::Sentinel(watch.master_name.clone());
             watch
                 .sentinels
                 .iter()
@@ -69,7 +72,7 @@ impl RotationTargets {
         let is_left = |one: &Passwords| takes(one, Password::Other);
         let shows_another = |one: &Passwords| !one.shows;
         let telling = |differs: &dyn Fn(&Passwords) -> bool,
-                       request: &dyn Fn(Holder) -> Request,
+                       request: &dyn Fn(PasswordHolder) -> Request,
                        why| {
             let others = found.iter().filter(|(_, _, passwords)| differs(passwords));
             let commands: Vec<Command> = others
@@ -90,7 +93,9 @@ impl RotationTargets {
         }
         // Servers switch to the new password only after HAProxy has read it. Their switch is thus
         // the evidence that the previous password can be removed.
-        let mut servers = found.iter().filter(|(_, one, _)| *one == Holder::Server);
+        let mut servers = found
+            .iter()
+            .filter(|(_, one, _)| *one == PasswordHolder::Server);
         if servers.any(|(_, _, passwords)| shows_another(passwords))
             && let Some(wait) = self.wait_for_haproxy(seen)
         {

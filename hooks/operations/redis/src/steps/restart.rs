@@ -24,7 +24,7 @@ const OUTDATED: &str = "outdated";
 
 /// The restart of one server's pod, as the plan stores it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Renewal {
+pub struct ServerRestart {
     /// The release's full name.
     pub cluster: String,
     /// The name of the pod's StatefulSet.
@@ -38,7 +38,7 @@ pub struct Renewal {
     pub seconds: u64,
 }
 
-impl Renewal {
+impl ServerRestart {
     pub(super) fn limits(&self) -> Limits {
         limits(self.seconds.max(Limits::default().seconds))
     }
@@ -68,7 +68,7 @@ pub(crate) enum RestartStage<'a> {
 /// # Errors
 /// Fails if the Kubernetes API did not respond, or the StatefulSet's status is not current.
 pub(crate) fn stage<'a>(
-    renewal: &Renewal,
+    renewal: &ServerRestart,
     seen: &'a Observation,
 ) -> Result<RestartStage<'a>, Unanswered> {
     let view = View::new(seen);
@@ -80,9 +80,9 @@ pub(crate) fn stage<'a>(
             restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
                 RestartStage::Outdated { pod, pods }
             }
-            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
-                format!("pod {name} is on an outdated revision"),
-            )),
+            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(format!(
+                "pod {name} is on an outdated revision"
+            ))),
             restart::Stage::Replacing(why) => RestartStage::Waiting(wait(why)),
             restart::Stage::Ready => RestartStage::Newest,
         },
@@ -115,7 +115,7 @@ pub(crate) fn is_outdated(
 /// Restarts one server of a cluster.
 pub(crate) struct NodeRestarted<'a> {
     pub shards: &'a [Shard],
-    pub renewal: &'a Renewal,
+    pub renewal: &'a ServerRestart,
 }
 
 impl Condition for NodeRestarted<'_> {
@@ -169,7 +169,7 @@ pub(crate) fn evicting(clearance: EvictionPermit, pod: &str) -> Verdict<Command>
 /// Evicts an outdated server. A master with replicas switches over first.
 fn outdated(
     landscape: &ClusterTopology<'_>,
-    renewal: &Renewal,
+    renewal: &ServerRestart,
     pod: &Pod,
     pods: &[Pod],
     view: View<'_>,
@@ -205,7 +205,7 @@ fn outdated(
 /// Waits until a restarted server has rejoined the cluster and is connected to its master.
 fn renewed(
     landscape: &ClusterTopology<'_>,
-    renewal: &Renewal,
+    renewal: &ServerRestart,
     view: View<'_>,
     seen: &Observation,
 ) -> Verdict<Command> {

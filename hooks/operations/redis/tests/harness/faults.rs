@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use midships_client_redis::migration::Task;
-use midships_client_redis::{Failover, Holder, Request, Slots};
+use midships_client_redis::{Failover, PasswordHolder, Request, Slots};
 use midships_engine::report::{Outcome, Report};
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
@@ -363,7 +363,7 @@ fn examples() -> Vec<Request> {
         Request::Keys,
         Request::KeyCounts(slots.clone()),
         Request::Configuration(vec![text("maxmemory")]),
-        Request::Passwords(Holder::Server),
+        Request::Passwords(PasswordHolder::Server),
         Request::SlotMigrations,
         Request::SetEpoch(1),
         Request::AddSlots(slots.clone()),
@@ -386,10 +386,10 @@ fn examples() -> Vec<Request> {
         Request::Settle(slots.clone()),
         Request::MigrateSlots { slots, to: id() },
         Request::TakePasswords {
-            holder: Holder::Server,
+            holder: PasswordHolder::Server,
             only: true,
         },
-        Request::ShowPassword(Holder::Server),
+        Request::ShowPassword(PasswordHolder::Server),
         Request::Configure {
             name: text("maxmemory"),
             value: text("0"),

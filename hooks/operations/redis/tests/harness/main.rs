@@ -28,7 +28,7 @@ use midships_engine::step::{Operation, Phase};
 use midships_operations_redis::release;
 use midships_operations_redis::simulation::{Cluster, desired};
 use midships_operations_redis::steps::RedisStep;
-use midships_operations_redis::{Desired, Outside};
+use midships_operations_redis::{Desired, ExternalAccess};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -171,7 +171,7 @@ const LAST_OF_SECOND: &str = "shop-redis-cluster-shard-1-2";
 /// A cluster whose servers have ports of nodes from these on.
 fn at_nodes(first: u16) -> Desired {
     let mut wanted = desired(2, 1);
-    wanted.outside = Outside::NodePorts(BTreeMap::from([
+    wanted.outside = ExternalAccess::NodePorts(BTreeMap::from([
         ("cluster-announce-bus-port", first + 800),
         ("cluster-announce-port", first),
     ]));

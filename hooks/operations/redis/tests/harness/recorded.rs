@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use midships_client_redis::migration::{MigrationPeer, Tally, Task, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationPeer, Task, carry};
 use midships_client_redis::{Client, Credentials, Request, Slots};
 use midships_engine::simulation::locked;
 use serde::Deserialize;
@@ -238,7 +238,7 @@ async fn moved(refused: &BTreeMap<String, String>) -> io::Result<Vec<Refusal>> {
                 others: vec![addresses[Part::Other as usize].clone()],
             };
             let time = Duration::from_secs(1);
-            let carried = carry(&client(), &[task], time, &Tally::default()).await;
+            let carried = carry(&client(), &[task], time, &LiveProgress::default()).await;
             refusals.extend(carried.err().and_then(|error| {
                 let mut told = error.to_string();
                 for (number, address) in addresses.iter().enumerate() {
@@ -269,7 +269,7 @@ async fn sources_take_turns_at_a_target() {
         });
     }
     let time = Duration::from_mins(1);
-    let moved = carry(&client(), &tasks, time, &Tally::default()).await;
+    let moved = carry(&client(), &tasks, time, &LiveProgress::default()).await;
     assert_eq!(moved.unwrap().slots.to_string(), "1-3");
     let heard = locked(&target.heard);
     let changes = heard

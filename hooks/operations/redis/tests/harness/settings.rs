@@ -3,7 +3,7 @@
 use midships_engine::report::Outcome;
 use midships_engine::step::Phase;
 use midships_model::redis::version::Version;
-use midships_operations_redis::Outside;
+use midships_operations_redis::ExternalAccess;
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::configure_servers::ConfigureServers;
 use midships_operations_redis::grow_volumes::GrowVolumes;
@@ -163,7 +163,7 @@ fn a_setting_that_no_server_knows_is_refused_by_its_field() {
 fn servers_announce_where_they_are_reached_one_at_a_time() {
     let inside = desired(2, 1);
     let mut balanced = desired(2, 1);
-    balanced.outside = Outside::Balanced;
+    balanced.outside = ExternalAccess::Balanced;
     let steps = [(0, 1), (1, 1), (0, 0), (1, 0)].map(|(shard, place)| {
         format!("address_announced/shop-redis-cluster-shard-{shard}-{place}")
     });
@@ -189,7 +189,7 @@ fn servers_announce_where_they_are_reached_one_at_a_time() {
 fn what_servers_are_known_by_changes_while_both_ways_work() {
     let kinds = || {
         let mut balanced = desired(2, 1);
-        balanced.outside = Outside::Balanced;
+        balanced.outside = ExternalAccess::Balanced;
         [desired(2, 1), balanced, at_nodes(30_000), at_nodes(31_000)]
     };
     let port = |cluster: &Cluster| {
@@ -199,11 +199,11 @@ fn what_servers_are_known_by_changes_while_both_ways_work() {
     for before in kinds() {
         for after in kinds() {
             let is_other = before.outside != after.outside;
-            let leaves = is_other && before.outside != Outside::Closed;
+            let leaves = is_other && before.outside != ExternalAccess::Closed;
             let start = Cluster::standing(&before);
             let (outcome, told, cluster) = run_desired(start, &after, Phase::Before);
             assert_eq!(outcome, Outcome::Done { changed: leaves }, "{told:#?}");
-            let comes = is_other && after.outside != Outside::Closed;
+            let comes = is_other && after.outside != ExternalAccess::Closed;
             let start = cluster.applied(&after);
             let (outcome, told, cluster) = run_desired(start, &after, Phase::After);
             assert_eq!(outcome, Outcome::Done { changed: comes }, "{told:#?}");

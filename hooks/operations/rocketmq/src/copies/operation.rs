@@ -4,7 +4,7 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict
 
 use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
 
-use super::step::{CopyStep, Goal, ROUNDS};
+use super::step::{CopyStep, ROUNDS, StepGoal};
 use super::vocabulary::{CopyView, MissingInput, Observation, Query, available};
 use super::{conversion, registration, seed};
 use crate::desired::{Broker, Desired};
@@ -59,12 +59,12 @@ fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: CopyView<'_>) 
     let donor = donor.clone();
     Ok(Ok(vec![CopyStep::new(
         replica,
-        Goal::ReplicaSeeded { donor, log_end },
+        StepGoal::ReplicaSeeded { donor, log_end },
     )]))
 }
 
 fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
-    let step = CopyStep::new(broker, Goal::OffsetsRewound);
+    let step = CopyStep::new(broker, StepGoal::OffsetsRewound);
     let is_due = available(facts.is_master(broker))? == Some(true)
         && !matches!(step.evaluate(facts)?, Verdict::Done);
     Ok(Ok(Vec::from_iter(is_due.then_some(step))))
@@ -75,22 +75,22 @@ fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
 fn registering(recovery: &registration::Recovery<'_>, drain: Option<u64>) -> Vec<CopyStep> {
     let (master, mut steps) = (recovery.master, Vec::new());
     if let Some(seconds) = drain.filter(|_| recovery.is_conversion && !recovery.is_registered) {
-        steps.push(CopyStep::new(master, Goal::MasterDrained { seconds }));
+        steps.push(CopyStep::new(master, StepGoal::MasterDrained { seconds }));
     }
     if !recovery.is_registered || recovery.is_conversion {
         let replicas = recovery.replicas.iter();
-        steps.extend(replicas.map(|(replica, _)| CopyStep::new(replica, Goal::BrokerHeld)));
+        steps.extend(replicas.map(|(replica, _)| CopyStep::new(replica, StepGoal::BrokerHeld)));
     }
     if !recovery.is_registered {
         // The master stops last, so that its recorded log end covers what the replicas received.
-        steps.push(CopyStep::new(master, Goal::BrokerHeld));
-        steps.push(CopyStep::new(master, Goal::MasterRegistered));
+        steps.push(CopyStep::new(master, StepGoal::BrokerHeld));
+        steps.push(CopyStep::new(master, StepGoal::MasterRegistered));
     }
     steps.extend(recovery.replicas.iter().map(|&(replica, is_given_up)| {
         let master = master.clone();
         CopyStep::new(
             replica,
-            Goal::ReplicaRegistered {
+            StepGoal::ReplicaRegistered {
                 master,
                 is_given_up,
             },
@@ -147,7 +147,7 @@ impl CopyOperation {
             Task::CancelHolds => self.each_group(|group| {
                 let held = conversion::needed_for_restore(group, facts)?.into_iter();
                 Ok(Ok(held
-                    .map(|it| CopyStep::new(it, Goal::HoldCanceled))
+                    .map(|it| CopyStep::new(it, StepGoal::HoldCanceled))
                     .collect()))
             }),
             Task::CheckMode if desired.is_elected() => self.each_group(|group| {

@@ -14,7 +14,7 @@ pub(super) const ROUNDS: u32 = 100;
 /// The condition that a step establishes.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case", rename_all_fields = "camelCase")]
-pub(super) enum Goal {
+pub(super) enum StepGoal {
     ReplicaSeeded { donor: Broker, log_end: u64 },
     OffsetsRewound,
     BrokerHeld,
@@ -28,11 +28,11 @@ pub(super) enum Goal {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct CopyStep {
     broker: Broker,
-    goal: Goal,
+    goal: StepGoal,
 }
 
 impl CopyStep {
-    pub(super) fn new(broker: &Broker, goal: Goal) -> Self {
+    pub(super) fn new(broker: &Broker, goal: StepGoal) -> Self {
         Self {
             broker: broker.clone(),
             goal,
@@ -42,13 +42,15 @@ impl CopyStep {
     pub(super) fn evaluate(&self, facts: CopyView<'_>) -> Assessment {
         let broker = &self.broker;
         match &self.goal {
-            Goal::ReplicaSeeded { donor, log_end } => seed::assess(broker, donor, *log_end, facts),
-            Goal::OffsetsRewound => offsets::rewind(broker, facts),
-            Goal::BrokerHeld => registration::hold(broker, facts),
-            Goal::HoldCanceled => conversion::cancel_hold(broker, facts),
-            Goal::MasterDrained { seconds } => conversion::drain(broker, *seconds, facts),
-            Goal::MasterRegistered => registration::register_master(broker, facts),
-            Goal::ReplicaRegistered {
+            StepGoal::ReplicaSeeded { donor, log_end } => {
+                seed::assess(broker, donor, *log_end, facts)
+            }
+            StepGoal::OffsetsRewound => offsets::rewind(broker, facts),
+            StepGoal::BrokerHeld => registration::hold(broker, facts),
+            StepGoal::HoldCanceled => conversion::cancel_hold(broker, facts),
+            StepGoal::MasterDrained { seconds } => conversion::drain(broker, *seconds, facts),
+            StepGoal::MasterRegistered => registration::register_master(broker, facts),
+            StepGoal::ReplicaRegistered {
                 master,
                 is_given_up,
             } => registration::register_replica(broker, master, *is_given_up, facts),
@@ -63,20 +65,20 @@ impl Step for CopyStep {
 
     fn name(&self) -> String {
         let goal = match self.goal {
-            Goal::ReplicaSeeded { .. } => "replica_seeded",
-            Goal::OffsetsRewound => "offsets_rewound",
-            Goal::BrokerHeld => "broker_held",
-            Goal::HoldCanceled => "hold_canceled",
-            Goal::MasterDrained { .. } => "master_drained",
-            Goal::MasterRegistered => "master_registered",
-            Goal::ReplicaRegistered { .. } => "replica_registered",
+            StepGoal::ReplicaSeeded { .. } => "replica_seeded",
+            StepGoal::OffsetsRewound => "offsets_rewound",
+            StepGoal::BrokerHeld => "broker_held",
+            StepGoal::HoldCanceled => "hold_canceled",
+            StepGoal::MasterDrained { .. } => "master_drained",
+            StepGoal::MasterRegistered => "master_registered",
+            StepGoal::ReplicaRegistered { .. } => "replica_registered",
         };
         format!("{goal}/{}", self.broker.pod)
     }
 
     fn limits(&self) -> Limits {
         let (seconds, attempts) = match self.goal {
-            Goal::ReplicaSeeded { .. } => (COPY_SECONDS, u32::MAX),
+            StepGoal::ReplicaSeeded { .. } => (COPY_SECONDS, u32::MAX),
             _ => (1800, 60),
         };
         Limits {
@@ -98,7 +100,7 @@ impl Step for CopyStep {
 
     fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
         let remedy = match self.goal {
-            Goal::ReplicaSeeded { .. } | Goal::OffsetsRewound | Goal::HoldCanceled => {
+            StepGoal::ReplicaSeeded { .. } | StepGoal::OffsetsRewound | StepGoal::HoldCanceled => {
                 "get the pod running, then run `reconcile`"
             }
             _ => "get the pod running, then run `recover-controllers` again",
@@ -117,8 +119,8 @@ impl Step for CopyStep {
 
     fn holds_servers(&self, is_started: bool) -> bool {
         match self.goal {
-            Goal::BrokerHeld => is_started,
-            Goal::MasterRegistered | Goal::ReplicaRegistered { .. } => true,
+            StepGoal::BrokerHeld => is_started,
+            StepGoal::MasterRegistered | StepGoal::ReplicaRegistered { .. } => true,
             _ => false,
         }
     }

@@ -6,7 +6,7 @@ use midships_engine::step::Moment;
 use midships_model::fields::{Bytes, StorageMode};
 use midships_operations_workloads::reset;
 
-use crate::creation::DataPlace;
+use crate::creation::DesiredStorage;
 use crate::desired::Desired;
 use crate::fixed;
 use crate::steps::{Cleanup, RocketmqStep};
@@ -18,7 +18,7 @@ use crate::vocabulary::Query;
 const FRESH: Moment = 30_000;
 
 /// The desired storage of a StatefulSet; none if the new values remove it.
-fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DataPlace> {
+fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DesiredStorage> {
     if set == desired.name_server_set() && !desired.own_name_servers.is_empty() {
         Some(&desired.fixed.name_server_data)
     } else if set == desired.controller_set() && desired.is_elected() {
@@ -30,7 +30,7 @@ fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DataPlace> {
     }
 }
 
-fn is_resized(set: &StatefulSet, place: &DataPlace) -> bool {
+fn is_resized(set: &StatefulSet, place: &DesiredStorage) -> bool {
     matches!(&set.data, DataVolume::Claim { size, .. } if Bytes(size.clone()).mebibytes() != place.mebibytes)
 }
 

@@ -16,7 +16,7 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Unanswe
 use midships_operations_workloads::discard::{self, Lineage, LogRange};
 
 use self::steps::RestoreStep;
-use self::vocabulary::{Observation, Query, RestoreView, Source, UnreadyMaster};
+use self::vocabulary::{Observation, Query, RestoreView, SourceReplica, UnreadyMaster};
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::Health;
 use crate::survey;
@@ -225,7 +225,7 @@ impl RestoreMasters {
     }
 
     /// The most advanced replica that responds and can read its whole log. A replica that joined later lacks the older files.
-    fn best(&self, master: &Broker, facts: RestoreView<'_>) -> Option<Source> {
+    fn best(&self, master: &Broker, facts: RestoreView<'_>) -> Option<SourceReplica> {
         let rank = |replica| {
             Some((
                 facts.log_end(replica).ok()?,
@@ -240,7 +240,7 @@ impl RestoreMasters {
             .filter(|replica| facts.unreadable(replica).is_none())
             .filter_map(rank)
             .max_by_key(|(log_end, parts, _)| (*log_end, *parts))
-            .map(|(log_end, _, replica)| Source {
+            .map(|(log_end, _, replica)| SourceReplica {
                 replica: replica.clone(),
                 log_end,
             })
@@ -248,7 +248,11 @@ impl RestoreMasters {
 
     /// For a group whose loss the user has accepted: the best remaining source, and the replicas
     /// that must be cleared because they could never replicate from it.
-    fn salvage(&self, master: &Broker, facts: RestoreView<'_>) -> (Option<Source>, Vec<Broker>) {
+    fn salvage(
+        &self,
+        master: &Broker,
+        facts: RestoreView<'_>,
+    ) -> (Option<SourceReplica>, Vec<Broker>) {
         let source = self.best(master, facts).filter(|it| it.log_end > 0);
         let held = source.as_ref().map_or(0, |it| it.log_end);
         let conflicts = |replica: &&Broker| {
@@ -265,7 +269,11 @@ impl RestoreMasters {
     }
 
     /// The replica that holds everything that any replica can serve.
-    fn source(&self, master: &Broker, facts: RestoreView<'_>) -> Result<Option<Source>, Problem> {
+    fn source(
+        &self,
+        master: &Broker,
+        facts: RestoreView<'_>,
+    ) -> Result<Option<SourceReplica>, Problem> {
         let refusal = |why: String, remedy: String| {
             Problem::new(
                 format!("broker {}", master.pod),

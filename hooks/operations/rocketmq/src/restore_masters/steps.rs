@@ -5,7 +5,7 @@ use midships_engine::step::{Direction, Limits, Problem, Responses, Step, Unanswe
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Command, Observation, Query, RestoreView, Source};
+use super::vocabulary::{Answer, Command, Observation, Query, RestoreView, SourceReplica};
 use crate::desired::Broker;
 
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
@@ -30,7 +30,7 @@ pub enum RestoreStep {
         /// The empty master.
         master: Broker,
         /// The most advanced replica.
-        source: Source,
+        source: SourceReplica,
     },
     /// A replica has deleted its messages, as `brokers.discardUnreadMessages` demands.
     ReplicaCleared {
@@ -81,7 +81,7 @@ pub(crate) fn await_pod<Q: Ord, A, C>(
     }
 }
 
-fn copy(master: &Broker, source: &Source, facts: RestoreView<'_>) -> Assessment {
+fn copy(master: &Broker, source: &SourceReplica, facts: RestoreView<'_>) -> Assessment {
     let replica = &source.replica;
     if facts.log_end(replica)? != source.log_end {
         return Ok(Verdict::Fail(Problem::new(
@@ -157,7 +157,7 @@ impl RestoreStep {
             Self::ReplicaCleared { replica, .. } => match facts.log_end(replica)? {
                 0 => Verdict::Done,
                 log_end => act(
-                    [Command::Clear(Source {
+                    [Command::Clear(SourceReplica {
                         replica: replica.clone(),
                         log_end,
                     })],

@@ -11,12 +11,15 @@ use crate::desired::Broker;
 /// A replica in the state in which it is copied.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Source {
+pub struct SourceReplica {
     /// The replica to copy from.
     pub replica: Broker,
     /// Where its commit log ends.
     pub log_end: i64,
 }
+
+/// The former name of [`SourceReplica`].
+pub use self::SourceReplica as Source;
 
 /// A read-only request of a restore.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
@@ -30,7 +33,7 @@ pub enum Query {
     /// The parts of a broker's store: its commit log files, its index files and the consume queues of each topic.
     Parts(Broker),
     /// The parts that a master has completely received from a source.
-    Staged(Broker, Source),
+    Staged(Broker, SourceReplica),
     /// The topics whose messages reached a replica before their configuration did.
     UnsyncedTopics(Broker),
 }
@@ -88,7 +91,7 @@ pub enum Command {
         /// The master that receives the files.
         master: Broker,
         /// The replica that sends them.
-        source: Source,
+        source: SourceReplica,
         /// The paths in the store.
         parts: Vec<String>,
     },
@@ -97,14 +100,14 @@ pub enum Command {
         /// The master that receives the files.
         master: Broker,
         /// The replica that sends them.
-        source: Source,
+        source: SourceReplica,
         /// Staged parts that the source has deleted since. They could leave a gap in the commit log.
         expired: Vec<String>,
         /// The topics to add to the copied configuration.
         topics: BTreeMap<String, u32>,
     },
     /// Restarts a replica with an empty store, if its commit log still ends at this offset.
-    Clear(Source),
+    Clear(SourceReplica),
     /// Lets a master start empty.
     Release(Broker),
 }

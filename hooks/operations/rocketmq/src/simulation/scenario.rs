@@ -9,8 +9,8 @@ use midships_model::rocketmq::{
     BROKER_PORT, KeptVolumes, NAME_SERVER_PORT, ORDER_CONFIGURATION, OrderedTopics,
 };
 
-use crate::creation::{DataPlace, Fixed};
-use crate::desired::{Broker, Declared, Desired, Drain};
+use crate::creation::{CreateOnlySettings, DesiredStorage};
+use crate::desired::{Broker, DeclaredMetadata, Desired, Drain};
 
 /// A release `shop`, whose clients refresh their routes every 5 seconds.
 #[must_use]
@@ -35,7 +35,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
             id: Some(id.into()),
         }
     };
-    let place = DataPlace {
+    let place = DesiredStorage {
         mode: StorageMode::StorageClass,
         mebibytes: Some(10_240),
         class: None,
@@ -60,7 +60,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
         key_value_namespaces: vec![ORDER_CONFIGURATION.to_owned()],
         controllers: Vec::new(),
         seen_ids: BTreeMap::new(),
-        fixed: Fixed {
+        fixed: CreateOnlySettings {
             consensus: "DLedger".to_owned(),
             controller_data: place.clone(),
             name_server_data: place.clone(),
@@ -84,7 +84,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
             discard_unread: false,
         },
         host_paths: Vec::new(),
-        declared: Declared::default(),
+        declared: DeclaredMetadata::default(),
         revision: Some(1),
         digest: format!("{name_servers} {groups} {replicas} {allow_restart}"),
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_kubernetes as kubernetes;
-use midships_client_kubernetes::growth::Room;
+use midships_client_kubernetes::growth::OrphanPermit;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
@@ -41,7 +41,7 @@ impl Cluster {
         }
     }
 
-    pub(super) fn make_room(&mut self, room: &Room) {
+    pub(super) fn make_room(&mut self, room: &OrphanPermit) {
         let name = room.stateful_set();
         let claim = self.claims.get(&format!("data-{name}-0"));
         if claim.is_some_and(|(asked, there, _)| there < asked) {

@@ -17,7 +17,7 @@ use super::condition::{Assessment, Condition, limits};
 use super::key_values;
 use super::transfer::CLAIMS;
 use super::verdicts::acting;
-use crate::desired::{Broker, Declared, without_one_master};
+use crate::desired::{Broker, DeclaredMetadata, without_one_master};
 use crate::metadata;
 use crate::order::OrderEntry;
 use crate::query::Observation;
@@ -29,7 +29,7 @@ use crate::vocabulary::{Command, Query, tell};
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Declaration {
     pub(crate) scene: PlanContext,
-    pub(crate) declared: Declared,
+    pub(crate) declared: DeclaredMetadata,
     /// Whether the queue list of an ordered topic may change.
     pub(crate) spread: bool,
 }

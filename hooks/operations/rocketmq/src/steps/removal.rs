@@ -14,7 +14,7 @@ use super::key_values::{order_queries, put_command};
 use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{acting, since};
 use crate::desired::Broker;
-use crate::lag::{self, Lag, Remainder};
+use crate::lag::{self, Lag, UndeliveredMessages};
 use crate::losses::Safeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
 use crate::query::Observation;
@@ -367,12 +367,12 @@ fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
     let places: i64 = found.iter().map(|lag| lag.places).sum();
     let is_still = memory.get("places") == Some(&places);
     let (still, since_still) = since(memory, if is_still { "still" } else { "moved" }, now);
-    let noted: Vec<&Remainder> = found
+    let noted: Vec<&UndeliveredMessages> = found
         .iter()
         .filter(|lag| !lag.goes_by || still < REVIVE_STILL_SECONDS)
         .flat_map(|lag| &lag.handed_out)
         .collect();
-    let left: Vec<&Remainder> = found.iter().flat_map(|lag| &lag.remainders).collect();
+    let left: Vec<&UndeliveredMessages> = found.iter().flat_map(|lag| &lag.remainders).collect();
     let is_empty = left.is_empty() && noted.is_empty();
     let (empty, since_empty) = since(memory, if is_empty { "empty" } else { "left" }, now);
     if is_empty && empty >= EMPTY_SECONDS && !unmarked.is_empty() {
@@ -382,8 +382,9 @@ fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
             why,
         });
     }
-    let count =
-        |remainders: &[&Remainder]| -> i64 { remainders.iter().map(|left| left.count).sum() };
+    let count = |remainders: &[&UndeliveredMessages]| -> i64 {
+        remainders.iter().map(|left| left.count).sum()
+    };
     let total = count(&left) + count(&noted);
     let first = memory.get("first").copied().unwrap_or(total).max(total);
     let (passed, began) = since(memory, "began", now);
@@ -422,7 +423,7 @@ fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
 /// Describes the backlog: the totals by recipient, the rate since the first poll, and the largest
 /// queues.
 fn describe_backlog(
-    left: &[&Remainder],
+    left: &[&UndeliveredMessages],
     first: i64,
     total: i64,
     seconds: u64,

@@ -13,7 +13,7 @@ use midships_engine::world::CommandFault;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
-    Answer, Command, Query, Source, UnreadyMaster,
+    Answer, Command, Query, SourceReplica, UnreadyMaster,
 };
 use midships_operations_rocketmq::{Broker, Desired, Phase};
 use serde_json::json;
@@ -41,7 +41,7 @@ fn store(log_end: i64, parts: &[&str]) -> Store {
 struct Group {
     /// A master without an entry has an empty volume.
     stores: BTreeMap<String, Store>,
-    staged: Option<(Source, BTreeSet<String>)>,
+    staged: Option<(SourceReplica, BTreeSet<String>)>,
     down: Option<&'static str>,
     /// A query that is never answered.
     unanswered: Option<Query>,
@@ -101,7 +101,7 @@ impl Group {
         })
     }
 
-    fn staged(&self, source: &Source) -> BTreeSet<String> {
+    fn staged(&self, source: &SourceReplica) -> BTreeSet<String> {
         self.staged
             .iter()
             .filter(|(from, _)| from == source)
@@ -281,7 +281,7 @@ fn a_resumed_restore_drops_the_files_that_have_expired_since() {
         .unwrap()
         .clone();
     start.staged = Some((
-        Source {
+        SourceReplica {
             replica,
             log_end: 900,
         },

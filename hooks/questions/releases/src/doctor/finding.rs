@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::catalog::{FindingRelation, Kind, Severity};
 use crate::api::Result;
-use crate::partial::{Unknown, value_or_record};
+use crate::partial::{UnreadablePart, value_or_record};
 
 /// The most pieces of evidence in one finding. A large release often has the same fault on every server.
 const MAX_EVIDENCE: usize = 5;
@@ -130,7 +130,7 @@ pub struct Diagnosis {
     /// The findings, worst first.
     pub findings: Vec<Finding>,
     /// The checks that could not be made.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
     #[serde(skip)]
     problems: Vec<Problem>,
 }
@@ -304,7 +304,7 @@ impl QueryResult for Diagnosis {
         for finding in &self.findings {
             let _ = write!(text, "\n{finding}");
         }
-        for Unknown { part, why } in &self.unknown {
+        for UnreadablePart { part, why } in &self.unknown {
             let _ = write!(text, "\nnot checked: {part}: {why}");
         }
         text

@@ -3,7 +3,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use midships_client_kubernetes::nodes::{self, OUT_OF_SERVICE, Stranded};
+use midships_client_kubernetes::nodes::{self, OUT_OF_SERVICE, StrandedPod};
 use midships_client_kubernetes::pinning;
 
 use super::catalog::Kind;
@@ -27,7 +27,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
                 format!("node {node} is not ready; it has pod {name}"),
                 fence(seen, node),
             );
-        } else if let Some(Stranded { node, .. }) = stranded {
+        } else if let Some(StrandedPod { node, .. }) = stranded {
             let evidence = format!(
                 "pod {name} cannot be scheduled: its volume is on node {node}, which is gone or out of service"
             );

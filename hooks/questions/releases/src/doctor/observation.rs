@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Se
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
 use midships_client_kubernetes::logs::ContainerLog;
-use midships_client_kubernetes::nodes::{self, Stranded};
+use midships_client_kubernetes::nodes::{self, StrandedPod};
 use midships_client_kubernetes::place::input_of;
 use midships_client_kubernetes::release::Revision;
 use midships_client_kubernetes::{Client, diagnosis};
@@ -25,7 +25,7 @@ use super::mounts::{self, SecretMount};
 use super::rendered::{self, RenderedObject};
 use super::unready::{self, UnreadyReasons};
 use crate::access::{Access, TLS_SECRET, items, text};
-use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
+use crate::api::{DynApi, Refusal, ReleaseRef, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
 use crate::family::Family;
@@ -85,7 +85,7 @@ pub(super) struct Observation {
     pub tls: Option<Secret>,
     /// The cluster's nodes. They are read only if a pod is missing or not ready.
     pub nodes: Vec<Node>,
-    pub stranded: Vec<Stranded>,
+    pub stranded: Vec<StrandedPod>,
     pub blockers: Vec<diagnosis::Finding>,
     pub unready: BTreeMap<String, UnreadyReasons>,
     /// Whether the values ask for the connection Secret.
@@ -100,7 +100,7 @@ pub(super) struct Observation {
 
 impl Observation {
     /// Reads the objects of a release, and records in `found` the parts that could not be read.
-    pub async fn read(api: &dyn DynApi, place: &Place, found: &mut Diagnosis) -> Result<Self> {
+    pub async fn read(api: &dyn DynApi, place: &ReleaseRef, found: &mut Diagnosis) -> Result<Self> {
         let map = async |suffix| {
             let name = format!("{}-{suffix}", place.full_name);
             place
@@ -197,7 +197,12 @@ impl Observation {
     }
 
     /// Reads the release's rendered objects, and the endpoints and Secrets that they refer to.
-    pub async fn read_rendered(&mut self, api: &dyn DynApi, place: &Place, found: &mut Diagnosis) {
+    pub async fn read_rendered(
+        &mut self,
+        api: &dyn DynApi,
+        place: &ReleaseRef,
+        found: &mut Diagnosis,
+    ) {
         let manifests = match (&self.helm.applied, self.list()) {
             (Some((_, manifest)), None) => rendered::of_manifest(manifest, &place.full_name),
             (_, Some(list)) => Ok(rendered::of_list(list)),
@@ -376,7 +381,7 @@ impl Observation {
     }
 
     /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
-    pub fn stranded_by_scheduler(&self) -> Vec<Stranded> {
+    pub fn stranded_by_scheduler(&self) -> Vec<StrandedPod> {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
                 && blocker.is_about_volume_node()
@@ -393,14 +398,14 @@ impl Observation {
                 .annotations()
                 .get(SELECTED_NODE)
                 .map_or("(unknown)", String::as_str);
-            Some(Stranded::new(&pod.name_any(), &claim.uid()?, node, true))
+            Some(StrandedPod::new(&pod.name_any(), &claim.uid()?, node, true))
         })
         .collect()
     }
 
     /// Reads the addresses and credentials for querying the servers. Pods on dead nodes are
     /// skipped, because connections to them would only time out.
-    pub async fn reach(&self, api: &dyn DynApi, place: &Place) -> Result<Access> {
+    pub async fn reach(&self, api: &dyn DynApi, place: &ReleaseRef) -> Result<Access> {
         let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
         let reached = families::reach(api, place, self.desired.clone(), pods.cloned().collect());
         Ok(reached.await?.1)
@@ -522,7 +527,11 @@ async fn helm(
 }
 
 /// The ConfigMap with the applied values as Helm has rendered it, for a release in which it was deleted or damaged.
-async fn applied_map_from_helm(api: &dyn DynApi, place: &Place, pods: &[Pod]) -> Option<ConfigMap> {
+async fn applied_map_from_helm(
+    api: &dyn DynApi,
+    place: &ReleaseRef,
+    pods: &[Pod],
+) -> Option<ConfigMap> {
     let release = labelled(&pods.first()?.metadata, "app.kubernetes.io/instance")?;
     let (_, manifest) = helm(api.client(&place.namespace).as_ref(), release, None)
         .await

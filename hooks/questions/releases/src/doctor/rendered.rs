@@ -9,7 +9,7 @@ use midships_client_kubernetes::resources::Resources;
 use serde_json::{Value, json};
 
 use crate::access::{items, text};
-use crate::api::{DynApi, Place, Refusal, Result, path};
+use crate::api::{DynApi, Refusal, ReleaseRef, Result, path};
 use crate::details::CLUSTER;
 
 /// Where a client-side apply, which is Argo CD's default, keeps the manifest.
@@ -83,7 +83,7 @@ pub(super) fn of_live(services: &[Service]) -> Vec<Value> {
 /// Pairs manifests with the live objects, with one result for each kind.
 pub(super) async fn read(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     manifests: Vec<Value>,
 ) -> Vec<(String, Result<Vec<RenderedObject>>)> {
     let mut kinds: BTreeMap<_, Vec<Value>> = BTreeMap::new();
@@ -104,7 +104,7 @@ pub(super) async fn read(
 
 async fn read_kind(
     api: &dyn DynApi,
-    place: &Place,
+    place: &ReleaseRef,
     (kind, version): (&str, &str),
     manifests: Vec<Value>,
 ) -> Result<Vec<RenderedObject>> {

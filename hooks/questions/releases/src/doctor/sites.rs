@@ -17,7 +17,9 @@ mod switchover;
 mod tests;
 
 pub use self::graph::{Group, Lag, Link, Node};
-pub use self::read::{Survey, survey};
+/// The former name of [`ClusterSites`].
+pub use self::read::ClusterSites as Survey;
+pub use self::read::{ClusterSites, survey};
 pub use self::site::{LinkKind, Role, Site};
 pub use self::switchover::{Step, Switchover};
 

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::access::{Access, count, text};
 use crate::api::{Refusal, Result};
-use crate::family::{Family, Listing, Report};
+use crate::family::{Family, QueryEndpoint, Report};
 
 /// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
@@ -47,31 +47,31 @@ pub(crate) const FAMILY: Family = Family {
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[
-        Listing {
+        QueryEndpoint {
             path: "queues",
             id: "listQueues",
             summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
             query: |access| Box::pin(queues(access)),
         },
-        Listing {
+        QueryEndpoint {
             path: "connections",
             id: "listConnections",
             summary: "List RabbitMQ connections.",
             query: |access| Box::pin(list(access, Kind::Connections)),
         },
-        Listing {
+        QueryEndpoint {
             path: "consumers",
             id: "listConsumers",
             summary: "List RabbitMQ consumers.",
             query: |access| Box::pin(list(access, Kind::Consumers)),
         },
-        Listing {
+        QueryEndpoint {
             path: "bindings",
             id: "listBindings",
             summary: "List RabbitMQ bindings.",
             query: |access| Box::pin(list(access, Kind::Bindings)),
         },
-        Listing {
+        QueryEndpoint {
             path: "shovels",
             id: "listShovels",
             summary: "List RabbitMQ shovels.",

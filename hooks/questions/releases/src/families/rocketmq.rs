@@ -13,7 +13,7 @@ use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
-use crate::api::{Place, Refusal, Result};
+use crate::api::{Refusal, ReleaseRef, Result};
 use crate::family::{Family, Report, WorkloadSizes};
 use crate::places::PodRoutes;
 
@@ -166,9 +166,9 @@ impl Brokers for RocketmqPods {
 }
 
 /// The release whose name servers the brokers use, if it is another one.
-fn name_server_release(desired: &Desired<Value>) -> Option<Place> {
+fn name_server_release(desired: &Desired<Value>) -> Option<ReleaseRef> {
     let field = |pointer| text(&desired.values, pointer);
-    (field("/nameServers/source") == "Release").then(|| Place {
+    (field("/nameServers/source") == "Release").then(|| ReleaseRef {
         namespace: match field("/nameServers/release/namespace") {
             "" => desired.namespace.clone(),
             namespace => namespace.to_owned(),

@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::redactor::Redactor;
-use crate::api::{Api, Place, Refusal, Result};
+use crate::api::{Api, Refusal, ReleaseRef, Result};
 
 /// The maximum bytes of log text saved for one pod, over all its containers.
 const POD_BYTES: usize = 64 << 10;
@@ -71,7 +71,7 @@ impl SavedLogs {
     ///
     /// # Errors
     /// When the caller may not read the ConfigMap, or it does not exist.
-    pub async fn read(api: &impl Api, place: &Place) -> Result<Self> {
+    pub async fn read(api: &impl Api, place: &ReleaseRef) -> Result<Self> {
         let name = format!("{}-logs", place.full_name);
         match place.resources(api).get(&name).await {
             Err(refusal) if refusal.status == 404 => Err(Refusal::absent(format!(

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::patterns::is_credential;
 use super::redactor::Redactor;
-use crate::api::{Api, DynApi, Place};
-use crate::partial::{Unknown, value_or_record};
+use crate::api::{Api, DynApi, ReleaseRef};
+use crate::partial::{UnreadablePart, value_or_record};
 
 /// Keys of Secrets whose values are not secret, and are needed to read a log.
 const PUBLIC_KEYS: [&str; 6] = ["username", "host", "port", "type", "ca.crt", "tls.crt"];
@@ -23,11 +23,14 @@ pub fn is_secret_key(key: &str) -> bool {
 
 /// Builds a redactor for the Secrets that a release's values and pods refer to. Also returns the
 /// resources that the caller could not read.
-pub async fn redactor(api: &impl Api, place: &Place) -> (Redactor, Vec<Unknown>) {
+pub async fn redactor(api: &impl Api, place: &ReleaseRef) -> (Redactor, Vec<UnreadablePart>) {
     read(api, place).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, (Redactor, Vec<Unknown>)> {
+fn read<'a>(
+    api: &'a dyn DynApi,
+    place: &'a ReleaseRef,
+) -> BoxFuture<'a, (Redactor, Vec<UnreadablePart>)> {
     Box::pin(async move {
         let (applied, pods) = futures::join!(place.applied(api), place.objects::<Pod>(api));
         let mut unknown = Vec::new();

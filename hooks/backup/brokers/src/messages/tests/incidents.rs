@@ -7,7 +7,9 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::json;
 
-use super::super::format::{BaseDocument, BaseGroupState, Coverage, QueueEndsByTopic, Sample};
+use super::super::format::{
+    BaseDocument, BaseGroupState, Coverage, MasterSample, QueueEndsByTopic,
+};
 use super::super::tables::{OFFSETS, TOPICS, Tables};
 use super::super::watch::{DeletionWatcher, SampleInterval};
 use super::{Broker, Frames, Queues, offsets, restore, restore_with_ledgers};
@@ -34,7 +36,7 @@ struct Source {
     sent: Bodies,
     total: u64,
     watch: Mutex<DeletionWatcher>,
-    last: Option<Sample>,
+    last: Option<MasterSample>,
     frames: Frames,
     /// The document of each base.
     bases: Vec<String>,
@@ -456,7 +458,7 @@ fn a_sample_whose_messages_were_lost_in_a_failover_holds_up_no_later_one() {
     let mut source = Source::start(false);
     source.send("orders", 0);
     source.tick(SampleInterval::Ordinary);
-    let ahead = Sample {
+    let ahead = MasterSample {
         end: 9_999,
         ..source.last.clone().unwrap()
     };

@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_backup::continuous::recorder::{
     FullCopyBackoff, RetentionSchedule, Writer, microseconds,
 };
-use midships_backup::continuous::{Base, Cursor, now};
+use midships_backup::continuous::{BaseBackup, Cursor, now};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
 
@@ -98,7 +98,7 @@ impl BaseBackupTaker<'_> {
             }
             let last_frame = self.writer.queue.state().head.last_frame;
             ready.set(now().max(last_frame));
-            Base::mark(&mut contents, ready.get(), first_segment);
+            BaseBackup::mark(&mut contents, ready.get(), first_segment);
             Ok(contents)
         })?;
         let memory = manifest

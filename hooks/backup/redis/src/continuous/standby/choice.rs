@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use midships_backup::continuous::{Base, Chain};
+use midships_backup::continuous::{BaseBackup, Chain};
 use midships_backup::manifest::Object;
 use midships_client_redis::size::Size;
 use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
@@ -39,7 +39,7 @@ pub(super) fn is_live(seen: &Observation, chain: &Chain) -> bool {
 }
 
 /// The newest base from which the data at `time` can be rebuilt.
-pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&Base> {
+pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
     chain
         .bases
         .iter()
@@ -97,7 +97,7 @@ enum BaseVerdict {
 ///
 /// Data is discarded without the user's consent only if the primary has not lost data, and the servers have no writes of their own
 /// or the chain continues from those writes.
-fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
+fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let held = seen.held();
     let best = |shard| {
         let all = seen
@@ -176,7 +176,7 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
 /// Returns the reason why the servers cannot load a base, if any: its mode, its shard count or its version.
 fn base_incompatibility(
     seen: &Observation,
-    base: &Base,
+    base: &BaseBackup,
     is_first_sync: bool,
 ) -> Option<StandbyProblem> {
     let (contents, own) = (&base.manifest.contents, seen.settings().shards());
@@ -230,7 +230,7 @@ fn size_of(object: &Object) -> Size {
 /// Returns evidence that a base lacks data that the standby has.
 ///
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
-fn loss(seen: &Observation, copy: &[&DatasetState], base: &Base) -> Option<String> {
+fn loss(seen: &Observation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {
     let objects = &base.manifest.contents.objects;
     let total: Size = copy.iter().map(|data| data.size).sum();
     total

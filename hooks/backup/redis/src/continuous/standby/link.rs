@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::continuous::{Base, Chain};
+use midships_backup::continuous::{BaseBackup, Chain};
 use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -158,7 +158,7 @@ impl<'a> LinkSession<'a> {
     }
 
     /// Whether the server has yet to load this base. The plan can be a tick old, and still list a load that has finished.
-    fn is_new(&self, base: &Base) -> bool {
+    fn is_new(&self, base: &BaseBackup) -> bool {
         self.update(|link| link.loaded.as_ref() != Some(&base.manifest.id)) == Some(true)
     }
 
@@ -211,7 +211,7 @@ impl<'a> LinkSession<'a> {
 
     /// Sends a base. The server drops its data only after the base and the log that makes it consistent are verified, and the plan
     /// commits the load.
-    fn load(&mut self, chain: &Chain, id: &str, base: &Base) -> Result<()> {
+    fn load(&mut self, chain: &Chain, id: &str, base: &BaseBackup) -> Result<()> {
         let (identities, name) = (self.shared.identities(), &base.manifest.id);
         for number in base.first_segment()..chain.head.segments {
             let segment = self.shared.log.segment(chain, &identities, number)?;

@@ -3,7 +3,7 @@
 //! First, one server of each shard stores its RDB file. These servers all drop their data at once, when the last file is verified.
 //! The other servers keep the old copy until the first ones have caught up.
 
-use midships_backup::continuous::Base;
+use midships_backup::continuous::BaseBackup;
 
 use super::choice::base_at;
 use super::observation::{Observation, ObservedServer};
@@ -17,7 +17,7 @@ const STUCK: u32 = 10;
 fn needs(
     seen: &Observation,
     plan: &LinkInstructions,
-    base: &Base,
+    base: &BaseBackup,
     server: &ObservedServer,
 ) -> bool {
     let Some(data) = server.holding(&plan.chain.id) else {

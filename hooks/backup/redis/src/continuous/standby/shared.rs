@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use midships_backup::codec::Identities;
-use midships_backup::continuous::{Base, Chain};
+use midships_backup::continuous::{BaseBackup, Chain};
 use midships_engine::step::Problem;
 use midships_model::redis::other_site::Presence;
 
@@ -32,7 +32,7 @@ pub(super) struct RecordingState {
 }
 
 /// The replication offset of one shard's snapshot.
-pub(super) fn offset_in(base: &Base, shard: usize) -> u64 {
+pub(super) fn offset_in(base: &BaseBackup, shard: usize) -> u64 {
     let object = base.manifest.contents.objects.get(shard);
     object
         .and_then(|it| detail(it, "replicationOffset"))
@@ -45,7 +45,7 @@ pub(super) struct LinkInstructions {
     /// The links send the frames up to this time.
     pub goal: i64,
     /// The servers whose data must be replaced, by member index, each with the base to load.
-    pub loads: BTreeMap<usize, Base>,
+    pub loads: BTreeMap<usize, BaseBackup>,
     /// The servers in `loads` that may drop their data now.
     pub commits: BTreeSet<usize>,
 }

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use midships_backup::continuous::{Archive, shown};
 use midships_backup::retention::Retention;
 use midships_backup_redis::backup;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::continuous::recorder::Site;
 
 use super::recorder::{Recorder, replicated};
@@ -60,7 +60,7 @@ fn an_outage_is_buffered_up_to_the_bound_and_then_leaves_a_gap() {
     recorder.set_store("down");
     server.run(&format!("SET large {}", "x".repeat(500_000)));
     until(|| server.number("connected_slaves") == 0);
-    let missed = Moment::At(Timestamp::now());
+    let missed = RecoveryTarget::At(Timestamp::now());
     recorder.set_store("up");
     recorder.await_gap("buffer filled up");
     let gap = recorder.recording().timeline().gaps().remove(0);
@@ -78,7 +78,7 @@ fn an_outage_is_buffered_up_to_the_bound_and_then_leaves_a_gap() {
         "buffered"
     );
     assert_eq!(
-        recorder.restored(&Moment::Latest).unwrap().state(),
+        recorder.restored(&RecoveryTarget::Latest).unwrap().state(),
         server.state()
     );
 }
@@ -94,7 +94,7 @@ fn a_recorder_that_was_away_too_long_reports_a_gap() {
     recorder.resume();
     recorder.await_gap("repl-backlog-size");
     assert_eq!(
-        recorder.restored(&Moment::Latest).unwrap().state(),
+        recorder.restored(&RecoveryTarget::Latest).unwrap().state(),
         server.state()
     );
 }
@@ -118,14 +118,14 @@ fn a_damaged_or_missing_segment_is_refused() {
     std::fs::copy(segment(chain.head.segments - 2), &last).unwrap();
     assert!(
         recorder
-            .replay(&Moment::Latest)
+            .replay(&RecoveryTarget::Latest)
             .err()
             .unwrap()
             .why
             .contains("checksum")
     );
     std::fs::remove_file(&last).unwrap();
-    assert!(recorder.replay(&Moment::Latest).is_err());
+    assert!(recorder.replay(&RecoveryTarget::Latest).is_err());
     assert!(recorder.replay(&earlier).is_ok());
 }
 
@@ -152,7 +152,7 @@ fn retention_keeps_the_window_and_other_installations() {
             .map_or(0, |chain| chain.bases.len())
     };
     until(|| bases(&recorder) >= 2);
-    let expired = Moment::At(
+    let expired = RecoveryTarget::At(
         Timestamp::from_microsecond(recorder.recording().timeline().chains[1].bases[0].ready)
             .unwrap(),
     );
@@ -165,7 +165,7 @@ fn retention_keeps_the_window_and_other_installations() {
 
     let destination = recorder.site.destination().unwrap();
     let current = recorder.recording().timeline().chains[1].id.clone();
-    let Moment::At(time) = kept else {
+    let RecoveryTarget::At(time) = kept else {
         unreachable!()
     };
     Archive::beside(&destination.store)
@@ -194,7 +194,7 @@ fn retention_keeps_the_window_and_other_installations() {
     assert_eq!(recorder.restored(&kept).unwrap().run("KEYS *"), "new");
     assert!(
         recorder
-            .replay(&Moment::Latest)
+            .replay(&RecoveryTarget::Latest)
             .err()
             .unwrap()
             .remedy
@@ -202,7 +202,7 @@ fn retention_keeps_the_window_and_other_installations() {
     );
     assert_eq!(
         recorder
-            .restored(&Moment::EndOf(first))
+            .restored(&RecoveryTarget::EndOf(first))
             .unwrap()
             .run("DBSIZE"),
         "3"

@@ -5,7 +5,7 @@ use std::time::Duration;
 use midships_backup::catalog::Catalog;
 use midships_backup_redis::backup;
 use midships_backup_redis::continuous::history::Search;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::continuous::recorder::Site;
 use midships_backup_redis::restore::Overwrite::MatchingKeys;
 
@@ -18,12 +18,15 @@ use crate::support::{Server, cluster, in_task, restore_with, servers, until, was
 fn latest_is_refused_after_the_data_was_lost() {
     let server = Server::start("");
     let recorder = Recorder::start(&[&server], |_| ());
-    let refusal = || recorder.replay(&Moment::Latest).err().unwrap();
+    let refusal = || recorder.replay(&RecoveryTarget::Latest).err().unwrap();
     let fill = || {
         server.lua("for i = 1, 50 do redis.call('SET', i, i) end");
         recorder.settle();
         assert_eq!(
-            recorder.restored(&Moment::Latest).unwrap().run("DBSIZE"),
+            recorder
+                .restored(&RecoveryTarget::Latest)
+                .unwrap()
+                .run("DBSIZE"),
             "50"
         );
     };
@@ -37,7 +40,7 @@ fn latest_is_refused_after_the_data_was_lost() {
     assert!(refusal().why.contains("only 1 of the 50 keys"));
 
     fill();
-    let Moment::EndOf(good) = recorder.end() else {
+    let RecoveryTarget::EndOf(good) = recorder.end() else {
         unreachable!()
     };
     // To the recorder, this is a server that has lost its volume.
@@ -73,14 +76,14 @@ fn latest_is_refused_after_one_shard_was_lost() {
         assert_eq!(node.run(&format!("MSET {}", pairs.join(" "))), "OK");
     }
     recorder.settle();
-    let Moment::EndOf(good) = recorder.end() else {
+    let RecoveryTarget::EndOf(good) = recorder.end() else {
         unreachable!()
     };
     nodes[1].run("MULTI\nDEBUG CHANGE-REPL-ID\nCLIENT KILL TYPE replica\nFLUSHALL\nEXEC");
     until(|| recorder.recording().timeline().windows().count() == 2);
-    let refusal = recorder.replay(&Moment::Latest).err().unwrap();
+    let refusal = recorder.replay(&RecoveryTarget::Latest).err().unwrap();
     assert!(refusal.remedy.contains(&format!("--to {good}")));
-    let restored = recorder.restored(&Moment::EndOf(good)).unwrap();
+    let restored = recorder.restored(&RecoveryTarget::EndOf(good)).unwrap();
     assert_eq!(restored.run("DBSIZE"), "60");
 }
 
@@ -95,7 +98,7 @@ fn latest_warns_if_the_recorder_is_down() {
     let recording = recorder.recording();
     let end = midships_backup::continuous::shown(recording.timeline().chains[0].head.until);
     std::thread::sleep(Duration::from_secs(13));
-    in_task(|control| recording.resolve(control, &Moment::Latest)).unwrap();
+    in_task(|control| recording.resolve(control, &RecoveryTarget::Latest)).unwrap();
     assert!(was_logged(&format!(
         "nothing after {end} can be restored: the recorder has stored nothing since"
     )));
@@ -114,9 +117,11 @@ fn the_same_restore_twice_gives_the_same_data() {
         // Like the command, this does not wait until the last writes are stored.
         let point = in_task(|control| {
             let recording = recorder.recording().caught_up(control, None)?;
-            recording.resolve(control, &Moment::BeforeDeletion(keys.clone()))
+            recording.resolve(control, &RecoveryTarget::BeforeDeletion(keys.clone()))
         });
-        let replayed = recorder.replay(&Moment::Before(point.unwrap())).unwrap();
+        let replayed = recorder
+            .replay(&RecoveryTarget::Before(point.unwrap()))
+            .unwrap();
         restore_with(&replayed.source, &server, MatchingKeys, |options| {
             options.keys = &keys;
         })

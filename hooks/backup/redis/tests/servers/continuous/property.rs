@@ -6,7 +6,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use jiff::Timestamp;
 use midships_backup::continuous::now;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 
 use super::recorder::{Recorder, replicated};
 use crate::support::{Server, until};
@@ -171,7 +171,9 @@ fn no_moment_has_half_a_transaction() {
     let mut counts = std::collections::BTreeSet::new();
     for time in times.iter().step_by(times.len().div_ceil(12)) {
         let restored = recorder
-            .restored(&Moment::At(Timestamp::from_microsecond(*time).unwrap()))
+            .restored(&RecoveryTarget::At(
+                Timestamp::from_microsecond(*time).unwrap(),
+            ))
             .unwrap();
         assert_eq!(restored.run("GET left"), restored.run("GET right"));
         counts.insert(restored.run("GET left"));

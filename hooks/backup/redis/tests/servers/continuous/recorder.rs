@@ -15,9 +15,9 @@ use midships_backup::draft::Destination;
 use midships_backup::store::Store;
 use midships_backup_redis::Servers;
 use midships_backup_redis::continuous::Recording;
-use midships_backup_redis::continuous::point::Moment;
+use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
-use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, Replayed};
+use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, ReplayedBackup};
 use midships_backup_redis::drill::Release;
 use midships_backup_redis::restore::Overwrite::Never;
 use midships_model::redis::cluster_standby::Record;
@@ -139,14 +139,14 @@ impl Recorder {
     }
 
     /// Waits until all writes so far can be restored, and returns a moment after them.
-    pub fn settle(&self) -> Moment {
+    pub fn settle(&self) -> RecoveryTarget {
         let pass = || {
             let time = now();
             until(|| self.site.status.lock().unwrap().recoverable > Some(time));
             time
         };
         pass();
-        Moment::At(Timestamp::from_microsecond(pass()).unwrap())
+        RecoveryTarget::At(Timestamp::from_microsecond(pass()).unwrap())
     }
 
     /// Waits until a gap with this cause has closed.
@@ -164,9 +164,9 @@ impl Recorder {
     }
 
     /// The end of the newest window, whatever it holds.
-    pub fn end(&self) -> Moment {
+    pub fn end(&self) -> RecoveryTarget {
         let recording = self.recording();
-        Moment::EndOf(
+        RecoveryTarget::EndOf(
             recording
                 .timeline()
                 .windows()
@@ -186,17 +186,17 @@ impl Recorder {
         .unwrap()
     }
 
-    pub fn replay(&self, moment: &Moment) -> Result<Replayed> {
+    pub fn replay(&self, moment: &RecoveryTarget) -> Result<ReplayedBackup> {
         self.replay_with(moment, None, ReplayOptions::default())
     }
 
     /// Replays with the `redis.conf` of a release.
     pub fn replay_with(
         &self,
-        moment: &Moment,
+        moment: &RecoveryTarget,
         configuration: Option<&str>,
         choices: ReplayOptions,
-    ) -> Result<Replayed> {
+    ) -> Result<ReplayedBackup> {
         let (recording, program) = (self.recording(), program());
         let workshop = ReplayEnvironment {
             program: Path::new(&program),
@@ -214,7 +214,7 @@ impl Recorder {
     }
 
     /// A new server with the data of a moment.
-    pub fn restored(&self, moment: &Moment) -> Result<Server> {
+    pub fn restored(&self, moment: &RecoveryTarget) -> Result<Server> {
         let (replayed, server) = (self.replay(moment)?, Server::start(""));
         restore(&replayed.source, &server, Never).map(|_| server)
     }

@@ -7,7 +7,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use midships_backup::continuous::now;
-use midships_client_redis::site_role::{Order, give};
+use midships_client_redis::site_role::{RoleChangeCommand, give};
 use midships_client_redis::{Client, Information};
 use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Dataset, FEEDER_PORT, FIRST_FENCE};
 
@@ -388,7 +388,7 @@ fn a_server_that_cannot_shut_down_withdraws_its_order() {
     let demote = || {
         runtime.block_on(async {
             let mut connection = Client::default().connect(&server.address()).await.unwrap();
-            give(&mut connection, &run_id, &Order::Demote).await
+            give(&mut connection, &run_id, &RoleChangeCommand::Demote).await
         })
     };
     let stored = || std::fs::read_to_string(directory.join("conf")).unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use midships_client_kubernetes::{Client, Reason, Store};
 use midships_operations_rocketmq::copies::queue_ends::{Continuation, describe_unread};
-use midships_operations_rocketmq::restore_masters::vocabulary::Source;
+use midships_operations_rocketmq::restore_masters::vocabulary::SourceReplica;
 use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::api::Refusal;
 use midships_questions_releases::replicas::Tables;
@@ -22,7 +22,7 @@ use crate::output::log;
 const OFFSET_FLUSH: Duration = Duration::from_secs(6);
 
 /// The directory on the master's volume that collects the parts of a source.
-pub fn stage(source: &Source) -> String {
+pub fn stage(source: &SourceReplica) -> String {
     format!("restore/{}-{}", source.replica.pod, source.log_end)
 }
 
@@ -45,7 +45,7 @@ pub struct StoreActivation {
     pub desired: Desired,
     pub retention: Duration,
     pub master: Broker,
-    pub source: Source,
+    pub source: SourceReplica,
 }
 
 impl StoreActivation {

@@ -7,7 +7,9 @@ use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_client_rocketmq::{self as rocketmq, Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Source};
+use midships_operations_rocketmq::restore_masters::vocabulary::{
+    Answer, Command, Query, SourceReplica,
+};
 use midships_operations_rocketmq::restore_masters::{restorable, unready_masters};
 use midships_operations_rocketmq::{Broker, Desired};
 
@@ -26,7 +28,12 @@ pub struct RestoreAdapter {
     transfers: CopyRunner<Command>,
 }
 
-async fn copy(client: Client, master: Broker, source: Source, parts: Vec<String>) -> CopyResult {
+async fn copy(
+    client: Client,
+    master: Broker,
+    source: SourceReplica,
+    parts: Vec<String>,
+) -> CopyResult {
     let (files, stage) = (BrokerFiles(&client, &master), stage(&source));
     let name = files
         .receive(&source.replica, "send", &parts, &stage)

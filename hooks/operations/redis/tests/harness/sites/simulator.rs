@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::{self as kubernetes, ConfigMap, StatefulSet};
-use midships_client_redis::site_role::Order;
+use midships_client_redis::site_role::RoleChangeCommand;
 use midships_client_redis::{self as redis, Information, Request, SLOTS, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
@@ -45,7 +45,7 @@ pub struct Server {
     saves: u64,
     has_failed_to_save: bool,
     /// The order that its next restart carries out, however late. A pod of an older chart does not recognize a stale one.
-    pub order: Option<Order>,
+    pub order: Option<RoleChangeCommand>,
 }
 
 #[derive(Clone, Debug)]
@@ -196,7 +196,10 @@ impl Site {
     /// A container restarts, and its start script carries out the stored order.
     pub fn restart(&mut self, index: usize) {
         if let Some(order) = self.servers[index].order.take() {
-            if order == Order::Demote && self.writable().contains(&index) && !self.may_split {
+            if order == RoleChangeCommand::Demote
+                && self.writable().contains(&index)
+                && !self.may_split
+            {
                 self.breach =
                     Some("a stale order has demoted a master that accepts writes".to_owned());
             }
@@ -224,20 +227,25 @@ impl Site {
     }
 
     /// With `is_whole`, the server also gets the request to shut down.
-    fn order(&mut self, index: usize, order: &Order, is_whole: bool) -> Result<(), CommandFault> {
+    fn order(
+        &mut self,
+        index: usize,
+        order: &RoleChangeCommand,
+        is_whole: bool,
+    ) -> Result<(), CommandFault> {
         let server = &mut self.servers[index];
         match order {
-            Order::Save => {
+            RoleChangeCommand::Save => {
                 (server.saves, server.has_failed_to_save) = (server.saves + 1, server.is_full);
                 if !server.is_full {
                     server.saved = server.writes;
                 }
             }
-            Order::DropSlots(slots) => server.slots = server.slots.without(slots),
-            Order::Withdraw(_) => server.order = None,
+            RoleChangeCommand::DropSlots(slots) => server.slots = server.slots.without(slots),
+            RoleChangeCommand::Withdraw(_) => server.order = None,
             _ => {
                 server.order = Some(order.clone());
-                if *order == Order::Demote && server.is_full {
+                if *order == RoleChangeCommand::Demote && server.is_full {
                     return Err(CommandFault::Declined(silent("Errors trying to SHUTDOWN")));
                 }
                 if is_whole {
@@ -264,11 +272,11 @@ impl Site {
         self.order(index, order, is_whole)
     }
 
-    fn take_role(&mut self, index: usize, order: &Order) {
+    fn take_role(&mut self, index: usize, order: &RoleChangeCommand) {
         let server = &mut self.servers[index];
         match order {
-            Order::Demote => (server.is_standby, server.saved) = (true, server.writes),
-            Order::Promote => {
+            RoleChangeCommand::Demote => (server.is_standby, server.saved) = (true, server.writes),
+            RoleChangeCommand::Promote => {
                 // Only a cluster node has an AOF.
                 if server.is_standby {
                     server.writes = server.saved;
@@ -665,7 +673,9 @@ impl Simulation for Site {
         1 + usize::from(matches!(
             command,
             SiteCommand::Order {
-                order: Order::Demote | Order::Promote | Order::Join,
+                order: RoleChangeCommand::Demote
+                    | RoleChangeCommand::Promote
+                    | RoleChangeCommand::Join,
                 ..
             }
         ))

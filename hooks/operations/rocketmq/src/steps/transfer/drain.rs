@@ -21,7 +21,7 @@ use super::departure::is_used_elsewhere;
 use super::plan::{Transfer, UnreadMessagePolicy};
 use super::topics::{ask_each, retried_by_pop};
 use crate::desired::Broker;
-use crate::lag::{self, BROADCASTING, Lag, Remainder};
+use crate::lag::{self, BROADCASTING, Lag, UndeliveredMessages};
 use crate::metadata::{is_system_group, retry_topic};
 use crate::query::Observation;
 use crate::steps::condition::Assessment;
@@ -46,11 +46,11 @@ const AWAITED: &str = "awaited/";
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
     /// The counts of undelivered messages.
-    pub(super) remainders: Vec<Remainder>,
+    pub(super) remainders: Vec<UndeliveredMessages>,
     /// The progress of each delay level, whose messages may belong to any topic.
     stages: Vec<DelayLevelProgress>,
     /// The POP revive log entries that the brokers have not processed.
-    handed_out: Vec<Remainder>,
+    handed_out: Vec<UndeliveredMessages>,
     /// The sum of the revive logs' end offsets and consumed offsets, to detect a change in any of
     /// them.
     places: i64,
@@ -64,7 +64,7 @@ struct DelayLevelProgress {
     key: String,
     done: i64,
     end: i64,
-    remainder: Remainder,
+    remainder: UndeliveredMessages,
 }
 
 /// The queries needed to count the backlog, given the responses so far.
@@ -196,13 +196,17 @@ pub(super) fn count_backlog(
                 }
                 let behind = lag::behind(master, of, group, version, view)?;
                 left.remainders
-                    .extend(behind.into_iter().map(|(queue, count)| Remainder {
-                        pod: master.pod.clone(),
-                        who: format!("group {group}"),
-                        topic: of.name.clone(),
-                        queue: Some(queue),
-                        count,
-                    }));
+                    .extend(
+                        behind
+                            .into_iter()
+                            .map(|(queue, count)| UndeliveredMessages {
+                                pod: master.pod.clone(),
+                                who: format!("group {group}"),
+                                topic: of.name.clone(),
+                                queue: Some(queue),
+                                count,
+                            }),
+                    );
             }
         }
         kept_by_the_broker(transfer, master, pops_any, view, &mut left)?;
@@ -211,7 +215,10 @@ pub(super) fn count_backlog(
 }
 
 /// A broker's undelivered timer messages, which exist only since 5.0.0.
-pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, Unanswered> {
+pub(crate) fn timed(
+    master: &Broker,
+    view: View<'_>,
+) -> Result<Vec<UndeliveredMessages>, Unanswered> {
     let version = view.settings(&master.address)?.version;
     if Request::TimerMetrics.is_known_by(version) {
         lag::timed(master, view)

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
 
-use super::site::{Address, LinkKind, Peer, Reach};
+use super::site::{Address, LinkKind, Peer, ServiceExposure};
 
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 
@@ -47,15 +47,19 @@ pub(super) fn of_services(
                 }));
             };
             for host in &hosts {
-                add(Reach::LoadBalancer, host, port.port);
+                add(ServiceExposure::LoadBalancer, host, port.port);
             }
             for (node, number) in nodes
                 .iter()
                 .filter_map(|node| Some((node, port.node_port?)))
             {
-                add(Reach::NodePort, node, number);
+                add(ServiceExposure::NodePort, node, number);
             }
-            add(Reach::Cluster, &format!("{name}.{namespace}"), port.port);
+            add(
+                ServiceExposure::Cluster,
+                &format!("{name}.{namespace}"),
+                port.port,
+            );
         }
     }
     found.sort_by_key(|address| address.reach);

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::site::Site;
 use crate::access::text;
-use crate::api::{DynApi, Place, Result};
+use crate::api::{DynApi, ReleaseRef, Result};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 
@@ -28,7 +28,7 @@ pub(in crate::doctor) struct LinkDiscovery {
 /// A running release whose values suggest a link.
 pub(super) struct LinkedRelease<'a> {
     pub api: &'a dyn DynApi,
-    pub place: Place,
+    pub place: ReleaseRef,
     pub observed: Observation,
     /// The diagnosis so far, which lists the objects that could not be read.
     pub found: Diagnosis,

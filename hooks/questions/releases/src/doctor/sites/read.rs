@@ -15,13 +15,13 @@ use super::addresses::of_services;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{FLAGS, Site};
 use crate::access::text;
-use crate::api::{Api, DynApi, Place, Refusal, Result, resources};
+use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result, resources};
 use crate::details::CLUSTER;
 use crate::doctor::examiners;
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 use crate::inventory::{AT_ONCE, objects_of, own, with_values};
-use crate::partial::{Unknown, value_or_record};
+use crate::partial::{UnreadablePart, value_or_record};
 use crate::releases::Release;
 
 /// The time limit for querying one release, so that a slow release does not block the others.
@@ -30,19 +30,20 @@ const PATIENCE: Duration = Duration::from_secs(12);
 /// The sites in one cluster.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Survey {
+#[schemars(rename = "Survey")]
+pub struct ClusterSites {
     /// The releases that connect to another site or that one could connect to.
     pub sites: Vec<Site>,
     /// What could not be read.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
 }
 
 /// Reads the sites among listed releases. The future is not `Send`.
-pub async fn survey(api: &impl Api, releases: &[Release]) -> Survey {
+pub async fn survey(api: &impl Api, releases: &[Release]) -> ClusterSites {
     read(api, releases).await
 }
 
-fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, Survey> {
+fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, ClusterSites> {
     Box::pin(async move {
         let mut unknown = Vec::new();
         let releases = with_values(api, releases, &mut unknown).await.into_iter();
@@ -92,7 +93,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
             );
             site
         });
-        Survey {
+        ClusterSites {
             sites: sites.collect(),
             unknown,
         }
@@ -144,7 +145,7 @@ async fn query(
     site: &mut Site,
     nodes: &mut Vec<String>,
 ) -> Result<()> {
-    let place = Place {
+    let place = ReleaseRef {
         namespace: site.namespace.clone(),
         full_name: site.full_name.clone(),
     };

@@ -50,7 +50,7 @@ pub(super) struct Peer {
 #[derive(
     Clone, Copy, Debug, Deserialize, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
 )]
-pub(super) enum Reach {
+pub(super) enum ServiceExposure {
     LoadBalancer,
     NodePort,
     Cluster,
@@ -60,7 +60,7 @@ pub(super) enum Reach {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Address {
-    pub reach: Reach,
+    pub reach: ServiceExposure,
     pub host: String,
     pub port: u16,
     /// Whether a Redis standby should use it: it leads to the master, with TLS if the release has TLS.
@@ -194,7 +194,7 @@ impl Site {
         let host = peer.host.trim_end_matches('.');
         let mut own = self.addresses.iter().filter(|it| it.port == peer.port);
         own.any(|address| match address.reach {
-            Reach::Cluster => {
+            ServiceExposure::Cluster => {
                 let mut labels = host.split('.');
                 let (service, namespace) =
                     (labels.next(), labels.next().unwrap_or(&from.namespace));

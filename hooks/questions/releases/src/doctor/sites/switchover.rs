@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::recordings;
-use super::site::{Address, Reach, Role, Site};
+use super::site::{Address, Role, ServiceExposure, Site};
 
 /// The largest replication lag that allows a switchover. The Job stops writes for at most 30
 /// seconds, in which the standby must catch up.
@@ -80,7 +80,7 @@ fn route<'a>(from: &Site, to: &'a Site) -> Option<&'a Address> {
         .addresses
         .iter()
         .filter(|address| address.is_for_standbys);
-    usable.find(|address| address.reach != Reach::Cluster || from.cluster == to.cluster)
+    usable.find(|address| address.reach != ServiceExposure::Cluster || from.cluster == to.cluster)
 }
 
 fn step(site: &Site, values: &[String]) -> Step {
