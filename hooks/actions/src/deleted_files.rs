@@ -54,8 +54,23 @@ pub async fn find(client: &Client, pod: &Pod) -> Option<BTreeSet<String>> {
     Some(parse(&run(client, pod, LIST).await?, data_mount(pod)?.1))
 }
 
+/// Returns those of `files` that are still open a moment later, or `None` if the exec into the pod
+/// fails. A server may delete a file just before it closes it.
+#[doc(hidden)]
+pub async fn confirm(
+    client: &Client,
+    pod: &Pod,
+    files: BTreeSet<String>,
+) -> Option<BTreeSet<String>> {
+    if files.is_empty() {
+        return Some(files);
+    }
+    tokio::time::sleep(POLL).await;
+    Some(&files & &find(client, pod).await?)
+}
+
 /// Checks whether stopping a pod would lose a deleted data file. The outer `None` means that the
-/// exec failed. The check runs twice, because a server may delete a file just before it closes it.
+/// exec failed.
 #[doc(hidden)]
 #[allow(clippy::option_option, reason = "silence is not the absence of a risk")]
 pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
@@ -67,12 +82,7 @@ pub async fn stop_risk(client: &Client, pod: &Pod) -> Option<Option<StopRisk>> {
     if !is_server || !has_condition(pod, "Ready") {
         return Some(None);
     }
-    let mut files = find(client, pod).await?;
-    if !files.is_empty() {
-        tokio::time::sleep(POLL).await;
-        let again = find(client, pod).await?;
-        files.retain(|file| again.contains(file));
-    }
+    let mut files = confirm(client, pod, find(client, pod).await?).await?;
     Some(files.pop_first().map(StopRisk::DeletedFile))
 }
 

@@ -72,6 +72,14 @@ impl PodRemoval {
     /// The value for a command that removes no pod.
     pub const NONE: Self = Self::Deleted(Vec::new());
 
+    /// Refuses an eviction while the pod's server still uses data files that were deleted.
+    pub async fn deleted_files_refusal(self, client: &Client) -> Option<Problem> {
+        match self {
+            Self::Evicted(pod) => deleted_files_refusal(client, &pod).await,
+            Self::Deleted(_) => None,
+        }
+    }
+
     /// The names of the pods.
     pub fn pods(&self) -> &[String] {
         match self {

@@ -4,7 +4,8 @@
 
 use midships_client_kubernetes::{DataVolume, StatefulSet, growth};
 use midships_engine::step::{PlanningOutcome, Problem};
-use midships_model::fields::{Bytes, StorageMode};
+use midships_model::fields::StorageMode;
+use midships_operations_workloads::reset::changed_storage_field;
 
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
@@ -151,16 +152,8 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     };
     let (field, old) = match (&set.data, storage.mode == StorageMode::StorageClass) {
         // A changed size or StorageClass is left to the upgrade guards (`midships-operations-guards`), which can see the PVCs.
-        (
-            DataVolume::Claim {
-                size,
-                class,
-                access_modes,
-            },
-            true,
-        ) if Bytes(size.clone()).mebibytes() == storage.size.mebibytes()
-            && class.as_deref().unwrap_or_default() == storage.class_name
-            && serde_json::json!(access_modes) != serde_json::json!([storage.access_mode]) =>
+        (DataVolume::Claim { access_modes, .. }, true)
+            if changed_storage_field(&set.data, storage) == Some("accessMode") =>
         {
             ("accessMode", access_modes.concat())
         }

@@ -15,7 +15,11 @@ mod takeover;
 use midships_engine::step::Verdict;
 
 pub use self::site::Site;
+#[doc(hidden)]
+pub use self::source::CUTOVER_FENCE;
 pub use self::status::lineage;
+#[doc(hidden)]
+pub use self::takeover::CONFIG_FILE;
 pub use self::takeover::Takeover;
 use crate::query::Observation;
 use crate::vocabulary::Command;

@@ -7,6 +7,7 @@ use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::inventory::{Change, Inventory, Workload};
 use midships_engine::step::Verdict;
 use midships_model::fields::{Bytes, Storage, StorageMode};
+use serde_json::json;
 
 use crate::verdict::{act, wait};
 
@@ -35,7 +36,7 @@ impl Reset {
             return;
         };
         let data = &workload.set.data;
-        if is_same_storage(data, storage) {
+        if changed_storage_field(data, storage).is_none() {
             if needs_clean_template(inventory, workload, template) {
                 self.orphaned.push(name);
             }
@@ -128,7 +129,11 @@ fn blank_claims(set: &str, inventory: &Inventory) -> Option<Vec<Change>> {
         .collect()
 }
 
-fn is_same_storage(data: &DataVolume, storage: &Storage) -> bool {
+/// Returns the first field of `storage` that differs from a StatefulSet's data volume: `mode`,
+/// `hostPath`, `className`, `size` or `accessMode`, in that order.
+#[doc(hidden)]
+#[must_use]
+pub fn changed_storage_field(data: &DataVolume, storage: &Storage) -> Option<&'static str> {
     match (data, storage.mode) {
         (
             DataVolume::Claim {
@@ -138,12 +143,18 @@ fn is_same_storage(data: &DataVolume, storage: &Storage) -> bool {
             },
             StorageMode::StorageClass,
         ) => {
-            Bytes(size.clone()).mebibytes() == storage.size.mebibytes()
-                && class.as_deref().unwrap_or_default() == storage.class_name
-                && serde_json::json!(access_modes) == serde_json::json!([storage.access_mode])
+            if class.as_deref().unwrap_or_default() != storage.class_name {
+                Some("className")
+            } else if Bytes(size.clone()).mebibytes() != storage.size.mebibytes() {
+                Some("size")
+            } else {
+                (json!(access_modes) != json!([storage.access_mode])).then_some("accessMode")
+            }
         }
-        (DataVolume::HostPath { path }, StorageMode::HostPath) => *path == storage.host_path,
-        (DataVolume::EmptyDir, StorageMode::EmptyDir) => true,
-        _ => false,
+        (DataVolume::HostPath { path }, StorageMode::HostPath) => {
+            (*path != storage.host_path).then_some("hostPath")
+        }
+        (DataVolume::EmptyDir, StorageMode::EmptyDir) => None,
+        _ => Some("mode"),
     }
 }

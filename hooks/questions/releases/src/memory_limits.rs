@@ -7,6 +7,18 @@ use serde_json::Value;
 
 use crate::access::text;
 
+/// The top-level section of the values that has a pod's `resources`.
+pub(crate) fn section_of(pod: &Pod) -> Option<&'static str> {
+    match component_of(&pod.metadata)?.as_str() {
+        "server" => Some("server"),
+        "sentinel" => Some("sentinels"),
+        "broker" => Some("brokers"),
+        "name-server" => Some("nameServers"),
+        "controller" => Some("controllers"),
+        _ => None,
+    }
+}
+
 /// A memory limit that is below the one for which a server's settings were chosen.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
@@ -23,14 +35,7 @@ impl LoweredLimit {
     /// Returns the pod's memory limit if it is below the values. The pod must have been created
     /// from these values.
     pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
-        let section = match component_of(&pod.metadata)?.as_str() {
-            "server" => "server",
-            "sentinel" => "sentinels",
-            "broker" => "brokers",
-            "name-server" => "nameServers",
-            "controller" => "controllers",
-            _ => return None,
-        };
+        let section = section_of(pod)?;
         let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
         let declared = mebibytes(text(values, &format!("/{section}/resources/limits/memory")))?;
         let resources = main_container(pod.spec.as_ref()?)?.resources.as_ref()?;

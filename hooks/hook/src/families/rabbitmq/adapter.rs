@@ -17,7 +17,7 @@ use midships_operations_rabbitmq::{
 };
 
 use super::nodes::NodeClient;
-use crate::engine::adapter::{self, Adapter, PodRemoval};
+use crate::engine::adapter::{Adapter, PodRemoval};
 use crate::engine::background::BackgroundRequest;
 use crate::engine::log_saver::pods_removed_by;
 
@@ -159,10 +159,9 @@ impl Adapter for RabbitmqAdapter {
     }
 
     async fn stop_refusal(&self, client: &Client, command: &Command) -> Option<Problem> {
-        match Self::removed_pods(command) {
-            PodRemoval::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
-            PodRemoval::Deleted(_) => None,
-        }
+        Self::removed_pods(command)
+            .deleted_files_refusal(client)
+            .await
     }
 
     fn removed_pods(command: &Command) -> PodRemoval {

@@ -8,17 +8,13 @@ use midships_engine::step::Problem;
 use midships_model::redis::replication::{Replication, Role};
 use midships_model::redis::takeover::{SourceWrites, Takeover};
 use midships_operations_redis::Desired;
+use midships_operations_redis::standby::{CONFIG_FILE, CUTOVER_FENCE};
 use serde_json::Value;
 
 use super::stopping::successful_calls;
 use super::{credentials, source};
 use crate::input::arguments::SecretMounts;
 
-/// A `min-replicas-to-write` of at least this value shows that a cutover has stopped a server's
-/// writes.
-const FENCE: u64 = 900_000;
-/// The configuration file of every server that midships runs.
-const CONFIGURATION: &str = "/run/redis/redis.conf";
 /// The ACL user that a midships server has while it waits for a restore.
 const RESTORE_USER: &str = "midships-restore";
 
@@ -171,7 +167,7 @@ impl TakeoverSource {
     /// Whether a server belongs to this release. The source's credentials are tried too, because an
     /// upgrade may be changing the release's own.
     async fn is_own(&self, server: &Information) -> bool {
-        if server.text("config_file") != Some(CONFIGURATION) {
+        if server.text("config_file") != Some(CONFIG_FILE) {
             return false;
         }
         for address in &self.own.0 {
@@ -224,7 +220,7 @@ async fn is_fenced(server: &mut Connection) -> bool {
         .await
         .ok();
     let setting = setting.and_then(|pair| redis::from_redis_value::<(String, u64)>(pair).ok());
-    setting.is_none_or(|(_, minimum)| minimum >= FENCE)
+    setting.is_none_or(|(_, minimum)| minimum >= CUTOVER_FENCE)
 }
 
 /// The successful write commands in a server's statistics. A restart resets them, and loading the data does not count.
@@ -284,7 +280,7 @@ mod tests {
             let words: Vec<_> = lines.by_ref().take(2 * count).collect();
             let response = match words[1].as_str() {
                 "INFO" => bulk(&format!(
-                    "run_id:{run_id}\r\nconfig_file:{CONFIGURATION}\r\nrole:master\r\ncmdstat_set:calls=3\r\n"
+                    "run_id:{run_id}\r\nconfig_file:{CONFIG_FILE}\r\nrole:master\r\ncmdstat_set:calls=3\r\n"
                 )),
                 "CONFIG" => list(&["min-replicas-to-write", "0"]),
                 "ACL" => list(&["default", "midships-restore", "shop"]),

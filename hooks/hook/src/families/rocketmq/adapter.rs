@@ -287,10 +287,9 @@ impl Adapter for RocketmqAdapter {
         client: &kubernetes::Client,
         command: &Command,
     ) -> Option<Problem> {
-        match Self::removed_pods(command) {
-            PodRemoval::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
-            PodRemoval::Deleted(_) => None,
-        }
+        Self::removed_pods(command)
+            .deleted_files_refusal(client)
+            .await
     }
 
     fn removed_pods(command: &Command) -> PodRemoval {

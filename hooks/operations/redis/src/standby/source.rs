@@ -11,7 +11,8 @@ use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
 
 /// Added to a server's `min-replicas-to-write` to stop its writes. The sum keeps the original value for any later Job or operator.
-const FENCE: u64 = 900_000;
+#[doc(hidden)]
+pub const CUTOVER_FENCE: u64 = 900_000;
 
 /// The address that the standby uses, then its peers, then theirs. A Service can lead to any server, so this reaches the master either way.
 fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
@@ -90,7 +91,7 @@ pub(super) fn set_fence(
 ) -> Result<Option<Command>, String> {
     let status = Status::at(address, seen).map_err(|why| format!("{address} {why}"))?;
     let current = number(status.0, MIN_REPLICAS);
-    let wanted = current % FENCE + if is_fenced { FENCE } else { 0 };
+    let wanted = current % CUTOVER_FENCE + if is_fenced { CUTOVER_FENCE } else { 0 };
     let request = Request::Configure {
         name: MIN_REPLICAS.to_owned(),
         value: wanted.to_string(),

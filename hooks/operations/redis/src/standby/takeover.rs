@@ -11,6 +11,10 @@ use crate::fitting::{self, MEBIBYTE};
 use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
 
+/// The configuration file of every server that midships runs, as `INFO server` reports it.
+#[doc(hidden)]
+pub const CONFIG_FILE: &str = "/run/redis/redis.conf";
+
 /// A standby and the source that it takes over from.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Takeover {
@@ -96,8 +100,7 @@ impl Takeover {
     /// Whether the fenced servers belong to a midships release, whose pods keep the fence on their volumes.
     pub(crate) fn records_fence(&self, seen: &Observation) -> bool {
         self.fenced.iter().any(|address| {
-            Status::at(address, seen)
-                .is_ok_and(|it| it.0.text("config_file") == Some("/run/redis/redis.conf"))
+            Status::at(address, seen).is_ok_and(|it| it.0.text("config_file") == Some(CONFIG_FILE))
         })
     }
 

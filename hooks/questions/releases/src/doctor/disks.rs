@@ -78,11 +78,9 @@ async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result
     let output = client.exec(&name, container, &command, TIMEOUT).await?;
     let mut disk = parse(&output.stdout, path)
         .ok_or_else(|| Refusal::unusable(format!("pod {name}: df gave no result")))?;
-    if !disk.deleted.is_empty() {
-        // A server may delete a file just before it closes it.
-        let again = deleted_files::find(client, pod).await.unwrap_or_default();
-        disk.deleted.retain(|file| again.contains(file));
-    }
+    disk.deleted = deleted_files::confirm(client, pod, disk.deleted)
+        .await
+        .unwrap_or_default();
     Ok(disk)
 }
 

@@ -29,6 +29,7 @@ use crate::api::{DynApi, Refusal, ReleaseRef, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
 use crate::family::Family;
+use crate::memory_limits::section_of;
 
 /// The annotation in which the scheduler names the node for a new volume.
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
@@ -325,12 +326,9 @@ impl Observation {
     /// The top-level section of the values that has a pod's `storage`.
     pub fn section(&self, name: &str) -> &'static str {
         let pod = self.pods.iter().find(|pod| pod.name_any() == name);
-        match pod.and_then(|pod| component_of(&pod.metadata)).as_deref() {
-            Some("sentinel") => "sentinels",
-            Some("broker") => "brokers",
-            Some("name-server") => "nameServers",
-            Some("controller") => "controllers",
-            _ => "persistence",
+        match pod.and_then(section_of) {
+            None | Some("server") => "persistence",
+            Some(section) => section,
         }
     }
 

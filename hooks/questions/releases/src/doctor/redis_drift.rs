@@ -8,6 +8,7 @@ use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
+use midships_operations_redis::standby::CUTOVER_FENCE;
 use midships_operations_redis::{Desired, readiness, spelling};
 use serde_json::Value;
 
@@ -24,8 +25,6 @@ use crate::memory_limits::LoweredLimit;
 /// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
 const PRIORITY: &str = "replica-priority";
-/// The amount that a takeover's cutover adds to [`MIN_REPLICAS`] on the source, to stop its writes.
-const FENCE: u64 = 900_000;
 
 /// The settings that servers should have.
 pub(super) struct WantedSettings {
@@ -172,7 +171,7 @@ fn fence(
     found: &mut Diagnosis,
 ) -> bool {
     let live = inspection.settings.get(MIN_REPLICAS);
-    let original = live.and_then(|live| live.parse::<u64>().ok()?.checked_sub(FENCE));
+    let original = live.and_then(|live| live.parse::<u64>().ok()?.checked_sub(CUTOVER_FENCE));
     let Some(original) = original.filter(|original| *original < 10_000) else {
         return false;
     };
