@@ -390,8 +390,8 @@ async fn grantable_rules(client: &Client, account: &str, rules: Value) -> Result
     {
         // If the caller may create RoleBindings, the dry run fails only because the Role does not
         // exist.
-        Err(error) if !error.to_string().contains("not found") => Err(error.into()),
-        _ => Ok(rules),
+        Ok(_) | Err(midships_client_kubernetes::Error::Refused { code: 404, .. }) => Ok(rules),
+        Err(error) => Err(error.into()),
     }
 }
 
