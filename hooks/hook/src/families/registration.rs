@@ -293,6 +293,11 @@ pub trait Release {
         Ok(RollbackLeftovers::default())
     }
 
+    /// Whether the operations derive settings from [`RunContext::memory_limit`].
+    fn adapts_to_memory_limit(&self) -> bool {
+        false
+    }
+
     /// Checks that the servers could start with the TLS Secret that is mounted at `directory`.
     fn check_certificate(&self, directory: &Path) -> Result<(), Problem> {
         ServerCertificate::read(directory).map(drop)

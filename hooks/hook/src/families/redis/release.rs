@@ -105,6 +105,10 @@ impl Release for Desired {
         block_on(async { join_all(logins).await.iter().any(is_rejected) }).unwrap_or(false)
     }
 
+    fn adapts_to_memory_limit(&self) -> bool {
+        true
+    }
+
     fn preflight(&self, values: &Value, access: &SecretMounts) -> Result<(), Failure> {
         if let Some(source) = takeover::TakeoverSource::of(values)
             && let Some(problem) = block_on(source.replaced_by(self, access).refusal())?
@@ -113,9 +117,10 @@ impl Release for Desired {
         }
         // The check of the credentials reports a certificate that is missing or untrusted.
         if let Some(directory) = &access.tls
+            && let Err(problem) = check_bus_usage(self, directory)
             && ServerCertificate::read(directory).is_ok()
         {
-            check_bus_usage(self, directory)?;
+            return Err(problem.into());
         }
         // A parent chart may create the Secrets in the same install.
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))

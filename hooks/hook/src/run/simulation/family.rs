@@ -186,6 +186,10 @@ impl Release for SimulatedFamily {
         Ok(self.process.release.call("load_certificate")?)
     }
 
+    fn adapts_to_memory_limit(&self) -> bool {
+        true
+    }
+
     fn preflight(&self, _: &Value, _: &SecretMounts) -> Result<(), Failure> {
         Ok(self.process.release.call("preflight")?)
     }

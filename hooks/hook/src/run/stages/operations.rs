@@ -80,7 +80,7 @@ pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
             "a server's memory limit is {real}Mi instead of {declared}Mi, so its memory settings are reduced in proportion"
         )]);
     }
-    if limit != limit_at_start(run) {
+    if run.release.adapts_to_memory_limit() && limit != limit_at_start(run) {
         connect_within(run, run.phase, scope(run), limit)?.run(&run.execution())?;
     }
     Ok(())
