@@ -6,7 +6,7 @@ use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::journal::{Journal, PlanOutcome};
 use midships_engine::runner::{self, Outcome, PlanningTime};
 use midships_engine::simulation::{Fault, SharedState, SimulatedWorld, Simulation, locked};
-use midships_engine::step::{Memory, Operation, PlanningOutcome, Responses, Step};
+use midships_engine::step::{Memory, Operation, PlanningOutcome, Responses, Step, Unanswered};
 use midships_engine::world::World;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Broadcasting, Ordered, Pending, Values};
 use serde_json::json;
@@ -16,6 +16,7 @@ use crate::simulation::scenario::version;
 use crate::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, file, values, wish};
 use crate::steps::RocketmqStep;
 use crate::steps::transfer::CLAIMS;
+use crate::vocabulary::Query;
 
 const MASTERS: [(&str, &str); 3] = [("new-0", "new"), ("old-0", "old"), ("old-1", "old")];
 
@@ -39,13 +40,29 @@ fn a_group_that_differs_between_the_brokers_of_the_source_is_refused() {
 
 /// What is planned, with every question answered.
 fn planned(world: Topics, values: Values, takes_back: bool) -> PlanningOutcome<RocketmqStep> {
+    planned_without(world, values, takes_back, "")
+}
+
+/// Plans a transfer while the server at the address `silent` does not respond.
+fn planned_without(
+    world: Topics,
+    values: Values,
+    takes_back: bool,
+    silent: &str,
+) -> PlanningOutcome<RocketmqStep> {
     let operation = TransferTopic::new(wish(values, takes_back));
     let mut world = world.at_work();
     let now = world.now();
     let mut seen = Responses::new(now, Memory::new());
     for _ in 0..operation.limits().rounds {
         for query in operation.observe(&seen) {
-            let answer = world.ask(now, &query);
+            let answer = match &query {
+                Query::Rocketmq { address, .. } if address == silent => Err(Unanswered {
+                    object: address.clone(),
+                    why: "timed out".to_owned(),
+                }),
+                _ => world.ask(now, &query),
+            };
             seen.answers.insert(query, answer);
         }
     }
@@ -336,6 +353,20 @@ fn no_topic_is_created_over_the_stale_queues_of_a_replica() {
     is_refused(created, values(), &["queues of an earlier topic"]);
     let unrelated = standing().with_stale_queues("new-0", OTHER_TOPIC);
     assert_eq!(steps(planned(unrelated, values(), false)).len(), 9);
+}
+
+#[test]
+fn a_transfer_waits_for_a_listed_replica_of_the_target_and_then_refuses() {
+    let replica = "replica-of-new-0:10911";
+    let planning = planned_without(standing().with_replicas(), values(), false, replica);
+    let PlanningOutcome::Wait { otherwise, .. } = planning else {
+        panic!("{planning:?}");
+    };
+    assert!(otherwise.object.contains(replica), "{otherwise:?}");
+    assert_eq!(
+        steps(planned(standing().with_replicas(), values(), false)).len(),
+        9
+    );
 }
 
 #[test]

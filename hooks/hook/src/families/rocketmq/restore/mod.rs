@@ -250,12 +250,9 @@ impl StoreOperations {
             all.iter()
                 .any(|it| it.name == broker.name && masters.contains(&it.pod))
         };
-        // A switchover and a rebuild refuse an unrepaired replica themselves. After a stop, the controllers may elect any.
-        let remedy = (*request == Request::Stop)
-            .then_some("repair or rebuild it as `doctor` advises, then stop the release");
         self.align(
             all.iter().filter(is_meant).cloned().collect(),
-            remedy,
+            remedy_for_unrepaired(request),
             execution,
         )
     }
@@ -269,11 +266,8 @@ impl StoreOperations {
     ) -> Result<(), Failure> {
         let mut own = self.clone();
         own.restores.desired.brokers = brokers;
-        let Err(failure) = own.finish(Task::AlignReplicas, execution) else {
-            return Ok(());
-        };
-        failure.into_warning()?;
-        remedy.map_or(Ok(()), |remedy| {
+        let repair = own.finish(Task::AlignReplicas, execution);
+        check_repair(repair, remedy, |remedy| {
             with_client(&self.namespace, async |client| {
                 elections::require_alike(
                     client,
@@ -515,5 +509,63 @@ impl Session for SessionWithStores {
 
     fn refusal(self: Box<Self>, phase: arguments::Phase) -> Option<Problem> {
         self.session.refusal(phase)
+    }
+}
+
+/// The remedy with which a request is refused if a replica stays unrepaired. A switchover and a
+/// rebuild refuse such a replica themselves. After a stop, the controllers may elect any.
+fn remedy_for_unrepaired(request: &Request) -> Option<&'static str> {
+    (*request == Request::Stop)
+        .then_some("repair or rebuild it as `doctor` advises, then stop the release")
+}
+
+/// Logs a failed repair as a warning. With a `remedy`, `compare` then decides whether the run
+/// continues.
+fn check_repair(
+    repair: Result<(), Failure>,
+    remedy: Option<&str>,
+    compare: impl FnOnce(&str) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let Err(failure) = repair else {
+        return Ok(());
+    };
+    failure.into_warning()?;
+    remedy.map_or(Ok(()), compare)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn failed_repair() -> Result<(), Failure> {
+        Err(Problem::new("broker-0-1", "cannot be seeded", "free its disk").into())
+    }
+
+    fn differing(remedy: &str) -> Result<(), Failure> {
+        Err(Problem::new("broker-0-1", "lacks a queue", remedy).into())
+    }
+
+    #[test]
+    fn a_stop_is_refused_if_a_replica_still_differs_after_a_failed_repair() {
+        let remedy = remedy_for_unrepaired(&Request::Stop);
+        let Err(Failure::Refused(problem)) = check_repair(failed_repair(), remedy, differing)
+        else {
+            panic!("the stop was not refused");
+        };
+        assert_eq!(problem.why, "lacks a queue");
+        assert!(problem.remedy.ends_with("then stop the release"));
+        assert!(check_repair(failed_repair(), remedy, |_| Ok(())).is_ok());
+        assert!(check_repair(Ok(()), remedy, differing).is_ok());
+    }
+
+    #[test]
+    fn a_switchover_continues_after_a_failed_repair_but_not_after_a_crash() {
+        let remedy = remedy_for_unrepaired(&Request::Switchover(None));
+        assert!(check_repair(failed_repair(), remedy, differing).is_ok());
+        let crash = Err(Failure::Crash("timed out".to_owned()));
+        assert!(matches!(
+            check_repair(crash, remedy, differing),
+            Err(Failure::Crash(_))
+        ));
     }
 }
