@@ -171,10 +171,10 @@ pub(crate) const HAPROXY_SPREAD: HelpOverride = (
     "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",
 );
 
-/// Marks `tls.secretName` as create-only, for the charts whose servers connect to each other.
-pub(crate) fn make_tls_create_only(schema: &mut Schema) {
+/// Lets `tls.secretName` change only across a stop, for the charts whose servers connect to each other.
+pub(crate) fn require_stop_for_tls(schema: &mut Schema) {
     let secret = "/properties/tls/properties/secretName/x-mutability";
     if let Some(mutability) = schema.pointer_mut(secret) {
-        *mutability = "create-only".into();
+        *mutability = "while-stopped".into();
     }
 }

@@ -136,7 +136,7 @@ fn reworded(schema: &mut Schema) {
     for (path, english, chinese) in texts {
         reword(schema, path, english, chinese);
     }
-    shared_values::make_tls_create_only(schema);
+    shared_values::require_stop_for_tls(schema);
 }
 
 impl Values {
