@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::Cluster;
 use crate::configuration::PrometheusSettings;
 
-/// What precedes a member's name in the path of Karmada's cluster proxy.
+/// The path prefix of Karmada's cluster proxy. The member cluster's name follows it.
 const KARMADA: &str = "/apis/cluster.karmada.io/v1alpha1/clusters/";
 
 /// The content of the `--fleet` file.

@@ -14,12 +14,12 @@ use midships_publish::Timestamp;
 #[derive(Debug, Parser)]
 #[command(name = "midships", version, max_term_width = 100)]
 pub struct Arguments {
-    /// What to do.
+    /// The subcommand of `midships`.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// What to do.
+/// The subcommand of `midships`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Install a chart: publish or load the hook image, then run Helm
@@ -174,7 +174,7 @@ pub struct GenerateOptions {
     /// Overwrite conflicting files that midships did not generate
     #[arg(long, conflicts_with = "check")]
     pub force: bool,
-    /// The portal that the charts are for.
+    /// The options that adapt the charts to a portal.
     #[command(flatten)]
     pub portal: PortalOptions,
 }
@@ -294,7 +294,7 @@ pub struct OfferingOptions {
     pub portal: PortalOptions,
 }
 
-/// What values are for: a chart, or an offering.
+/// The options that select the chart or the offering that the values belong to.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct TargetOptions {
@@ -306,7 +306,7 @@ pub struct TargetOptions {
     pub offering: Option<PathBuf>,
 }
 
-/// Which charts are packed.
+/// The options that select the charts to package.
 #[derive(Debug, Args)]
 pub struct ChartSelection {
     /// Include this chart (repeatable) [default: all charts, unless --offering is set]
@@ -321,7 +321,7 @@ pub struct ChartSelection {
     /// URL of your midships repository, recorded as `home` and `sources` in the built-in charts
     #[arg(long, value_name = "URL", value_parser = web_address)]
     pub source_url: Option<String>,
-    /// The portal that the charts are for.
+    /// The options that adapt the charts to a portal.
     #[command(flatten)]
     pub portal: PortalOptions,
 }
@@ -330,7 +330,7 @@ fn web_address(text: &str) -> Result<String, DocsUrlError> {
     DocsUrl::parse(text).map(|_| text.to_owned())
 }
 
-/// How a command writes its result.
+/// The output format of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// Text for people
@@ -359,7 +359,7 @@ pub struct CheckOptions {
         conflicts_with = "values"
     )]
     pub values_flags: Vec<PathBuf>,
-    /// What the values are for.
+    /// The chart or the offering that the values belong to.
     #[command(flatten)]
     pub target: TargetOptions,
     /// Release name, to also validate the object names derived from it
@@ -399,7 +399,7 @@ pub struct ChangeOptions {
     /// Values from flags, which apply to the new values.
     #[command(flatten)]
     pub flags: SetFlags,
-    /// What the values are for.
+    /// The chart or the offering that the values belong to.
     #[command(flatten)]
     pub target: TargetOptions,
     /// Output format
@@ -448,7 +448,7 @@ fn source_parser() -> impl TypedValueParser<Value = Source> {
         .try_map(|name| Source::named(&name).ok_or("unknown source"))
 }
 
-/// The instant that archives carry.
+/// The options that set the timestamp in archives, so that they are reproducible.
 #[derive(Debug, Args)]
 pub struct TimestampOptions {
     /// Unix timestamp recorded in archives, images and index entries
@@ -588,7 +588,7 @@ pub struct PostRenderOptions {
     pub max_input_mib: u64,
 }
 
-/// A program that has an image.
+/// A midships program for which a container image can be built.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Program {
     /// midships-hook, which the charts' Jobs run

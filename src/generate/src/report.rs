@@ -148,7 +148,7 @@ pub struct Range {
 /// A replacement for a source range.
 #[derive(Debug, JsonSchema, Serialize)]
 pub struct Replacement<'a> {
-    /// What is replaced.
+    /// The position of the text to replace.
     #[serde(flatten)]
     pub range: Range,
     /// The replacement text.

@@ -269,7 +269,7 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
     }
 }
 
-/// What an operation does, in English and in Chinese.
+/// Describes the effect of an operation, in English and in Chinese.
 fn operation_words(operation: &str) -> (&'static str, &'static str) {
     match operation {
         "change_name_servers" => (

@@ -54,7 +54,7 @@ pub enum Item {
     ModuleData(String),
 }
 
-/// What a file records about how it was written.
+/// The metadata that an RDB file records about its creation.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Origin {

@@ -23,11 +23,11 @@ pub struct Policy {
     pub lost_nodes: Vec<String>,
     /// Whether the values set a required node affinity. Helm then owns that field, and only the start script protects the data.
     pub custom_affinity: bool,
-    /// What to do about a pod on the wrong node.
+    /// The policy for a pod that runs on the wrong node.
     pub relocation: Relocation,
 }
 
-/// What to do about a pod on the wrong node. All pods of a StatefulSet share one affinity, so a pod can land on a sibling's node.
+/// The policy for a pod that runs on the wrong node. All pods of a StatefulSet share one affinity, so a pod can land on a sibling's node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Relocation {

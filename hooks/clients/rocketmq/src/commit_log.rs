@@ -11,7 +11,7 @@ const BLANK: [u8; 4] = 0xcbd4_3194_u32.to_be_bytes();
 /// Twice the largest request, which bounds the memory for a damaged length.
 const MAX_RECORD: usize = 32 << 20;
 
-/// What a broker reports about its commit log.
+/// The state of a broker's commit log, as the broker reports it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct CommitLog {

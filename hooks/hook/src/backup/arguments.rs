@@ -76,7 +76,7 @@ pub enum BackupCommand {
     },
 }
 
-/// Where the backups are.
+/// The location of the backups.
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("origin").required(true).args(["release", "desired", "store"]))]
 pub struct StoreArguments {
@@ -108,7 +108,7 @@ pub struct StoreArguments {
     pub store_ca: Option<PathBuf>,
 }
 
-/// Another release's backups.
+/// The options that select the backups of another release.
 #[derive(Args, Debug)]
 pub struct SourceRelease {
     /// Read the backups of this release, which had the same destination and may no longer exist
@@ -223,7 +223,7 @@ pub struct FeedArguments {
     pub port: u16,
 }
 
-/// One backup.
+/// The options that select one backup.
 #[derive(Args, Debug)]
 pub struct BackupSelection {
     #[command(flatten)]
@@ -236,7 +236,7 @@ pub struct BackupSelection {
     pub identity: Option<PathBuf>,
 }
 
-/// Servers that are not part of a release.
+/// The addresses of servers that no release manages.
 #[derive(Args, Debug)]
 pub struct ServerAddresses {
     /// The master and its replicas, or any node of a cluster

@@ -14,7 +14,7 @@ use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// For whom nodes are counted.
+/// The options of `count-nodes`, which identify the pods that each need a node of their own.
 #[derive(Args, Debug)]
 pub struct CountNodes {
     /// Number of nodes required

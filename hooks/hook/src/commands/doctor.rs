@@ -30,7 +30,7 @@ const AT_ONCE: usize = 8;
 const COLUMNS: [&str; 4] = ["NAMESPACE", "RELEASE", "WORST", "FINDINGS"];
 const WORST: usize = 2;
 
-/// Which releases are examined.
+/// The options of `doctor`.
 #[derive(Args, Debug)]
 pub struct DoctorArguments {
     #[command(flatten)]

@@ -26,7 +26,7 @@ pub(super) const CONCURRENCY: usize = 8;
 pub(super) const MAX_BYTES: u32 = 16 << 20;
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Which logs are printed.
+/// The options of `logs`, which select the pods and the lines to print.
 #[derive(Args, Debug)]
 pub struct LogsArguments {
     #[command(flatten)]

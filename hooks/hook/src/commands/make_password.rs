@@ -15,7 +15,7 @@ use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Where a password is made.
+/// The options of `make-password`, which name the Secret to create.
 #[derive(Args, Debug)]
 pub struct MakePassword {
     /// The names of the Secrets

@@ -18,13 +18,13 @@ use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
 
-/// Which releases are listed.
+/// The options that select the releases to list.
 #[derive(Args, Debug)]
 pub struct ReleaseSelection {
     /// Show only this release
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
-    /// Where they are
+    /// The namespaces and clusters to search
     #[command(flatten)]
     pub whole: SearchScope,
     /// Output format
@@ -32,7 +32,7 @@ pub struct ReleaseSelection {
     pub output: OutputFormat,
 }
 
-/// Which releases are listed, and how their health is determined.
+/// The options of `releases`, which select the releases and the depth of their health check.
 #[derive(Args, Debug)]
 pub struct ListArguments {
     #[command(flatten)]
@@ -45,7 +45,7 @@ pub struct ListArguments {
     quick: bool,
 }
 
-/// Where releases are looked for.
+/// The namespaces and clusters in which to search for releases.
 #[derive(Args, Debug)]
 pub struct SearchScope {
     /// Namespace to list [default: from the current kubeconfig context]
@@ -59,7 +59,7 @@ pub struct SearchScope {
     pub all_contexts: bool,
 }
 
-/// Whose servers are asked.
+/// The options of `topology`, which select the releases whose servers are queried.
 #[derive(Args, Debug)]
 pub struct TopologyArguments {
     /// Helm release name

@@ -15,7 +15,7 @@ use crate::kubernetes::lookup::{
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Whose journal is printed.
+/// The options of `status`, which select the release whose journal is printed.
 #[derive(Args, Debug)]
 pub struct StatusArguments {
     /// Helm release name

@@ -18,7 +18,7 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Which release is unlocked.
+/// The options of `unlock`.
 #[derive(Args, Debug)]
 pub struct UnlockArguments {
     /// Helm release name

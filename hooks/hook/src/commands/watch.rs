@@ -15,7 +15,7 @@ use crate::kubernetes::lookup::{self, absent, read};
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Whose operations are followed.
+/// The options of `watch`, which select the release whose operations are followed.
 #[derive(Args, Debug)]
 pub struct WatchArguments {
     /// Helm release name

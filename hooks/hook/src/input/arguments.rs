@@ -14,7 +14,7 @@ pub struct JobInput {
     pub access: SecretMounts,
 }
 
-/// How servers are asked.
+/// The mounted credentials and certificates with which the program connects to the servers.
 #[derive(Args, Clone, Debug)]
 pub struct SecretMounts {
     /// Directory with credentials, laid out like a mounted Secret: accessKey and secretKey (RocketMQ) or password (Redis)
@@ -36,7 +36,7 @@ pub struct ReleaseArguments {
     pub namespace: Option<String>,
 }
 
-/// What a user has asked the post-upgrade Job for, instead of reconciling.
+/// The flags with which a user's action replaces the usual work of the post-upgrade Job.
 #[derive(Args, Debug)]
 pub struct RequestedAction {
     /// The action
@@ -77,7 +77,7 @@ pub enum Action {
     Task,
 }
 
-/// When Helm runs an operation.
+/// Whether the Job runs before or after Helm applies the manifests.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Phase {
     /// Pre-upgrade and pre-rollback hook: validate the change and prepare the cluster
@@ -99,7 +99,7 @@ impl Phase {
     }
 }
 
-/// How an answer is printed.
+/// The output format of a query.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum OutputFormat {
     /// Human-readable tables

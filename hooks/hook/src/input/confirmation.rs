@@ -6,7 +6,7 @@ use clap::Args;
 use midships_client_kubernetes::Selection;
 use midships_engine::step::Problem;
 
-/// The flag that skips the question.
+/// The flag that skips the confirmation prompt.
 #[derive(Args, Debug)]
 pub struct Confirmation {
     /// Do not ask before data is deleted. Without a terminal, the command never asks

@@ -13,7 +13,7 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// The flags of a write.
+/// The flags that preview or confirm a change to messages or clients.
 #[derive(Args, Debug)]
 pub struct ApprovalFlags {
     /// Proceed without asking. Without a terminal, nothing is changed unless you pass this

@@ -13,7 +13,7 @@ const DUE: &str = "due";
 
 pub(crate) type Observation = Responses<String, Group>;
 
-/// What a step establishes.
+/// The end state that a step reaches.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum StepGoal {

@@ -85,7 +85,7 @@ pub enum Action {
     RecordLoss {
         /// The pod that had them.
         pod: String,
-        /// What happened to that pod, as a phrase such as "lost its data".
+        /// The cause of the loss on that pod, as a phrase such as "lost its data".
         cause: &'static str,
         /// The queues whose messages are lost.
         queues: Vec<Id>,

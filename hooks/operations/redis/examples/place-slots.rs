@@ -1,7 +1,7 @@
 //! Places the slots of a cluster evenly, with the steps and the client of the operations, and tells how long it took.
 //!
 //! `place-slots LEAVING SHARD…` where a shard is its servers' addresses with commas between, and the last LEAVING ones give up theirs.
-//! For trials against servers on loopback: nothing is journaled, and nobody else may work on the cluster.
+//! For trials against servers on loopback: nothing is journaled, and no other process may change the cluster.
 
 #![allow(clippy::print_stdout, reason = "a program for a person at a terminal")]
 
@@ -50,7 +50,7 @@ async fn look(client: &Client, step: &RedisStep) -> Responses<Query, Answer> {
     }
 }
 
-/// Who has which slots, and who shall have them.
+/// Returns the current and the desired slots of each shard.
 fn places(landscape: &ClusterTopology<'_>, staying: usize) -> (Vec<ShardSlots>, Vec<ShardSlots>) {
     let masters = landscape.shards().iter().filter_map(|shard| {
         let master = landscape.master(shard)?.myself();

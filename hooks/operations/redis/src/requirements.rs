@@ -9,7 +9,7 @@ use midships_model::redis::servers::Groups;
 use midships_model::redis::takeover::Takeover;
 use midships_model::zones::Zones;
 
-/// What a release requires of its servers. A missing value is not checked.
+/// The requirements that a release's values place on its servers. A missing value is not checked.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Requirements {
     /// `tuning.databases`.

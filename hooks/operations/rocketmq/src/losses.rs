@@ -1,4 +1,4 @@
-//! What a scale-in would lose. Checked when it is planned, and again until Helm may delete the brokers.
+//! Finds the data that a scale-in would lose. The check runs at planning, and again until Helm may delete the brokers.
 
 use std::collections::BTreeSet;
 

@@ -16,7 +16,7 @@ use crate::survey::{self, or_wait, steps_or};
 use crate::view::{View, ask_inventory};
 use crate::vocabulary::{Answer, Query};
 
-/// What a recovery operation does.
+/// The job of one recovery operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Task {
     /// Pins HostPath pods whose nodes are known.

@@ -155,7 +155,7 @@ pub struct Cluster {
     version: ProductVersion,
     /// The interval at which brokers reload their name server list.
     look_period: Moment,
-    /// What Helm applied: the list that brokers read when they start.
+    /// The name server list that Helm applied. Brokers read it when they start.
     applied: String,
     ephemeral_storage: bool,
     declines_evictions: bool,

@@ -34,7 +34,7 @@ pub use self::QueryResult as Told;
 pub struct Problem {
     /// The affected object, such as a server's address, a topic or a queue.
     pub object: String,
-    /// What is wrong, worded to follow the object's name, such as `is down`.
+    /// The failure, worded to follow the object's name, such as `is down`.
     pub why: String,
 }
 

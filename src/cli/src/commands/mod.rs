@@ -154,7 +154,7 @@ pub enum Error {
     Set {
         /// The flag's name, such as `--set-json`.
         flag: &'static str,
-        /// What is wrong, and what to do.
+        /// A description of the problem and its remedy.
         problem: String,
     },
     /// More than one file argument is `-` (standard input).
@@ -215,7 +215,7 @@ pub enum Error {
     /// `install` refuses, or a program that it runs has failed.
     #[snafu(display("{problem}"))]
     Install {
-        /// What is wrong, and what to do.
+        /// A description of the problem and its remedy.
         problem: String,
     },
     /// The binaries do not form a multi-architecture image.

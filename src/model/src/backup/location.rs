@@ -28,7 +28,7 @@ pub enum StoreType {
     Pvc,
 }
 
-/// How requests name the bucket.
+/// The S3 addressing style: the bucket name is in the host name or in the path.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Addressing {
     /// `ENDPOINT/BUCKET`, as most self-hosted servers expect.
@@ -154,7 +154,7 @@ impl Default for S3 {
     }
 }
 
-/// A place for backups, which several releases can share.
+/// The storage location of backups, which several releases can share.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct Location {

@@ -10,7 +10,7 @@ use super::{
     labels_schema,
 };
 
-/// Where the pods of a Deployment run, and what is added to them.
+/// Scheduling settings and additions for the pods of a Deployment.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct DeploymentPod {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Image, PassThroughObject, Resources, annotations_schema, labels_schema};
 
-/// When Helm prints the log of a hook Job.
+/// The policy for printing the log of a hook Job in Helm's output.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OutputLogs {
     /// When the Job fails, but never in a cluster that runs Flux.
@@ -25,7 +25,7 @@ pub enum OutputLogs {
     Never,
 }
 
-/// The program that carries out operations before and after an upgrade.
+/// Settings of the hook Jobs, which run operations before and after an upgrade.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Hook {

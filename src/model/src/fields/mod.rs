@@ -92,7 +92,7 @@ pub(crate) fn reword(schema: &mut Schema, path: &str, english: &str, chinese: &s
     }
 }
 
-/// When the kubelet pulls an image.
+/// A container's `imagePullPolicy`.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PullPolicy {
     /// Pull on every container start.
@@ -225,7 +225,7 @@ impl JsonSchema for Bytes {
     }
 }
 
-/// What a container asks for at least.
+/// The resource requests of a container.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Requests {
@@ -239,7 +239,7 @@ pub struct Requests {
     pub memory: Bytes,
 }
 
-/// What a container may use at most.
+/// The resource limits of a container.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
@@ -265,7 +265,7 @@ pub struct Resources {
     pub limits: Limits,
 }
 
-/// Where a pod's data lie.
+/// The kind of volume that stores a pod's data.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum StorageMode {
     /// Temporary directory; data is lost when the pod is recreated. For testing only.
@@ -279,7 +279,7 @@ pub enum StorageMode {
     StorageClass,
 }
 
-/// Who may mount a volume.
+/// The access mode of a PVC.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum AccessMode {
     /// Mounted by one node.
@@ -293,7 +293,7 @@ pub enum AccessMode {
     ReadWriteMany,
 }
 
-/// What happens to a volume that is no longer used.
+/// Whether a PVC is kept or deleted when it is no longer used.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Retention {
     /// Keep the PVC and its data.
@@ -304,7 +304,7 @@ pub enum Retention {
     Delete,
 }
 
-/// Where the data of each pod lie, and what becomes of them.
+/// The data volume of each pod, and its retention.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Storage {
@@ -352,7 +352,7 @@ pub struct Storage {
     pub on_uninstall: Retention,
 }
 
-/// How strictly pods keep to different nodes.
+/// The strictness of the anti-affinity that places pods on different nodes.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum AntiAffinity {
     /// Prefer different nodes.
@@ -366,7 +366,7 @@ pub enum AntiAffinity {
     None,
 }
 
-/// What the scheduler does when pods cannot be spread as asked.
+/// The `whenUnsatisfiable` policy of a topology spread constraint.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Unsatisfiable {
     /// Leave the pod Pending.
@@ -426,7 +426,7 @@ pub struct Named {
     pub rest: PassThroughObject,
 }
 
-/// The usual places to extend a pod.
+/// Scheduling settings and additions for a component's pods.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pod {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::labels_schema;
 
-/// How an operator of Prometheus finds the metrics.
+/// The `ServiceMonitor` through which the Prometheus Operator scrapes the metrics.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServiceMonitor {

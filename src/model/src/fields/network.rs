@@ -21,7 +21,7 @@ pub const FIRST_NODE_PORT: u16 = 30000;
 /// The inclusive end of the default Kubernetes node port range.
 pub const LAST_NODE_PORT: u16 = 32767;
 
-/// From where a Service is reached.
+/// The `type` of a Service.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum ServiceType {
     /// In-cluster access only.
@@ -56,7 +56,7 @@ pub struct NetworkClient {
     pub cidr: String,
 }
 
-/// Who may connect to the servers.
+/// The NetworkPolicy that restricts connections to the servers.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NetworkPolicy {

@@ -23,7 +23,7 @@ pub const PREFIX_PATTERN: &str = "^(/[A-Za-z0-9_-]+)*$";
 /// Matches an HTTP header name (RFC 9110, section 5.1, limited to letters, digits and hyphens), or the empty string.
 pub const HEADER_PATTERN: &str = "^[A-Za-z0-9-]*$";
 
-/// What one pod takes on.
+/// Limits on the load that one console pod accepts.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServerLimits {
@@ -102,7 +102,7 @@ pub struct Console {
     pub pod: DeploymentPod,
 }
 
-/// The Service by which the server is reached.
+/// The Service of the console.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Service {
@@ -118,7 +118,7 @@ pub struct Service {
     pub tls_secret_name: String,
 }
 
-/// The Ingress before the server.
+/// The Ingress that exposes the console.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Ingress {
@@ -144,7 +144,7 @@ pub struct Ingress {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// The route of a Gateway before the server.
+/// The Gateway API route that exposes the console.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Route {

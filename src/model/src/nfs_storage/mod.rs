@@ -32,7 +32,7 @@ pub const MOUNT_OPTION_PATTERN: &str = "^[a-z][a-z0-9_]*(=[A-Za-z0-9._:-]+)?$";
 /// contain. No other PVC metadata is allowed, because an annotation could hold an arbitrary path.
 pub const PATH_PATTERN: &str = r"^(([A-Za-z0-9][A-Za-z0-9_-]*/)*([A-Za-z0-9][A-Za-z0-9_-]*[._-])?\$\{\.PVC\.namespace\}[/_.]\$\{\.PVC\.name\})?$";
 
-/// The directory in which volumes are made.
+/// The NFS export in which volumes are provisioned.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Nfs {
@@ -50,7 +50,7 @@ pub struct Nfs {
     pub mount_options: Vec<String>,
 }
 
-/// What becomes of a volume whose claim is deleted.
+/// Whether a PV is kept when its PVC is deleted.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum ReclaimPolicy {
     /// Keep the PV and its directory until they are removed manually.
@@ -61,7 +61,7 @@ pub enum ReclaimPolicy {
     Delete,
 }
 
-/// What becomes of the directory of a volume that goes.
+/// Whether the directory of a deleted PV is kept, archived or deleted.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OnDelete {
     /// Keep the directory unchanged.
@@ -75,7 +75,7 @@ pub enum OnDelete {
     Delete,
 }
 
-/// When a volume is made for a claim.
+/// The `volumeBindingMode` of the StorageClass.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum VolumeBindingMode {
     /// Provision when the PVC is created.
@@ -149,7 +149,7 @@ pub struct Provisioner {
     pub pod: DeploymentPod,
 }
 
-/// Who may connect to the provisioner.
+/// The NetworkPolicy that restricts connections to the provisioner.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NetworkPolicy {

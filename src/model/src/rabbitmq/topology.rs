@@ -34,7 +34,7 @@ const fn number<const N: u32>() -> u32 {
     N
 }
 
-/// The declared objects.
+/// The RabbitMQ objects that the values declare, such as virtual hosts, queues and policies.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Topology {

@@ -15,7 +15,7 @@ pub const PREVIOUS_PASSWORD_KEY: &str = "previous-password";
 /// Matches a valid key of a Kubernetes Secret.
 pub const SECRET_KEY_PATTERN: &str = "^[-._a-zA-Z0-9]+$";
 
-/// Where the password comes from.
+/// The source of the Redis password.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PasswordSource {
     /// Generate it at install time, in a Secret that survives upgrades and uninstall.
@@ -29,7 +29,7 @@ pub enum PasswordSource {
     None,
 }
 
-/// The password that clients show.
+/// Password authentication of clients.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Authentication {

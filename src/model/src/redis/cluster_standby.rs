@@ -126,7 +126,7 @@ impl Status {
     }
 }
 
-/// What kind of action a [`StandbyProblem`] needs.
+/// The class of a [`StandbyProblem`], which determines the action that it needs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub enum Cause {

@@ -16,7 +16,8 @@ pub const LAST_SECONDS: u32 = 20;
 /// The shutdown time of an HAProxy pod in seconds. It covers the pod's removal from the Service on all nodes, and connection draining.
 pub const STOP_SECONDS: u32 = 40;
 
-/// HAProxy, which asks every server once a second what it is and passes connections on to the master. How it is reached is each chart's own.
+/// HAProxy, which checks each server's role once a second and forwards connections to the master.
+/// Each chart defines its Service.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Haproxy<Service> {

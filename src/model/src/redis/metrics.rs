@@ -9,7 +9,7 @@ use crate::fields::{Image, Resources};
 /// The port at which the exporter serves metrics.
 pub const METRICS_PORT: u16 = 9121;
 
-/// What Prometheus is told of the server.
+/// The Prometheus metrics of the Redis servers.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metrics {

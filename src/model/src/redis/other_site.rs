@@ -1,4 +1,4 @@
-//! What a Redis Cluster standby can read about the other site, and the rule that allows a promotion without `forcePromotion`.
+//! The state of the other site as a Redis Cluster standby reads it, and the rule that allows a promotion without `forcePromotion`.
 //!
 //! A site announces its promotion in its own storage before it reads the other's. Of two sites that try at once, at least one therefore
 //! sees the other.

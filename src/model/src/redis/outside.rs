@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::fields::annotations_schema;
 use crate::fields::network::{KEY_OR_EMPTY_PATTERN, RANGE_PATTERN, ServiceType};
 
-/// How clients outside the cluster reach the server. Those inside go on with the Service that they have.
+/// Access from outside the Kubernetes cluster. Clients inside it keep using the existing Service.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::Storage;
 
-/// What a server keeps on its disk.
+/// The files in which a server persists its data.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PersistenceMode {
     /// No persistence; a restarted server starts empty.
@@ -50,7 +50,7 @@ pub struct SavePoint {
     pub changes: u32,
 }
 
-/// When what stands in the append-only file is brought to the disk.
+/// The fsync policy of the append-only file (`appendfsync`).
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Flush {
     /// Before each write is acknowledged (`always`).
@@ -76,7 +76,7 @@ impl Flush {
     }
 }
 
-/// Whether and how the data outlive a restart.
+/// Persistence of the data across restarts.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Persistence {

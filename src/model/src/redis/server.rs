@@ -51,7 +51,7 @@ pub struct ServerImage {
     pub pull_policy: PullPolicy,
 }
 
-/// The usual places to extend the pod of a server that is alone.
+/// Scheduling settings and additions for the pod of a standalone server.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServerPod {
@@ -139,7 +139,7 @@ pub struct Server {
     pub pod: ServerPod,
 }
 
-/// What a server does when its memory for data is full. The names are the product's.
+/// The eviction policy (`maxmemory-policy`), with the names that Redis uses.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Eviction {
@@ -170,7 +170,7 @@ pub enum Eviction {
     VolatileTtl,
 }
 
-/// How much of the memory is for data, and what happens when that is full.
+/// The share of the memory limit that data may use, and the eviction policy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Memory {

@@ -43,7 +43,7 @@ impl Default for SourceAuthentication {
     }
 }
 
-/// What happens to the source's writes at the promotion.
+/// How the promotion of a takeover treats writes to the source.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
 pub enum SourceWrites {

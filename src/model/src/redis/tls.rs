@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::NAME_OR_EMPTY_PATTERN;
 
-/// How the server and its clients keep what they say to themselves.
+/// TLS for connections to the Redis servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tls {

@@ -44,7 +44,7 @@ impl BundledModules {
     }
 }
 
-/// What people change in the server's configuration.
+/// The commonly changed settings of `redis.conf`.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tuning {

@@ -15,7 +15,8 @@ use crate::redis::tls::Tls;
 /// The spacing of the default plaintext, TLS and bus node port ranges. It exceeds the range that the largest cluster needs.
 const APART: u16 = 400;
 
-/// How clients outside the pods' network reach each server: by an address of a load balancer, or by ports of nodes. Those inside go on.
+/// Access to each server from outside the pod network, through a load balancer or node ports.
+/// Clients inside it keep working.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {

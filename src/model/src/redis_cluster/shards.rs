@@ -12,7 +12,7 @@ pub const MOST_SHARDS: u32 = 64;
 /// The maximum number of replicas per shard.
 pub const MOST_REPLICAS: u32 = 4;
 
-/// How the keys are divided among servers: shards with a share of the slots each, of one master and its replicas.
+/// The shards of the cluster. Each has a share of the hash slots, one master and its replicas.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Shards {

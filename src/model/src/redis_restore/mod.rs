@@ -20,7 +20,7 @@ use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 /// The chart's name.
 pub const CHART: &str = "redis-restore";
 
-/// What a restore may do to existing data.
+/// The policy for data that already exists in the target of a restore.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Overwrite {
     /// Refuse a target that has keys.

@@ -13,7 +13,7 @@ pub const READ_PORT: u16 = 6389;
 /// The TLS port that routes to the replicas.
 pub const READ_TLS_PORT: u16 = 6390;
 
-/// How HAProxy is reached.
+/// The Service of HAProxy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct HaproxyService {

@@ -19,7 +19,8 @@ const HIGHEST_FIRST_PORT: u16 = LAST_NODE_PORT + 1 - NODE_PORTS;
 const _: () = assert!(super::servers::MOST_REPLICAS < SENTINELS_ABOVE as u32);
 const _: () = assert!(super::sentinels::MOST_SENTINELS <= SENTINELS_ABOVE as u32);
 
-/// How clients outside that ask Sentinels reach each Sentinel and each server. Those inside go on, and nothing restarts.
+/// Access to each Sentinel and server from outside the Kubernetes cluster. Clients inside it keep
+/// working, and no pod restarts.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {

@@ -16,7 +16,7 @@ pub const FEWEST_SENTINELS: u32 = 3;
 /// The upper bound of `sentinels.count`.
 pub const MOST_SENTINELS: u32 = 9;
 
-/// The usual places to extend the pods of Sentinels, and of HAProxy.
+/// Scheduling settings and additions for the pods of Sentinels and HAProxy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SentinelPod {
@@ -58,7 +58,8 @@ pub struct SentinelPod {
     pub priority_class_name: String,
 }
 
-/// The Sentinels, which watch the servers, and choose another master when most of them miss the one that there is.
+/// The Sentinels, which monitor the servers and promote a replica when a majority cannot reach the
+/// master.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Sentinels {

@@ -8,7 +8,7 @@ use crate::fields::{AntiAffinity, Spread};
 /// The upper bound of `servers.replicas`.
 pub const MOST_REPLICAS: u32 = 8;
 
-/// A master and its replicas. Which of the servers is the master is for the Sentinels to say.
+/// A master and its replicas. The Sentinels decide which server is the master.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SentinelServers {

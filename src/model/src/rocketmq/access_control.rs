@@ -39,7 +39,7 @@ pub fn is_credential(text: &str, marks: &str) -> bool {
     (1..=LONGEST_CREDENTIAL).contains(&text.len()) && text.chars().all(is_allowed)
 }
 
-/// Who may do what at brokers and proxies.
+/// Authentication and authorization (ACL) on brokers and proxies.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {

@@ -12,7 +12,7 @@ use super::{jvm, settings};
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::{Image, Pod, Resources, Storage};
 
-/// When a send or a write counts as done.
+/// Whether replication or a flush to disk is synchronous or asynchronous.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Timing {
     /// Acknowledge without waiting.
@@ -23,7 +23,7 @@ pub enum Timing {
     Synchronous,
 }
 
-/// What becomes of ordered topics when groups are added.
+/// How a scale-out treats ordered topics.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OrderedTopics {
     /// Keep them on their current groups, preserving per-key order.
@@ -34,7 +34,7 @@ pub enum OrderedTopics {
     Spread,
 }
 
-/// What becomes of volumes that groups and replicas left behind when such ones are added again.
+/// How a scale-out treats the PVCs that an earlier scale-in has retained.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum KeptVolumes {
     /// Refuse the upgrade and list the PVCs.

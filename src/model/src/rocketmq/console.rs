@@ -13,7 +13,7 @@ pub const USERS_KEY: &str = "users.properties";
 /// The memory in MB that the console needs in addition to its heap and direct memory.
 pub const CONSOLE_MEMORY_BESIDE_HEAP: u64 = 160;
 
-/// The console: whether there is one, and who may log in.
+/// The RocketMQ web console and its login.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Console {

@@ -16,7 +16,7 @@ pub const SETTLE_SECONDS: u32 = 15;
 /// The memory in MB that a controller needs in addition to its heap and direct memory.
 pub const CONTROLLER_MEMORY_BESIDE_HEAP: u64 = 96;
 
-/// How controllers agree.
+/// The consensus implementation of the controllers.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Consensus {
     /// The RocketMQ default.
@@ -27,7 +27,7 @@ pub enum Consensus {
     JRaft,
 }
 
-/// The controllers: which there are and how they agree.
+/// The controllers, which elect the master of each broker group.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Controllers {

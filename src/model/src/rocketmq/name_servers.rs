@@ -11,7 +11,7 @@ use super::jvm;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::{Image, Pod, Resources, Storage};
 
-/// Where the name servers come from.
+/// The source of the name servers that the brokers register with.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum NameServerSource {
     /// Deploy name servers in this release.
@@ -51,7 +51,7 @@ pub struct OtherRelease {
     pub count: u32,
 }
 
-/// The name servers: which ones, and those of this release.
+/// The choice of name servers, and the settings of those that this release runs.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NameServers {

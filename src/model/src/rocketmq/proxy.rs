@@ -13,7 +13,7 @@ use crate::fields::configuration::ConfigurationValue;
 use crate::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, ServiceType};
 use crate::fields::{Image, Pod, Resources, annotations_schema};
 
-/// How the proxies are reached.
+/// The Service of the proxies.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ProxyService {
@@ -36,7 +36,7 @@ pub struct ProxyService {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// The proxies: servers without a state, through which clients reach all brokers over one address.
+/// The stateless proxies, through which clients reach all brokers at one address.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Proxy {

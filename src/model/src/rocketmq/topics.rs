@@ -29,7 +29,7 @@ pub enum MessageType {
     Transaction,
 }
 
-/// What clients may do with a topic.
+/// The read and write permission of a topic.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Permission {
     /// Send and consume.

@@ -30,7 +30,7 @@ use crate::monitoring::rocketmq::RocketmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
 use crate::zones::Zones;
 
-/// What brokers and proxies tell Prometheus.
+/// The Prometheus metrics of brokers and proxies.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metrics {

@@ -34,7 +34,7 @@ pub const LOOKS_AT_ROUTES: u32 = 10;
 /// The seconds that the default Job deadline adds to the estimate.
 pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 
-/// Groups of brokers: those of a release, or those of a cluster.
+/// The source or the target of a transfer: broker groups of a release or of a RocketMQ cluster.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Side {
@@ -56,7 +56,7 @@ pub struct Side {
     pub groups: Vec<String>,
 }
 
-/// The name servers by which both sides are found.
+/// The name servers that list the brokers of both the source and the target.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NameServers {
@@ -67,7 +67,7 @@ pub struct NameServers {
     pub addresses: Vec<Address>,
 }
 
-/// What is wanted.
+/// The action that the transfer chart performs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Action {
     /// Transfer the topic to the target.
@@ -78,7 +78,7 @@ pub enum Action {
     TakeBack,
 }
 
-/// What becomes of the topic at the source.
+/// How the topic on the source is treated after the transfer.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Afterwards {
     /// Delete the source topic and the consumer groups that nothing else uses.
@@ -89,7 +89,7 @@ pub enum Afterwards {
     KeepReadOnly,
 }
 
-/// What is done about an ordered topic.
+/// How a transfer treats an ordered topic.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Ordered {
     /// Refuse to transfer an ordered topic.
@@ -100,7 +100,7 @@ pub enum Ordered {
     Move,
 }
 
-/// What is done about messages that nobody has got yet.
+/// How a transfer treats delayed or transactional messages that have not been delivered.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Pending {
     /// Wait until they are delivered.
@@ -114,7 +114,7 @@ pub enum Pending {
     Discard,
 }
 
-/// What is done about messages that a group tries again, where the group leaves the source.
+/// How a transfer treats the retry messages of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Retried {
     /// Wait until they are delivered.
@@ -125,7 +125,7 @@ pub enum Retried {
     Discard,
 }
 
-/// What is done about messages that a group has given up, where the group leaves the source.
+/// How a transfer treats the dead letters of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum DeadLetters {
     /// Keep the dead-letter topic on the source.
@@ -139,7 +139,7 @@ pub enum DeadLetters {
     Discard,
 }
 
-/// What is done about groups whose members each get all messages.
+/// How a transfer treats broadcasting consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Broadcasting {
     /// Refuse to start while such a consumer is connected.
@@ -150,7 +150,7 @@ pub enum Broadcasting {
     Ignore,
 }
 
-/// What is done about groups that consume by POP.
+/// How a transfer treats consumer groups that use POP consumption.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Popping {
     /// Wait for in-flight messages that may be redelivered.
@@ -161,7 +161,8 @@ pub enum Popping {
     Refuse,
 }
 
-/// What is done about messages of kinds that brokers keep for themselves or for a group.
+/// The policies for messages that brokers store outside the topic, such as delayed messages and
+/// dead letters.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Messages {
@@ -183,7 +184,7 @@ pub struct Messages {
     pub dead_letters: DeadLetters,
 }
 
-/// What is done about groups that consume in special ways.
+/// The policies for broadcasting and POP consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Consumers {
@@ -197,7 +198,7 @@ pub struct Consumers {
     pub pop: Popping,
 }
 
-/// With whose credentials the brokers are asked.
+/// The credentials with which the transfer authenticates to the brokers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {
@@ -207,7 +208,7 @@ pub struct AccessControl {
     pub secret_name: String,
 }
 
-/// With whose certificates servers must speak TLS.
+/// The certificates with which the transfer verifies TLS connections to the servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tls {

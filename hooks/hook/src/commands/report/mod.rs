@@ -20,7 +20,7 @@ use crate::kubernetes::lookup::{UserApi, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Which release is reported, and where to.
+/// The options of `report`, which select the release and the output file.
 #[derive(Args, Debug)]
 pub struct ReportArguments {
     #[command(flatten)]

@@ -33,7 +33,7 @@ const TASK: Task = Task {
 };
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A write to the messages or clients of a release.
+/// The subcommands that change the messages or close the connections of a release.
 #[derive(Debug, Subcommand)]
 pub enum WriteCommand {
     /// Close a client connection. Its unacknowledged messages are requeued.
@@ -63,7 +63,7 @@ pub enum WriteCommand {
     },
 }
 
-/// The options of every write.
+/// The options that all subcommands of [`WriteCommand`] share.
 #[derive(Args, Debug)]
 pub struct WriteOptions {
     /// Helm release name

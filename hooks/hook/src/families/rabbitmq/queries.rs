@@ -43,7 +43,7 @@ pub enum Query {
     Shovels(ListArguments),
 }
 
-/// The options of a list.
+/// The options of the subcommands that print a list.
 #[derive(Args, Debug)]
 pub struct ListArguments {
     /// The cluster to query

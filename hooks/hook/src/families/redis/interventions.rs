@@ -24,7 +24,7 @@ const TIMEOUTS: Timeouts = Timeouts {
     answer: Duration::from_secs(8),
 };
 
-/// The commands that stop something on the servers.
+/// The subcommands that close a client connection, kill a script or end a pause.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Close the client connections that match, on all servers. Replication links are never closed.
@@ -57,7 +57,7 @@ pub enum Command {
     },
 }
 
-/// The options of all three commands.
+/// The options that `kill-client`, `kill-script` and `unpause` share.
 #[derive(Args, Debug)]
 #[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
 pub struct Options {

@@ -9,26 +9,26 @@ use crate::backup::times;
 use crate::input::arguments::{OutputFormat, SecretMounts, address};
 use crate::kubernetes::write::ApprovalFlags;
 
-/// What is asked about clusters of `RocketMQ`.
+/// The arguments of the `rocketmq` command.
 #[derive(Args, Debug)]
 pub struct RocketmqArguments {
-    /// The question.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub question: QueryCommand,
 }
 
-/// A question about clusters of `RocketMQ`.
+/// The subcommands that inspect a RocketMQ cluster.
 #[derive(Debug, Subcommand)]
 pub enum QueryCommand {
     /// List brokers with role, version, permission, throughput, disk usage and replication lag.
     Cluster {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: CommonOptions,
     },
     /// List topics with queues, permission, ordering, attributes and message counts per broker.
     Topics {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: CommonOptions,
         /// Show only this topic, with per-queue details
@@ -40,7 +40,7 @@ pub enum QueryCommand {
     },
     /// List consumer groups with connected clients, consume type, message model, lag and brokers.
     Groups {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: CommonOptions,
         /// Show only this consumer group
@@ -52,7 +52,7 @@ pub enum QueryCommand {
     },
     /// Show consumer lag per group and topic, including retry messages.
     Progress {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: CommonOptions,
         /// Show only this consumer group, with per-queue details
@@ -67,7 +67,7 @@ pub enum QueryCommand {
     },
     /// Show a consumer group's offset and last consume time for each queue.
     Offsets {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: CommonOptions,
         /// Consumer group name
@@ -87,7 +87,7 @@ pub enum QueryCommand {
     ResetOffset(ResetOffset),
 }
 
-/// How messages are listed.
+/// The options for printing a list of messages.
 #[derive(Args, Debug)]
 pub struct ListOptions {
     /// The most messages to list
@@ -200,7 +200,7 @@ impl QueryCommand {
     }
 }
 
-/// What all questions about clusters of `RocketMQ` have in common.
+/// The connection and output options that all RocketMQ queries share.
 #[derive(Args, Debug)]
 pub struct CommonOptions {
     /// Helm release name. Pods and credentials are read from Kubernetes
@@ -220,7 +220,7 @@ pub struct CommonOptions {
     /// Show only this cluster
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
-    /// How servers are asked
+    /// The credentials and certificates for connecting to the servers
     #[command(flatten)]
     pub access: SecretMounts,
     /// Output format

@@ -16,7 +16,7 @@ use crate::kubernetes::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log::{self, format_problem};
 
-/// Whose brokers are looked at.
+/// The options of `encrypted`, which select the brokers whose certificates are awaited.
 #[derive(Args, Debug)]
 pub struct AwaitTlsArguments {
     /// The name servers that list the brokers
@@ -28,12 +28,12 @@ pub struct AwaitTlsArguments {
     /// Timeout in seconds
     #[arg(long, value_name = "SECONDS")]
     pub seconds: u64,
-    /// How servers are asked
+    /// The credentials and certificates for connecting to the servers
     #[command(flatten)]
     pub access: SecretMounts,
 }
 
-/// What a script sends.
+/// The options of `send`, which describe the request that a pod script sends.
 #[derive(Args, Debug)]
 pub struct SendArguments {
     /// Server address
@@ -51,12 +51,12 @@ pub struct SendArguments {
     /// Require TLS; never fall back to plaintext
     #[arg(long, requires = "tls")]
     pub only_tls: bool,
-    /// How the server is asked
+    /// The credentials and certificates for connecting to the server
     #[command(flatten)]
     pub access: SecretMounts,
 }
 
-/// A command that scripts send, by its code.
+/// The RocketMQ request codes that pod scripts may send.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum RequestCode {
     /// Make a broker read-only

@@ -16,7 +16,7 @@ use crate::output::log;
 /// Polls before the container fails. The kubelet restarts it, and a waiting hook Job can report the reason meanwhile.
 const POLLS: u32 = 25;
 
-/// The arguments.
+/// The options of `service-address`.
 #[derive(Args, Debug)]
 pub struct ServiceAddress {
     /// Name of a Service in the pod's namespace

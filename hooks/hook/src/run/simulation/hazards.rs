@@ -153,7 +153,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade], stale_connection, Holds(|it| it.objects().find("Secret", "r-connection").unwrap()["data"]["uri"].is_string())),
     (&[PreUpgrade], nothing, Trace("keep_open")),
     (&[PostUpgrade], unfinished_restore, Trace("abandon_restore")),
-    // What Helm would leave behind.
+    // Hook objects that Helm would not delete.
     (&[Install, PreUpgrade, WithoutSecret, PreStop, WhileStopped], hook_objects, Trace("patch RoleBinding r-before")),
     (&[PostUpgrade, PostStop], hook_objects, Trace("patch Job r-after")),
     (&[PreUpgrade, PostUpgrade], |_, new| new.rendering["disabledJobs"] = json!(["r-init-password"]), Trace("delete RoleBinding")),

@@ -33,7 +33,7 @@ pub fn forbidden(object: &str, message: &str) -> Error {
     }
 }
 
-/// What the chart renders for the hook.
+/// The hook's input in one Helm revision, as the chart would render it.
 #[derive(Clone, Debug)]
 pub struct Revision {
     pub chart: &'static str,

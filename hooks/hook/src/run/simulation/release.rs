@@ -16,7 +16,7 @@ use crate::input::arguments::Action;
 use crate::run::consent;
 use crate::run::triggers::Stage;
 
-/// What is wrong with a release.
+/// The health of a simulated release at the start of a case.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum State {
     Healthy,
@@ -62,7 +62,7 @@ pub const STATES: [State; 19] = [
     State::ControllersLost,
 ];
 
-/// What a user or the schedule asks for.
+/// A request from a user or the schedule, which starts a Job.
 #[derive(Clone, Debug)]
 pub enum Ask {
     Action(Action),
@@ -122,7 +122,7 @@ pub const FAMILIES: [Family; 7] = [
     family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
 ];
 
-/// What happens after a number of requests.
+/// An event that interrupts a Job after a number of requests.
 #[derive(Clone, Debug)]
 pub enum Accident {
     /// The Job's process ends at once, and the Job retries.

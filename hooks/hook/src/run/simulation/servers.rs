@@ -31,7 +31,7 @@ pub struct Server {
     pub log: Vec<u32>,
     /// How many of those writes precede the first one that it holds.
     pub log_start: usize,
-    /// What the operations on RocketMQ's stores see on its volume.
+    /// The content of its volume, as the operations on RocketMQ's stores observe it.
     pub volume: Volume,
     /// Whether the controllers know it.
     pub is_registered: bool,
@@ -308,7 +308,7 @@ impl Servers {
                     .all(Server::responds))
     }
 
-    /// What the adapters observe. A server that does not respond reveals nothing about its data.
+    /// Returns a group as the adapters observe it. A server that does not respond reveals nothing about its data.
     pub fn observe(&self, name: &str) -> Group {
         let mut group = self
             .groups()

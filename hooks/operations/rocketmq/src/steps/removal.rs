@@ -62,7 +62,7 @@ pub struct BrokerRemoval {
     pub route_refresh_seconds: u64,
     /// How long consumers may take to read the remaining messages, in seconds.
     pub drain_seconds: u64,
-    /// What is verified again while the groups drain.
+    /// The checks against data loss that are repeated while the groups drain.
     #[serde(default)]
     pub safeguards: Safeguards,
 }

@@ -23,7 +23,7 @@ const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 pub struct Problem {
     /// [`DIRECTIVE_IS_KNOWN`] or [`DIRECTIVE_VALUE_PARSES`].
     pub rule: &'static str,
-    /// What the server accepts.
+    /// A description of the values that the server accepts.
     pub allowed: String,
     /// Whether the directive table proves that the version's official image rejects the directive.
     pub is_certain: bool,

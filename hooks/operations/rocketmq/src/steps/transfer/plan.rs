@@ -57,12 +57,12 @@ pub struct Transfer {
     pub route_refresh_seconds: u64,
     /// How long consumers may take to drain the topic, in seconds.
     pub drain_seconds: u64,
-    /// What happens to messages that no consumer is reading.
+    /// The policy for messages that no consumer is reading.
     #[serde(default)]
     pub unread: UnreadMessagePolicy,
 }
 
-/// What happens to messages that no consumer is reading.
+/// The policy for messages that no consumer is reading.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UnreadMessagePolicy {
