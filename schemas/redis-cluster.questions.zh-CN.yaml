@@ -476,7 +476,7 @@ questions:
     max_length: 253
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "包含 tls.crt（须同时可用于服务端和客户端认证）、tls.key 和 ca.crt 的 Secret，用于在端口 6380 及服务器之间启用 TLS（6.0 或更高版本）。7.0 之前，明文客户端也会被重定向到端口 6380。安装后不能更改。"
+    description: "包含 tls.crt（须同时可用于服务端和客户端认证）、tls.key 和 ca.crt 的 Secret，用于在端口 6380 及服务器之间启用 TLS（6.0 或更高版本）。7.0 之前，明文客户端也会被重定向到端口 6380。只能与 stopped 一起更改，或在 Release 停止期间更改。"
     group: "TLS"
     type: "string"
     max_length: 253

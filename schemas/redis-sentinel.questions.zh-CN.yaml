@@ -642,7 +642,7 @@ questions:
     max_length: 253
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "包含 tls.crt、tls.key 和 ca.crt 的 Secret，用于在端口 6380（Redis）、26380（Sentinel）及所有 Pod 之间启用 TLS（6.0 或更高版本）。此时 Sentinel 向客户端返回 TLS 端口。安装后不能更改。"
+    description: "包含 tls.crt、tls.key 和 ca.crt 的 Secret，用于在端口 6380（Redis）、26380（Sentinel）及所有 Pod 之间启用 TLS（6.0 或更高版本）。此时 Sentinel 向客户端返回 TLS 端口。只能与 stopped 一起更改，或在 Release 停止期间更改。"
     group: "TLS"
     type: "string"
     max_length: 253

@@ -476,7 +476,7 @@ questions:
     max_length: 253
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with tls.crt (valid for server and client authentication), tls.key and ca.crt; enables TLS on port 6380 and between servers (version 6.0 or later). Before 7.0, plaintext clients are also redirected to port 6380. Cannot be changed after installation."
+    description: "Secret with tls.crt (valid for server and client authentication), tls.key and ca.crt; enables TLS on port 6380 and between servers (version 6.0 or later). Before 7.0, plaintext clients are also redirected to port 6380. Can only be changed together with stopped, or while the release is stopped."
     group: "TLS"
     type: "string"
     max_length: 253

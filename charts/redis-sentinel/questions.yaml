@@ -642,7 +642,7 @@ questions:
     max_length: 253
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with tls.crt, tls.key and ca.crt; enables TLS on ports 6380 (Redis) and 26380 (Sentinel) and between all pods (version 6.0 or later). Sentinel then returns the TLS port to clients. Cannot be changed after installation."
+    description: "Secret with tls.crt, tls.key and ca.crt; enables TLS on ports 6380 (Redis) and 26380 (Sentinel) and between all pods (version 6.0 or later). Sentinel then returns the TLS port to clients. Can only be changed together with stopped, or while the release is stopped."
     group: "TLS"
     type: "string"
     max_length: 253
