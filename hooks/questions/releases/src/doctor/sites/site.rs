@@ -50,6 +50,7 @@ pub(super) struct Peer {
 #[derive(
     Clone, Copy, Debug, Deserialize, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize,
 )]
+#[schemars(rename = "Reach")]
 pub(super) enum ServiceExposure {
     LoadBalancer,
     NodePort,
