@@ -7,7 +7,7 @@ use std::future::Future;
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::deleted_files;
 use midships_client_kubernetes::{self as kubernetes, Client};
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Problem, Unanswered};
 use midships_engine::world::CommandFault;
 
@@ -72,6 +72,14 @@ impl PodRemoval {
     /// The value for a command that removes no pod.
     pub const NONE: Self = Self::Deleted(Vec::new());
 
+    /// Refuses an eviction while the pod's server still uses data files that were deleted.
+    pub async fn deleted_files_refusal(self, client: &Client) -> Option<Problem> {
+        match self {
+            Self::Evicted(pod) => deleted_files_refusal(client, &pod).await,
+            Self::Deleted(_) => None,
+        }
+    }
+
     /// The names of the pods.
     pub fn pods(&self) -> &[String] {
         match self {
@@ -91,7 +99,7 @@ pub struct PhaseOperations<S> {
     /// The lossless repairs that self-healing runs. Each plans nothing on a healthy release.
     pub repairs: Operations<S>,
     /// Whether the operations are planned in turn, or all before the first one runs.
-    pub surveys: Surveys,
+    pub surveys: PlanningTime,
 }
 
 /// An error from a call to a server, which can be converted to the engine's fault types.

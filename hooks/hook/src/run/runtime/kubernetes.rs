@@ -9,9 +9,9 @@ use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_client_kubernetes::{Apply, Client, Error, Reason, Store};
-use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::{Scope, Snapshot};
 use midships_operations_members::Group;
 use serde_json::Value;
@@ -121,11 +121,11 @@ impl Kubernetes for JobRuntime {
         &self,
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
-    ) -> Result<Vec<Stranded>, Error> {
+    ) -> Result<Vec<StrandedPod>, Error> {
         self.request(async |client| client.stranded(pods, claims).await)
     }
 
-    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault> {
+    fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault> {
         self.request(async |client| {
             let mut store = Store::new(client.clone(), &self.full_name).section(section);
             Ok(store.read_journal().await)

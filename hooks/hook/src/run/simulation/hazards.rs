@@ -10,7 +10,7 @@ use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_engine::journal::hash;
 use midships_engine::step::Moment;
-use midships_operations_members::{Command, Order};
+use midships_operations_members::{Command, ServerInstruction};
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP, STOPPED_AT};
 use serde_json::json;
 
@@ -153,7 +153,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade], stale_connection, Holds(|it| it.objects().find("Secret", "r-connection").unwrap()["data"]["uri"].is_string())),
     (&[PreUpgrade], nothing, Trace("keep_open")),
     (&[PostUpgrade], unfinished_restore, Trace("abandon_restore")),
-    // What Helm would leave behind.
+    // Hook objects that Helm would not delete.
     (&[Install, PreUpgrade, WithoutSecret, PreStop, WhileStopped], hook_objects, Trace("patch RoleBinding r-before")),
     (&[PostUpgrade, PostStop], hook_objects, Trace("patch Job r-after")),
     (&[PreUpgrade, PostUpgrade], |_, new| new.rendering["disabledJobs"] = json!(["r-init-password"]), Trace("delete RoleBinding")),
@@ -295,7 +295,7 @@ fn deleted_claim(it: &Rc<Release>, _: &mut Revision) {
 fn abandoned_fence(it: &Rc<Release>, _: &mut Revision) {
     it.run(&Ask::Action(Action::Switchover));
     let master = it.servers().master(0).unwrap().name.clone();
-    let fence = Command::Server(master, Order::Fence(Moment::MAX));
+    let fence = Command::Server(master, ServerInstruction::Fence(Moment::MAX));
     it.servers().perform(&fence).unwrap();
 }
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use midships_backup::continuous::{Base, Chain};
+use midships_backup::continuous::{BaseBackup, Chain};
 use midships_backup::manifest::Object;
 use midships_client_redis::size::Size;
-use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Trouble};
+use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
 
 use super::observation::{DatasetState, Observation};
 use crate::backup::PERMANENT_KEYS;
@@ -20,7 +20,7 @@ pub(super) struct ChainChoice<'a> {
     /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
     /// Why a newer chain is not followed.
-    pub declined: Option<Trouble>,
+    pub declined: Option<StandbyProblem>,
     /// Whether a newer chain cannot be checked, because servers do not respond.
     pub is_undecided: bool,
 }
@@ -39,7 +39,7 @@ pub(super) fn is_live(seen: &Observation, chain: &Chain) -> bool {
 }
 
 /// The newest base from which the data at `time` can be rebuilt.
-pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&Base> {
+pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
     chain
         .bases
         .iter()
@@ -90,14 +90,14 @@ enum BaseVerdict {
     Passed,
     Irrelevant,
     Undecided,
-    Failed(Trouble),
+    Failed(StandbyProblem),
 }
 
 /// Decides whether `base` may replace the servers' data.
 ///
 /// Data is discarded without the user's consent only if the primary has not lost data, and the servers have no writes of their own
 /// or the chain continues from those writes.
-fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
+fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let held = seen.held();
     let best = |shard| {
         let all = seen
@@ -168,16 +168,25 @@ fn check(seen: &Observation, chain: &Chain, base: &Base) -> BaseVerdict {
         "{keep}, set replication.role to Primary and replication.forcePromotion to true. To discard it, set \
          replication.discardLocalData to {again}true"
     );
-    let mut trouble = Trouble::new(Cause::Declined, "replication", why, remedy);
+    let mut trouble = StandbyProblem::new(Cause::Declined, "replication", why, remedy);
     trouble.chain.clone_from(&chain.id);
     BaseVerdict::Failed(trouble)
 }
 
 /// Returns the reason why the servers cannot load a base, if any: its mode, its shard count or its version.
-fn base_incompatibility(seen: &Observation, base: &Base, is_first_sync: bool) -> Option<Trouble> {
+fn base_incompatibility(
+    seen: &Observation,
+    base: &BaseBackup,
+    is_first_sync: bool,
+) -> Option<StandbyProblem> {
     let (contents, own) = (&base.manifest.contents, seen.settings().shards());
     let misconfigured = |field, why: String, remedy: String| {
-        Some(Trouble::new(Cause::Misconfigured, field, why, remedy))
+        Some(StandbyProblem::new(
+            Cause::Misconfigured,
+            field,
+            why,
+            remedy,
+        ))
     };
     if contents
         .objects
@@ -221,7 +230,7 @@ fn size_of(object: &Object) -> Size {
 /// Returns evidence that a base lacks data that the standby has.
 ///
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
-fn loss(seen: &Observation, copy: &[&DatasetState], base: &Base) -> Option<String> {
+fn loss(seen: &Observation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {
     let objects = &base.manifest.contents.objects;
     let total: Size = copy.iter().map(|data| data.size).sum();
     total
