@@ -454,10 +454,12 @@ pub(crate) fn timed(
         .filter(|(topic, _)| !(is_wheel_empty && topic.starts_with(REVIVED.0)))
         .map(|(topic, timed)| remainder(master, who, topic, None, timed.count))
         .collect();
-    let unread = runtime
-        .get(UNTIMED)
-        .and_then(|text| text.parse::<i64>().ok());
-    if let Some(count) = unread.filter(|count| *count > 0) {
+    let number = |key| runtime.get(key).and_then(|text| text.parse::<i64>().ok());
+    // For the same reason the counts can be too low. A message that none of them covers may be for any topic.
+    let counted: i64 = found.iter().map(|left| left.count).sum();
+    let uncounted = (number(IN_WHEEL).unwrap_or(0) - counted).max(0);
+    let count = number(UNTIMED).unwrap_or(0).max(0) + uncounted;
+    if count > 0 {
         found.push(remainder(master, who, WHEEL, None, count));
     }
     Ok(found)

@@ -146,3 +146,14 @@ fn an_empty_timer_wheel_overrules_a_stale_count_of_revive_entries() {
         assert_eq!(found, is_awaited, "{topic} {in_wheel:?} {in_rocksdb}");
     }
 }
+
+#[test]
+fn a_timer_message_that_no_topic_counts_is_still_awaited() {
+    let lag = told_with(standing("5.4.0"), |reply| {
+        if let Reply::Runtime(table) = reply {
+            table.insert(IN_WHEEL.to_owned(), "2".to_owned());
+        }
+    });
+    let in_wheel = lag.remainders.iter().filter(|left| left.topic == WHEEL);
+    assert_eq!(in_wheel.map(|left| left.count).sum::<i64>(), 2);
+}
