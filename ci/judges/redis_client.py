@@ -7,7 +7,7 @@ from functools import partial
 from random import Random
 from typing import Any
 
-import redis  # type: ignore[import-not-found]
+import redis
 
 from .comparison import Items, Observation, Subject, digest, matches
 from .judge import Part
@@ -113,7 +113,8 @@ class Redis:
     """Finds the masters as an application does. `mode` is `standalone`, `sentinel` or `cluster`."""
 
     def __init__(self, mode: str, host: str, port: int, password: str = "", master_name: str = "", tls: bool = False) -> None:
-        self._options = {"password": password or None, "socket_timeout": 60, **({"ssl": True, "ssl_cert_reqs": "none"} if tls else {})}
+        encryption = {"ssl": True, "ssl_cert_reqs": "none"} if tls else {}
+        self._options: dict[str, Any] = {"password": password or None, "socket_timeout": 60, **encryption}
         self._connections: dict[tuple[tuple[str, int], int], Any] = {}
         self._cluster = redis.RedisCluster(host, port, **self._options) if mode == "cluster" else None
         self._masters = [(host, port)]

@@ -12,7 +12,8 @@ from .programs import python_programs
 EXAMPLES = ROOT / "examples"
 # Many JVMs share a small machine, and none of them is busy.
 SMALL_JVM = ("-Xmx160m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
-MAVEN_COMPILE = ("mvn", "-B", "-q", *(f"-Dmaven.compiler.{flag}" for flag in ("showWarnings", "showDeprecation", "failOnWarning")), "compile")
+WARNINGS = ("showWarnings", "showDeprecation", "failOnWarning")
+MAVEN_COMPILE = ("mvn", "-B", "-q", *(f"-Dmaven.compiler.{flag}" for flag in WARNINGS), "compile")
 
 
 @cache

@@ -16,7 +16,7 @@ def connect(topology: str) -> redis.Redis | redis.RedisCluster:
     if topology == "sentinel":
         login: dict[str, Any] = {"username": environ["REDIS_username"], "password": environ["REDIS_password"]}
         login["ssl"] = environ["REDIS_tls"] == "true"
-        sentinels = [address.split(":") for address in environ["REDIS_sentinels"].split(",")]
+        sentinels = [(host, int(port)) for host, port in (address.split(":") for address in environ["REDIS_sentinels"].split(","))]
         master: redis.Redis = redis.Sentinel(sentinels, sentinel_kwargs=login, **login).master_for(environ["REDIS_masterName"])
         return master
     return redis.Redis.from_url(environ["REDIS_uri"])
