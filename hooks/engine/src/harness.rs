@@ -56,8 +56,8 @@ pub struct Scenario<'a, S, O> {
     pub cannot_act: &'a [&'a str],
     /// The steps that are never undone or whose undo never performs a command.
     pub cannot_undo: &'a [&'a str],
-    /// The number of schedules of two interleaved runners. Only a quarter of them run unless
-    /// sampling is off.
+    /// The number of different orders (schedules) in which two concurrent runners are interleaved.
+    /// Only a quarter of them run unless sampling is off.
     pub schedules: u64,
     /// The only case to run, by the name in its failure report. Coverage is then not checked. The
     /// environment variable `MIDSHIPS_CASE` has the same effect.
@@ -67,13 +67,15 @@ pub struct Scenario<'a, S, O> {
 /// The category of a test case, for coverage counts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd)]
 pub enum Kind {
-    /// The runner was killed before the intent was written.
+    /// The runner was killed before it recorded the step's start in the journal.
     CrashBeforeIntent,
-    /// The runner was killed after the intent was written and before a command.
+    /// The runner was killed after it recorded the step's start in the journal, and before a
+    /// command.
     CrashAfterIntent,
-    /// The runner was killed after a command and before the outcome was written.
+    /// The runner was killed after a command and before it recorded the step's result in the
+    /// journal.
     CrashAfterAct,
-    /// The runner was killed after the outcome was written.
+    /// The runner was killed after it recorded the step's result in the journal.
     CrashAfterOutcome,
     /// The runner was killed at a write outside any step: plan, progress, closing or lease.
     CrashElsewhere,
@@ -287,8 +289,9 @@ struct RollbackRun {
     step: usize,
     /// Whether this is the step's first failure mode that ended in a rollback.
     first: bool,
-    /// Whether this is the step's last failure mode, in which it got furthest, or the first whose
-    /// rollback runs commands.
+    /// Whether this rollback is worth injecting faults into, in addition to the first. True for the
+    /// step's last failure mode, in which it got furthest, and for the first whose rollback runs
+    /// commands.
     telling: bool,
     trace: Vec<Interaction>,
 }
@@ -381,7 +384,8 @@ where
         self.undo_failures(&families)?;
         let share = if self.every { 1 } else { SHARE };
         for schedule in 0..self.scenario.schedules / share {
-            // Every second schedule has an obstacle, so that rollbacks are interleaved too.
+            // In every second interleaving of two runners, a step is made to fail, so that
+            // rollbacks are interleaved too.
             let index = usize::try_from(schedule / 2).unwrap_or(0);
             let family = if schedule % 2 == 0 || families.is_empty() {
                 None
@@ -542,8 +546,8 @@ where
         Ok(families)
     }
 
-    /// Runs with obstacles and returns whether the step failed. A run that rolled back is added to
-    /// `families`.
+    /// Runs the operation with permanent faults (obstacles), and returns whether the step failed. A
+    /// run that rolled back is added to `families`.
     fn obstruct(
         &mut self,
         step: usize,
@@ -655,7 +659,8 @@ where
             let suffix = cut.map(|cut| format!("-after-{cut}")).unwrap_or_default();
             let name = format!("{prefix}{at}:{fault:?}{suffix}");
             // If another runner rolled the plan back, or the crash came just after the rollback, a
-            // new plan follows. The changes kept from the first plan may get it past the obstacle.
+            // new plan follows. The changes kept from the first plan may let the new plan succeed
+            // despite the injected permanent fault.
             let begins_anew = kind == Kind::Overtaken || *touch == InteractionKind::WriteClosed;
             let expected = if kind == Kind::Stale || begins_anew {
                 ExpectedOutcome::Settled
@@ -753,8 +758,8 @@ where
         Ok(CaseResult { first, trace })
     }
 
-    /// Starts fresh runners until one reaches an outcome. A stuck plan is retried with the
-    /// obstacles removed, as if an administrator had fixed the cause.
+    /// Starts fresh runners until one reaches an outcome. A stuck plan is retried with the injected
+    /// permanent faults removed, as if an administrator had fixed the cause.
     fn finish(
         &mut self,
         case: &Case,
@@ -769,8 +774,8 @@ where
                 Ok(Outcome::Stuck(_)) => locked(ground).obstacles.clear(),
                 Ok(Outcome::Superseded) | Err(_) => {}
             }
-            // The other runner may have rolled back an overtaken runner's plan. The operation then
-            // starts over and meets the same obstacles.
+            // While the first runner was suspended, another may have rolled back its plan. The
+            // operation then starts over and meets the same permanent faults.
             let name = format!("fresh-{run}");
             let mut world = SimulatedWorld::new(ground, &name);
             outcome = runner::run(&mut world, self.scenario.operation, &name);
@@ -1074,8 +1079,8 @@ fn crash_kinds(write: &InteractionKind) -> (Kind, Kind) {
     }
 }
 
-/// Removes a runner from the turnstile when its thread ends or panics, so that the other runner
-/// does not wait forever.
+/// Removes a runner from the scheduler that lets two runners take turns (the turnstile) when its
+/// thread ends or panics, so that the other runner does not wait forever.
 struct TurnstileGuard<'a, S: Simulation> {
     turnstile: &'a ThreadScheduler,
     place: usize,

@@ -64,7 +64,7 @@ pub(crate) enum Acquisition {
     Refused(Problem),
 }
 
-/// The lease while this runner holds it. It issues the permits for commands.
+/// The lease while this runner holds it. It issues the time-limited permits that commands need.
 #[derive(Clone, Debug)]
 pub(crate) struct Lease {
     record: LeaseRecord,
@@ -75,7 +75,8 @@ pub(crate) struct Lease {
     inherited: bool,
 }
 
-/// Identifies one renewal: the holder, the epoch and the renewal mark.
+/// Identifies one renewal of the lease: its holder, its epoch and the opaque value that changes
+/// with each renewal.
 type RenewalId = (Option<String>, u64, String);
 
 /// Takes the lease, waiting while another runner holds it.
@@ -182,10 +183,10 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
     }
 }
 
-/// Renames the holder, so that its next renewal fails and it ends as superseded.
+/// Renames the lease's holder, so that its next renewal fails and it ends as superseded.
 ///
 /// This grants nothing: the lease still has to expire, and with it every permit of the holder.
-/// Returns the new mark if the write was confirmed.
+/// Returns the lease's new renewal value if the write was confirmed.
 fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<RenewalId> {
     if holder.ends_with(REVOKED) {
         return None;
@@ -204,7 +205,7 @@ impl Lease {
         self.record.epoch
     }
 
-    /// Whether a write by the previous holder may still be in flight.
+    /// Whether a write by the lease's previous holder may still be in flight.
     pub(crate) fn is_inherited(&self) -> bool {
         self.inherited
     }

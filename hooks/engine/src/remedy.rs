@@ -1,4 +1,4 @@
-//! The parts of a remedy that depend on the tool that deploys the release.
+//! The parts of an error's advice (its remedy) that depend on the tool that deploys the release.
 
 use std::fmt;
 use std::sync::{PoisonError, RwLock};
@@ -15,7 +15,7 @@ pub enum Deployer {
     Flux,
 }
 
-/// The release that remedies are written for.
+/// The release and deployment tool that the advice in error messages refers to.
 #[derive(Clone, Debug)]
 pub struct Deployment {
     deployer: Deployer,
@@ -23,7 +23,8 @@ pub struct Deployment {
     applied: Option<String>,
 }
 
-/// A process serves one release, so steps need not carry this through their stored form.
+/// The release that this process serves. It is global, so that steps need not store it in the
+/// journal to word their advice.
 static CURRENT: RwLock<Deployment> = RwLock::new(Deployment::by(Deployer::Helm));
 
 impl Deployment {
@@ -49,7 +50,7 @@ impl Deployment {
         *CURRENT.write().unwrap_or_else(PoisonError::into_inner) = self;
     }
 
-    /// The instruction for a remedy, in the imperative.
+    /// The instruction to the user for an action, in the imperative.
     #[must_use]
     pub fn render(&self, remedy: Remedy) -> String {
         let applied = self.applied.as_deref().unwrap_or("RELEASE REVISION");

@@ -166,7 +166,7 @@ pub enum Report {
     StepFailed {
         /// The step's position and name.
         place: StepPosition,
-        /// The reason for the failure, and the remedy.
+        /// The reason for the failure, and how to fix it.
         problem: Problem,
     },
     /// A rollback has started. The started steps are undone in reverse order.

@@ -95,7 +95,8 @@ fn interruption(stop: StopReason) -> Interrupted {
     }
 }
 
-/// Takes the lease before the first stage of a run whose world [keeps it](World::keeps_lease). The outcome is Done if it is held.
+/// Takes the lease before the first stage of a run that [keeps the lease](World::keeps_lease)
+/// between stages. The outcome is `Done` if the lease was taken.
 ///
 /// # Errors
 /// When the runner was killed or lost the lease.
@@ -106,7 +107,7 @@ pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Inter
         }
         Acquisition::Held(mut lease) => {
             // Later stages find the lease already in this run's name, so only this stage knows that
-            // the previous holder may still write.
+            // the lease's previous holder may still write to the journal.
             if lease.is_inherited()
                 && let Ok(stored) = read_journal(world, &mut lease)?
                 && let Ok(journal) = Journal::verify(&stored)
@@ -241,7 +242,8 @@ where
         journal,
         noted: None,
     };
-    // An open plan needs no extra fencing, because resolving it writes the journal anyway.
+    // Write the journal once, so that a late write by the lease's previous holder conflicts. With
+    // an open plan that is unnecessary, because resolving the plan writes the journal anyway.
     if runner.lease.is_inherited() && runner.journal.open().is_none() {
         runner.fence()?;
     }

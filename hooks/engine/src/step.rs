@@ -77,7 +77,7 @@ pub type Memory = BTreeMap<String, i64>;
 pub struct Responses<Q: Ord, A> {
     /// The clock when the observation started.
     pub now: Moment,
-    /// The memory that the step returned with its last `Wait` verdict.
+    /// The values that the step saved in its last `Wait` verdict.
     pub memory: Memory,
     /// Every query sent in this observation, with its response.
     pub answers: BTreeMap<Q, Result<A, Unanswered>>,
@@ -124,7 +124,7 @@ pub struct Progress {
     pub unit: String,
 }
 
-/// A problem that the user has to solve, with its subject, cause and remedy.
+/// A problem that the user has to solve, with its subject, its cause and how to fix it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, serde::Deserialize)]
 pub struct Problem {
     /// The affected object or values field.
@@ -253,7 +253,7 @@ pub enum PlanningOutcome<S> {
     Wait {
         /// A description of the wait.
         why: String,
-        /// The refusal to report if the wait times out.
+        /// The problem with which the operation is refused if the wait times out.
         otherwise: Problem,
     },
     /// Run these steps, in order.

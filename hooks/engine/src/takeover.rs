@@ -15,12 +15,12 @@ const IDLE_MILLISECONDS: u64 = 6_000;
 /// need the newer run in order to start.
 pub(crate) const HOLDING_MILLISECONDS: u64 = 300_000;
 
-/// Whether a holder that has changed nothing since `idle_since` should give up the lease now.
+/// Whether a lease holder that has changed nothing since `idle_since` should give up the lease now.
 pub(crate) fn should_yield<W: World>(world: &mut W, idle_since: Moment) -> bool {
     world.now().saturating_sub(idle_since) >= IDLE_MILLISECONDS && world.has_successor()
 }
 
-/// The holder's position in the journal. If it stays the same, the holder is idle.
+/// The lease holder's position in the journal. If it stays the same, the holder is idle.
 #[derive(Debug, PartialEq)]
 struct JournalPosition {
     /// When the last event was recorded or the last plan closed.
@@ -55,7 +55,7 @@ pub(crate) struct HolderWatch {
 }
 
 impl HolderWatch {
-    /// Reads the journal and returns whether the holder has stopped making progress.
+    /// Reads the journal and returns whether the lease holder has stopped making progress.
     pub(crate) fn is_idle<W: World>(&mut self, world: &mut W) -> bool {
         let stored = world.read_journal().ok();
         let position =

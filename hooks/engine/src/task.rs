@@ -35,8 +35,9 @@ pub struct Task {
 }
 
 impl Task {
-    /// Runs `work` under the release's lease. A task saves a checkpoint before its first write to a server, so a failure is
-    /// `Stuck` after one and `Refused` before.
+    /// Runs `work` under the release's lease. A task saves a checkpoint before its first write to a
+    /// server, so a failure is reported as `Stuck` if there is a checkpoint, and otherwise as
+    /// `Refused` (nothing was changed).
     ///
     /// # Errors
     /// When the process was interrupted or lost the lease. The next run gets the last checkpoint.
@@ -105,7 +106,8 @@ impl Task {
             control.update(|state| state.permit = Some(end));
             Ok(())
         };
-        // This also fences out a late journal write of the previous holder.
+        // This write changes the journal's resource version, so a late write by the lease's
+        // previous holder conflicts.
         commit(world, lease, "starting".to_owned())?;
         world.report(&Report::LeaseTaken {
             epoch: lease.epoch(),
@@ -186,7 +188,8 @@ fn abandon_if_unresponsive(control: &Control, stall: &Problem, tick: TickCallbac
 fn watch(control: &Control, tick: TickCallback) -> Result<Option<Problem>, StopReason> {
     let (mut reported, mut reports, mut silence) = (Instant::now(), 0, Duration::ZERO);
     loop {
-        // Only this wait counts as silence, because the work may itself be waiting for a slow `tick`.
+        // Only this wait counts toward the work's progress timeout, because the work may itself be
+        // waiting for a slow `tick`.
         let began = Instant::now();
         control.wait(TICK, |state| {
             state.is_finished || state.submitted > state.saved

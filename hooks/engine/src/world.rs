@@ -94,17 +94,18 @@ pub struct LeaseRecord {
     pub epoch: u64,
     /// How long it is valid after a renewal, in milliseconds.
     pub duration: u64,
-    /// An opaque mark that changes with each renewal. A contender times these changes on its own
-    /// clock, and never trusts the holder's clock.
+    /// An opaque value that changes with each renewal. A runner that waits for the lease times
+    /// these changes on its own clock, and never trusts the holder's clock.
     pub renewal: String,
 }
 
 /// How a run that wants the lease ranks against other runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Priority {
-    /// It waits until the lease is released or expires.
+    /// This run waits until the lease is released or expires.
     Queue,
-    /// It is newer than a holder that does not yield by itself, and revokes the lease if that holder is only waiting.
+    /// This run is newer than a lease holder that does not yield by itself, and revokes the lease
+    /// if that holder is only waiting.
     Preempt,
     /// A newer run has started, so this one must not take the lease.
     Yield,
@@ -169,8 +170,9 @@ pub trait World {
     /// When the write was rejected, or got no response and so may or may not have taken effect.
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault>;
 
-    /// Ranks this run, given the lease that was just read. The lease is taken only in that
-    /// version, so a decision based on data stored with it cannot be outdated.
+    /// Decides whether this run waits for the lease, revokes it or yields, given the lease that was
+    /// just read. The lease is taken only if it has not changed since, so the decision cannot rest
+    /// on outdated data in the Lease.
     fn priority(&mut self, _lease: &LeaseRecord) -> Priority {
         Priority::Queue
     }

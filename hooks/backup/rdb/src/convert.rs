@@ -69,7 +69,8 @@ fn split<'v>(value: &'v [u8], input: &CopyingCursor) -> (&'v [u8], &'v [u8]) {
     value.split_at(usize::try_from(input.offset()).unwrap_or(value.len()))
 }
 
-/// Replaces the reference to a template by its field names, so that the target shares them again.
+/// Replaces a hash's template ID with the template's field names. The ID is valid only in its file,
+/// and the target builds its own template from the names.
 fn with_own_template(
     decoder: Decoder,
     input: &mut CopyingCursor,

@@ -27,7 +27,8 @@ pub enum DecodableType {
 }
 
 impl DecodableType {
-    /// The shape of an RDB type. Module values, arrays and the zipmaps of Redis 2.4 have none.
+    /// The data type of an RDB type byte. `None` for module values, arrays and the zipmaps of Redis
+    /// 2.4, which cannot be decoded.
     #[must_use]
     pub fn of(kind: u8) -> Option<Self> {
         Some(match kind {
@@ -59,19 +60,21 @@ impl DecodableType {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Element<'a> {
-    /// Starts a record of this many words.
+    /// Starts a record, such as one hash field with its value, that has this many command
+    /// arguments.
     Record(u64),
     /// One complete argument of the current record.
     Word(&'a [u8]),
-    /// Starts a word of this length, which follows in chunks.
+    /// Starts a command argument of this length, whose bytes follow in `Chunk` elements.
     Long(u64),
-    /// The next bytes of a long word.
+    /// The next bytes of the argument that `Long` started.
     Chunk(&'a [u8]),
     /// The field of the preceding record, and its expiry in Unix milliseconds.
     FieldExpiry(&'a [u8], i64),
     /// The stream's metadata, which follows its last entry.
     Skeleton(&'a StreamSkeleton),
-    /// A member, a field name or a skeleton is too large to be held in memory. The decoded value is incomplete.
+    /// A member, a field name or a stream's metadata is too large to be held in memory. The decoded
+    /// value is incomplete.
     Oversized,
 }
 

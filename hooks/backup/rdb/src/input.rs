@@ -204,7 +204,8 @@ impl CopyingCursor<'_, '_> {
             0xc2 => StringEncoding::Integer(i32::from_le_bytes(self.array()?)),
             0xc3 => {
                 let (stored, length) = (self.length()?, self.length()?);
-                // Three bytes of LZF expand to at most 264.
+                // Reject an impossible uncompressed length: three bytes of LZF expand to at most
+                // 264.
                 if length / 88 > stored {
                     return Err(self.invalid("impossible compression ratio"));
                 }

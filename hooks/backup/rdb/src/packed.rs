@@ -98,7 +98,7 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
         })
     }
 
-    /// Passes the next entry to `sink` as a word, in chunks if it is long.
+    /// Passes the next entry to `sink` as one command argument, in chunks if it is long.
     pub fn word(&mut self, sink: Sink) -> Result<()> {
         self.entry(|text, entry| match entry {
             PackedEntry::Bytes(length) if length > CHUNK => {
@@ -109,8 +109,8 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
         })
     }
 
-    /// Reads the next entry into memory, for words that are needed out of order or twice. An entry
-    /// above `MAX_STRING` is skipped, and reported to `sink` as oversized.
+    /// Reads the next entry into memory, for entries that are needed out of order or twice. An
+    /// entry above `MAX_STRING` is skipped, and reported to `sink` as oversized.
     pub fn held(&mut self, sink: Sink) -> Result<Vec<u8>> {
         self.entry(|text, entry| match entry {
             PackedEntry::Bytes(length) if length > MAX_STRING as u64 => {

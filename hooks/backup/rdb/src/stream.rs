@@ -102,8 +102,8 @@ pub(crate) fn metadata(
     target: Format,
     nodes: Option<&[u8]>,
 ) -> Result<StreamSkeleton> {
-    // Use at least the revision with counters if the target reads it. With the original one, the
-    // server would derive the groups' counters from the empty skeleton.
+    // Use a stream format revision that stores the consumer groups' read counters, if the target
+    // supports one. Otherwise the server would compute them from a stream that has no entries yet.
     let to = [RELEASED, PRODUCERS, ACTIVE_TIME, COUNTERS]
         .into_iter()
         .find(|kind| *kind <= from.max(COUNTERS) && target.restores(Format::LATEST_REDIS, *kind))

@@ -195,7 +195,8 @@ fn element(
     let rest = match shape {
         ElementLayout::Node | ElementLayout::TaggedNode | ElementLayout::Member => 0,
         ElementLayout::TextScored => {
-            // The three highest lengths stand for NaN and the infinities.
+            // In a sorted set's score, the three highest length bytes stand for NaN and the
+            // infinities.
             let length = input.byte()?;
             input.skip(if length < 253 { length.into() } else { 0 })?;
             SKIP_LIST_NODE

@@ -14,7 +14,8 @@ const MARK: u64 = 1_001;
 const MAX_SIZE: u64 = 256 * MEBIBYTE;
 const SIZE_WITHOUT_LIMIT: u64 = 64 * MEBIBYTE;
 
-/// Marks a `maxmemory` as raised by a restore. Configured limits are whole mebibytes, so they are even.
+/// Makes a `maxmemory` value odd, which shows that a restore has raised it. Configured limits are
+/// whole mebibytes, so they are even.
 pub(crate) fn mark_as_raised(limit: u64) -> u64 {
     limit | 1
 }

@@ -64,7 +64,8 @@ pub fn create(
     }
 }
 
-/// Stores one snapshot per shard in the draft. Without a write pause, `streams` shards are read at a time.
+/// Stores one snapshot per shard in the unfinished backup. Without a write pause, `streams` shards
+/// are read at a time.
 pub(crate) fn capture(
     control: &Control,
     servers: &Servers,

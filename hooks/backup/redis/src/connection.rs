@@ -18,7 +18,8 @@ use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// A server that loads one huge value is silent for a long time.
+/// The timeout of each read and write. It is long, because a server that loads one huge value is
+/// silent for a long time.
 const IO_TIMEOUT: Duration = Duration::from_mins(2);
 const MAX_LINE: u64 = 64 << 10;
 const MAX_REPLY: u64 = 32 << 20;

@@ -32,7 +32,7 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// Reads the chains that belong to a release's directory.
+    /// Reads the chains (uninterrupted recordings) that belong to a release's backup directory.
     ///
     /// # Errors
     /// When the store cannot be listed.
@@ -46,8 +46,8 @@ impl Recording {
 
     /// Waits for a running recorder to store the writes up to `time`, or up to now, and reads the chains again.
     ///
-    /// Without those writes, a search for the last deletion could find an earlier one, and the window could end in the middle of a
-    /// restore that has just finished.
+    /// Without those writes, a search for the last deletion could find an earlier one, and the
+    /// recovery window could end in the middle of a restore that has just finished.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -59,7 +59,7 @@ impl Recording {
         Self::read(&self.release, self.identities.clone())
     }
 
-    /// The chains as they were when the recording was read.
+    /// The chains (uninterrupted recordings) as they were when they were read from the store.
     #[must_use]
     pub fn timeline(&self) -> &Timeline {
         &self.timeline

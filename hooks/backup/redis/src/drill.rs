@@ -51,7 +51,8 @@ impl<'a> Release<'a> {
 
     pub(crate) fn settings(self) -> Vec<String> {
         let is_limit = |line: &str| LIMITS.iter().any(|prefix| line.starts_with(prefix));
-        // A module on an extra volume is not in this pod. The restore reports it if a key needs it.
+        // Modules on a release's extra volumes are not mounted in this pod, so they cannot be
+        // loaded. The restore reports a missing module if a key needs it.
         let is_module = |line: &str| {
             line.starts_with("loadmodule ")
                 && line

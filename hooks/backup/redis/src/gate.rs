@@ -22,7 +22,8 @@ pub(crate) fn is_closed(connection: &mut Connection) -> Result<bool> {
         .is_ok_and(|reply| reply.len() > 1))
 }
 
-/// If the gate is closed, authenticates the connection as the restore user, with a one-time password.
+/// If the server's ACL still keeps clients out until a restore finishes, authenticates the
+/// connection as the restore user, with a one-time password.
 pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
     if is_closed(connection)? {
         let password = random_word().map_err(|error| connection.problem(error))?;
@@ -34,14 +35,16 @@ pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
     Ok(())
 }
 
-/// Admits clients to every running server, and waits until they have access.
+/// Lifts the ACL restriction that keeps clients out during a restore, on every running server, and
+/// waits until clients have access.
 ///
 /// # Errors
 /// When a server keeps rejecting them.
 pub fn open(control: &Control, servers: &Servers) -> Result<()> {
     let mut waiting = Vec::new();
     for address in &servers.addresses {
-        // A server that is down or loading is skipped. It takes the gate's state from its ConfigMap later.
+        // A server that is down or loading is skipped. It later reads from its ConfigMap whether
+        // clients may have access.
         if let Ok(mut connection) = Connection::open(&servers.client, address)
             && is_closed(&mut connection) == Ok(true)
         {

@@ -52,7 +52,8 @@ pub(crate) fn start_together(
         let offset = info.value("master_repl_offset").unwrap_or(u64::MAX);
         threads::poll(control, began + limit, &mut || request.has_reached(offset))?;
         let snapshot = request.start(control)?;
-        // A server may also share an earlier snapshot that is still being written.
+        // Check the snapshot's offset, because a server may send an earlier snapshot that it is
+        // still writing instead of starting a new one.
         let is_current = snapshot.offset >= offset && info.text("role") == Some("master");
         Ok((snapshot, is_current))
     })?;

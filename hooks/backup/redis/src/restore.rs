@@ -98,7 +98,8 @@ impl Position {
 pub struct Options<'a> {
     /// Write even if the source does not seem to fit.
     pub skip_memory_check: bool,
-    /// The files are newer snapshots of the interrupted run's source, so the keys that it wrote do not count as foreign data.
+    /// Whether the files are newer snapshots of the same source as in an interrupted restore. If
+    /// so, the keys that the interrupted restore wrote do not count as existing data.
     pub is_retaken: bool,
     /// Called after all checks, if data is about to be overwritten. An error refuses the restore.
     pub before_overwrite: Option<&'a dyn Fn() -> Result<()>>,
@@ -178,7 +179,8 @@ impl Restore<'_> {
             let position = Mutex::new(resumed.unwrap_or_default());
             let written = self.write(&target, &inspection, &budget, &position);
             if let Err(problem) = &written {
-                // The servers may be the reason for the failure. The next run cleans up too.
+                // Ignore a failed cleanup, because the servers may be the reason why the restore
+                // failed. The next run cleans up again.
                 let _ = self.clean_up(&target, &inspection, problem, &mut locked(&position));
             }
             let reset = budget.reset(self.control, &target).and_then(|evicted| {
@@ -244,7 +246,8 @@ impl Restore<'_> {
         if is_protected {
             target.require_same_libraries(&inspection.functions)?;
         }
-        // Clients may have written since the interruption, and nothing permits overwriting that.
+        // Clients may have written since the interruption, so keep existing keys unless the
+        // overwrite policy allows replacing them.
         target.keeps_keys = is_protected && (is_partial || resumed.is_some());
         let written = resumed.map_or(0, |position| position.keys.iter().sum::<u64>());
         let merged = (is_partial || self.overwrite == Overwrite::MatchingKeys).then_some(written);
@@ -270,8 +273,9 @@ impl Restore<'_> {
         problem: &Problem,
         position: &mut Position,
     ) -> Result<()> {
-        // The user may add shards to get more memory, but keys cannot migrate while the gate is closed. Flushing loses nothing: the
-        // target was empty and admits no clients, so this attempt wrote all of its keys.
+        // Empty the target, so that the user can add shards to get more memory: keys cannot migrate
+        // while the ACL keeps clients out. That loses nothing, because the target was empty before
+        // and no client could write to it.
         if problem.remedy == MORE_MEMORY && !target.has_keys() && target.is_gated() {
             position.keys.fill(0);
             (self.save)(position)?;
@@ -330,7 +334,8 @@ impl Restore<'_> {
         })
     }
 
-    /// Records the intent, empties the target if requested, and loads the functions. Returns the keys to skip in each file.
+    /// Saves a checkpoint that shows that writing has begun, empties the target if requested, and
+    /// loads the functions. Returns the keys to skip in each file.
     fn prepare(
         &self,
         target: &Target,

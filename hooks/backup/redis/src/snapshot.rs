@@ -16,7 +16,8 @@ pub(crate) struct SnapshotRequest {
     server: Server,
 }
 
-/// Resets the delay on drop. If the process is killed first, the delay stays 0, which is harmless.
+/// Resets the server's `repl-diskless-sync-delay` on drop. If the process is killed first, the
+/// delay stays 0, which is harmless.
 struct SyncDelayGuard {
     connection: Connection,
     delay: Option<u64>,

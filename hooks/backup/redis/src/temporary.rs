@@ -77,7 +77,8 @@ impl ServerLog {
             locked(shared).add(String::from_utf8_lossy(&line).trim_end());
             line.clear();
         }
-        // With cgroup v2, running out of memory kills the whole container.
+        // If the log ends without an exit status, assume that the server was killed with its
+        // container. With cgroup v2, running out of memory kills the whole container.
         locked(shared)
             .end
             .get_or_insert_with(|| "stopped with its container (SIGKILL)".to_owned());
@@ -89,7 +90,8 @@ impl ServerLog {
         } else if let Some(end) = line.strip_prefix(sandbox::ENDED) {
             self.end = Some(end.to_owned());
         } else if let Some((_, warning)) = line.split_once(" # ")
-            // `WARNING` lines concern kernel settings. The other two kinds, and any quoted text, could reveal user data.
+            // Omit some log lines. `WARNING` lines only concern kernel settings. `CRITICAL` and
+            // backlog lines, and any quoted text, could reveal user data.
             && !["WARNING", "== CRITICAL", "Latest backlog"].iter().any(|it| warning.starts_with(it))
         {
             self.warnings

@@ -97,8 +97,8 @@ impl Server {
                 .is_some_and(|nodes| !nodes.myself.migrations.is_empty())
     }
 
-    /// Whether the server replicates from the feeder of a Redis Cluster standby. It then holds one shard, but is not in cluster
-    /// mode.
+    /// Whether the server replicates from the midships process that feeds a Redis Cluster standby.
+    /// The server then holds one shard, but is not in cluster mode.
     pub fn is_fed(&self) -> bool {
         self.text("master_host").rsplit('-').next() == Some(FEEDER_SERVICE)
             && self.info.value("master_port") == Some(FEEDER_PORT)
@@ -261,7 +261,8 @@ impl Servers {
             return (servers, Err(refusal));
         }
         let shards = if is_cluster {
-            // A pod that was down during a promotion is still a standby.
+            // Ignore servers that are still configured as a standby, such as a pod that was down
+            // during the promotion.
             servers.retain(|server| !server.is_fed());
             cluster(&servers)
         } else {

@@ -3,7 +3,8 @@
 use midships_backup::manifest::Object;
 use midships_client_redis::Information;
 
-/// The trigger in the manifest of a replay's result, which exists only in scratch space.
+/// The manifest's `trigger` for data that was rebuilt for point-in-time recovery. Such a backup
+/// exists only in scratch space.
 pub(crate) const REPLAYED: &str = "replay";
 const DATA: &str = "dataMemory";
 const LIMIT: &str = "maxMemory";
@@ -52,8 +53,9 @@ impl MemoryUsage {
     }
 }
 
-/// Records the base's `maxmemory` for replayed data. If the data far exceeds it, the limit must have been raised after the base, so
-/// a higher one is derived from the data's size.
+/// Copies the base backup's `maxmemory` to the manifest of data that was rebuilt from it. If the
+/// data far exceeds it, the limit must have been raised after the base, so a higher one is derived
+/// from the data's size.
 pub(crate) fn inherit_limit(replayed: &mut Object, base: &Object) {
     if let (Some(usage), Some(limit @ 1..)) = (MemoryUsage::recorded(replayed), detail(base, LIMIT))
     {

@@ -82,7 +82,8 @@ impl<'a> Catalog<'a> {
         ))
     }
 
-    /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are nearly empty.
+    /// Checks that the newest backup is safe to restore as `latest`. A release that lost its data
+    /// keeps taking backups, which are nearly empty.
     ///
     /// # Errors
     /// When the newest backup has less than half the items of an older one, may hold a half-restored release, or holds the data

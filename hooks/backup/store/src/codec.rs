@@ -98,7 +98,7 @@ impl Encoding {
     }
 }
 
-/// A writer in the chain that ends in an upload.
+/// One writer in the pipeline of compression and encryption that ends in an upload.
 pub(crate) trait EncoderStage: Write {
     /// Finishes this stage and those after it, except the upload, which it returns.
     fn close(self: Box<Self>) -> io::Result<Upload>;

@@ -78,7 +78,8 @@ pub struct Cursor {
     pub offset: u64,
 }
 
-/// The state of a chain, which is stored with each segment. Readers ignore segments that it does not count.
+/// The state of a chain (an uninterrupted recording), which is stored with each log segment.
+/// Readers ignore segments beyond its `segments` count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
@@ -103,7 +104,7 @@ pub struct Head {
     pub keys: u64,
     /// The log's position in each shard's stream.
     pub cursors: Vec<Cursor>,
-    /// Why the chain cannot continue; empty while it can.
+    /// Why the recording cannot continue; empty while it can.
     pub ended: String,
     /// The time and the value of the highest recent key count.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -118,7 +119,8 @@ pub struct Head {
     /// from version 0.5.0 and earlier.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     shards: Vec<KeyCount>,
-    /// How much longer than one tick the recorder may take to store the next head.
+    /// How much longer than one polling interval the recorder may take to store the next version of
+    /// this state.
     #[serde(skip_serializing_if = "is_default")]
     pause_milliseconds: u32,
     /// Whether the frames after `through` change no data.
@@ -149,7 +151,8 @@ fn raise(peak: &mut Option<(i64, u64)>, time: i64, keys: u64, cutoff: i64) {
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct LogIndex {
-    /// Frames up to this time belong to an earlier copy of the commit log, or to an earlier group.
+    /// Data recorded up to this time belongs to an earlier copy of the commit log, or to a removed
+    /// broker group with the same number.
     pub since: i64,
     /// Commit log offsets in ascending order, each with the first segment that has later bytes.
     /// Empty until the copy starts.
@@ -158,16 +161,16 @@ pub struct LogIndex {
     pub is_removed: bool,
 }
 
-/// How a chain relates to the other site of a Redis Cluster.
+/// How a recording relates to the other site of a Redis Cluster.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct SiteState {
-    /// The other site's chain, if the servers had applied all of its writes when they were
-    /// promoted.
+    /// The ID of the other site's recording, if the servers had applied all of its writes when they
+    /// were promoted.
     pub origin: String,
-    /// The write fence with which a demotion stopped writes, if the log has every write from before
-    /// it.
+    /// The `min-replicas-to-write` value with which a demotion blocked writes (the write fence).
+    /// Set once the log has every write from before that.
     pub fence: Option<u64>,
     /// Whether the servers have become a standby.
     pub is_standby: bool,
@@ -205,7 +208,7 @@ impl Head {
     }
 
     /// Records that the log has every write from before `time`, and the key count at that time. A
-    /// peak from before `cutoff` is replaced.
+    /// highest key count from before `cutoff` is too old to keep, and is replaced.
     pub fn confirm(&mut self, time: i64, keys: u64, cutoff: i64) {
         (self.through, self.keys) = (time, keys);
         raise(&mut self.peak, time, keys, cutoff);
@@ -250,7 +253,8 @@ impl BaseBackup {
         self.first_segment
     }
 
-    /// Records in a new base's contents its earliest restorable time and its first segment.
+    /// Records in a new base backup's manifest its earliest restorable time and the log segment at
+    /// which replay starts.
     pub fn mark(contents: &mut Contents, ready: i64, first_segment: u64) {
         for object in &mut contents.objects {
             object.details.extend([
@@ -290,7 +294,7 @@ impl Chain {
         Some((self.bases.first()?.ready, self.head.through)).filter(|(from, to)| from <= to)
     }
 
-    /// The directory of the bases.
+    /// The directory of the chain's base backups.
     #[must_use]
     pub fn base_store(&self) -> Store {
         self.store.child("bases")
@@ -311,15 +315,15 @@ fn read_json<T: DeserializeOwned>(store: &Store, name: &str) -> Result<Option<T>
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Gap {
-    /// The end of the window before the gap.
+    /// The end of the recovery window before the gap.
     pub from: i64,
-    /// The start of the window after the gap, if there is one yet.
+    /// The start of the recovery window after the gap, if there is one yet.
     pub to: Option<i64>,
     /// Why the recording stopped.
     pub cause: String,
 }
 
-/// All chains of a release.
+/// All chains (uninterrupted recordings) of a release.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Timeline {
@@ -330,7 +334,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// The chains that have a window, with its first and last time, oldest first.
+    /// The chains that have a recovery window, with its first and last time, oldest first.
     #[must_use]
     pub fn windows(&self) -> impl DoubleEndedIterator<Item = (&Chain, (i64, i64))> {
         self.chains
@@ -338,7 +342,7 @@ impl Timeline {
             .filter_map(|chain| Some((chain, chain.window()?)))
     }
 
-    /// The periods between or after the windows, which cannot be restored, oldest first.
+    /// The periods between or after the recovery windows, which cannot be restored, oldest first.
     #[must_use]
     pub fn gaps(&self) -> Vec<Gap> {
         let starts = self.windows().skip(1).map(|(_, (from, _))| Some(from));
@@ -361,7 +365,7 @@ impl Timeline {
     }
 }
 
-/// The directory of a release's chains.
+/// The directory of a release's chains (uninterrupted recordings).
 #[derive(Clone, Debug)]
 pub struct Archive(Store);
 

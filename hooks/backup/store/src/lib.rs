@@ -30,5 +30,5 @@ pub mod store;
 mod upload;
 pub mod waiting;
 
-/// The result of a storage operation. A failure names the object, the cause and the remedy.
+/// The result of a storage operation. A failure names the object, the cause and how to fix it.
 pub type Result<T> = std::result::Result<T, midships_engine::step::Problem>;

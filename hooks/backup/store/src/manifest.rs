@@ -42,7 +42,7 @@ pub struct Manifest {
     pub contents: Contents,
 }
 
-/// The part of a manifest that a family provides.
+/// The part of a manifest that the product-specific backup code provides.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Contents {
     /// `redis`, `valkey`, `rocketmq` or `rabbitmq`.

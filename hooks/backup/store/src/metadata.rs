@@ -36,7 +36,7 @@ pub struct Export {
     pub documents: Vec<Document>,
 }
 
-/// A family whose backups hold metadata only.
+/// A product whose backups hold metadata only.
 pub trait Metadata: Send + Sync {
     /// Reads the metadata from the servers.
     ///

@@ -47,7 +47,8 @@ pub fn aws_endpoint(service: &str, region: &str) -> String {
     format!("https://{service}.{region}.amazonaws.com{suffix}")
 }
 
-/// `reqwest` counts its read timeout from the start of a request, so requests with a body need a client of their own.
+/// `reqwest` counts its read timeout from the start of a request, which would cut off a long
+/// upload. Requests with a body therefore use a separate client.
 #[derive(Clone, Debug)]
 struct Connector {
     reads: reqwest::Client,

@@ -217,7 +217,7 @@ impl Source {
         };
         let result = consume(&mut stored);
         if stored.digest.is_some() && stored.failure.is_none() {
-            // An error is kept in `failure`.
+            // Ignore the result: the reader keeps any store error in its `failure` field.
             let _ = io::copy(&mut stored, &mut io::sink());
         }
         control.advance(0)?;

@@ -52,7 +52,7 @@ pub struct FinishedPlan {
     pub made: Moment,
     /// When the plan was closed.
     pub ended: Moment,
-    /// The epoch of the runner that closed it.
+    /// The lease epoch (acquisition count) of the runner that closed the plan.
     pub epoch: u64,
     /// Why it failed, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -72,14 +72,14 @@ pub struct ProgressNote {
     pub progress: Option<Progress>,
     /// When the runner wrote this note.
     pub moment: Moment,
-    /// The epoch of the runner that wrote it.
+    /// The lease epoch (acquisition count) of the runner that wrote the note.
     pub epoch: u64,
 }
 
 /// An unfinished plan with its events and current state.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OpenPlan {
-    /// The plan as it was frozen.
+    /// The plan as it was written to the journal.
     pub plan: Plan,
     /// The plan's events, oldest first.
     pub entries: Vec<Entry>,
@@ -115,7 +115,7 @@ impl OpenPlan {
     }
 }
 
-/// A journal whose format, seal, chain and plan were verified.
+/// A journal whose format, checksum, hash chain of entries and plan were verified.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Journal {
     stored: StoredJournal,
@@ -140,7 +140,7 @@ impl Journal {
                 history: Vec::new(),
             });
         }
-        // Check the format first, because another format may compute its seal differently.
+        // Check the format first, because another format may compute its checksum differently.
         if let Ok(FormatHeader { format }) = serde_json::from_str(plan) {
             ensure!(format == FORMAT, UnknownFormatSnafu { found: format });
         }

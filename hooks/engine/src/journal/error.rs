@@ -9,12 +9,12 @@ use super::state::State;
 #[derive(Debug, Snafu)]
 #[snafu(visibility(pub(super)))]
 pub enum Error {
-    /// A key that the others need is absent or blank.
+    /// A key of the journal ConfigMap that its other keys need is absent or blank.
     #[snafu(display("the journal has the key `{witness}` but not the key `{key}`"))]
     Missing {
         /// The absent key.
         key: &'static str,
-        /// The key that needs it.
+        /// The key whose presence shows that the absent key should exist.
         witness: &'static str,
     },
     /// A key contains invalid JSON.
@@ -44,7 +44,7 @@ pub enum Error {
         "journal checksum mismatch: `plan`, `entries` or `history` was edited or truncated and no longer matches `seal`"
     ))]
     Seal,
-    /// An entry does not follow the one before it.
+    /// A journal entry does not continue the hash chain of the entries before it.
     #[snafu(display("journal entry {sequence} does not follow the previous entry: {why}"))]
     Chain {
         /// The entry's position, counted from 0.
@@ -52,7 +52,7 @@ pub enum Error {
         /// The check that failed.
         why: &'static str,
     },
-    /// The plan is not the one that the first entry names.
+    /// The stored plan does not match the hash in the journal's first entry.
     #[snafu(display("journal key `plan` does not match the hash in the first entry"))]
     PlanHash,
     /// An event is not allowed in the plan's current state.

@@ -9,7 +9,8 @@ pub const CAPACITY: usize = 512 * 1024;
 /// How many finished plans are kept, one line each.
 pub const FINISHED_KEPT: usize = 20;
 
-/// The number of handovers after which events that made no progress are dropped from the journal.
+/// How often a new runner may take over a plan before events that made no progress are dropped from
+/// the journal.
 pub const HANDOVERS_KEPT: usize = 50;
 
 /// The maximum length of a problem text, name or reason in the journal, in bytes of JSON.
@@ -27,7 +28,7 @@ const FINISHED_BYTES: usize = 4 * TEXT_BYTES + PROBLEM_BYTES + 300;
 #[must_use]
 pub fn worst_case(plan_bytes: usize, steps: usize) -> usize {
     let entries = (1 + 4 * steps) * ENTRY_BYTES;
-    // Each run of the plan may end with one failure, and the next begins with a handover.
+    // Each run of the plan may end with one failure, and the next begins with a `HandedOver` event.
     let runs = (HANDOVERS_KEPT + 2) * (2 * ENTRY_BYTES + TEXT_BYTES + PROBLEM_BYTES);
     plan_bytes + entries + runs + PROGRESS_BYTES + FINISHED_KEPT * FINISHED_BYTES + 128
 }

@@ -46,7 +46,7 @@ pub struct Plan {
 pub struct PlannedStep {
     /// The step's name, for logs and for checking the deserialized step.
     pub name: String,
-    /// Whether the plan can still be undone once it has started.
+    /// Whether the plan can still be undone once this step has started.
     pub undoable: bool,
     /// The limits that were in force when the plan was created.
     pub limits: Limits,
@@ -58,7 +58,8 @@ pub struct PlannedStep {
 }
 
 impl Plan {
-    /// Freezes the steps of an operation. The journal identifies a step by its position, so names may repeat.
+    /// Serializes the steps of an operation into an immutable plan. The journal identifies a step
+    /// by its position, so names may repeat.
     ///
     /// # Errors
     /// When there are no steps, a step cannot be serialized, or the journal could exceed its

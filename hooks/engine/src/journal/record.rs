@@ -1,6 +1,7 @@
 //! The journal's record of a [task](crate::task): one JSON object under the key `task.NAME`.
 //!
-//! Records are outside the seal and open no plan. Older hooks preserve them, and a killed task never blocks an upgrade.
+//! Records are not included in the journal's checksum, and open no plan. Older hooks preserve them,
+//! and a killed task never blocks an upgrade.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

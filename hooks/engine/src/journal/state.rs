@@ -11,12 +11,12 @@ use crate::step::{Direction, Moment, Problem};
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Event {
-    /// The plan was frozen.
+    /// The plan was written to the journal.
     Planned {
         /// The hash of the plan's stored text.
         plan: String,
     },
-    /// The step's *intent*: its commands are about to run, or its condition already holds.
+    /// A step has started: its commands are about to run, or its condition already holds.
     Started {
         /// The step's index in the plan.
         step: usize,
@@ -143,7 +143,7 @@ impl Event {
 pub struct Entry {
     /// The entry's zero-based position in the hash chain.
     pub sequence: usize,
-    /// The epoch of the runner that wrote it.
+    /// The lease epoch (acquisition count) of the runner that wrote the entry.
     pub epoch: u64,
     /// When the entry was written to the journal.
     pub moment: Moment,
@@ -176,14 +176,16 @@ pub enum State {
     Undoing {
         /// The step's index in the plan.
         step: usize,
-        /// Whether the intent to undo it is written.
+        /// Whether the journal has the step's `UndoStarted` event, so that its undo commands may
+        /// have run.
         started: bool,
     },
     /// The step could not be undone.
     UndoFailed {
         /// The step's index in the plan.
         step: usize,
-        /// Whether the intent to undo it is written.
+        /// Whether the journal has the step's `UndoStarted` event, so that its undo commands may
+        /// have run.
         started: bool,
     },
     /// Every step succeeded.

@@ -52,7 +52,7 @@ pub fn fold(undoable: &[bool], state: State, event: &Event) -> Result<State, Err
                 started: true,
             })
         }
-        // Undoing the last started step can fail before its undo intent is written.
+        // Undoing the last started step can fail before its `UndoStarted` event is written.
         (State::Doing { .. } | State::Failed { .. }, Event::UndoFailed { step, .. })
             if reversible && last == Some(*step) =>
         {
@@ -90,7 +90,8 @@ pub fn fold(undoable: &[bool], state: State, event: &Event) -> Result<State, Err
             Ok(State::UndoFailed { step, started })
         }
         (State::Doing { .. } | State::Undoing { .. }, Event::HandedOver { .. }) => Ok(state),
-        // Past the point of no return, retry the step. Before it, continue with the rollback.
+        // A new runner has taken over a failed plan. If a started step cannot be undone, retry the
+        // failed step. Otherwise continue with the rollback.
         (State::Failed { step, started }, Event::HandedOver { .. }) => Ok(if reversible {
             state
         } else {

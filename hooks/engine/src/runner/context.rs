@@ -31,7 +31,7 @@ where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    /// Changes the journal's resource version, so that a late write by the previous holder
+    /// Changes the journal's resource version, so that a late write by the lease's previous holder
     /// conflicts even if this run has nothing to do.
     pub(super) fn fence(&mut self) -> Result<(), StopReason> {
         let next = taken_over(&self.journal, self.world.now(), self.lease);

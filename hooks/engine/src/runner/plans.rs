@@ -16,7 +16,8 @@ pub(crate) const REPAIR_PHASE: &str = "repair";
 /// When the operations of a run are planned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum PlanningTime {
-    /// Plan all operations before the first acts, so that any refusal comes before any change.
+    /// Plan all operations before the first acts, so that nothing has changed if one of them
+    /// refuses to run.
     First,
     /// Plan each operation after the earlier ones are done, because its plan depends on them.
     InTurn,
@@ -40,7 +41,7 @@ enum PlanResult {
     Stuck(Problem),
 }
 
-/// Whether a plan is past its point of no return and may be closed unfinished.
+/// Whether a plan can no longer be rolled back, and may be closed unfinished.
 pub(crate) fn is_abandonable<S: Step>(open: &OpenPlan) -> bool {
     let steps = open.plan.decode::<S>();
     !open.reversible() && steps.is_ok_and(|steps| steps.iter().all(Step::severable))
@@ -83,8 +84,9 @@ where
         self.run_in_order(operations, surveys, changed)
     }
 
-    /// Closes the open plan before yielding, if it is safe to abandon. After a rollback the
-    /// successor may be an older program that does not know the plan's steps.
+    /// Closes the open plan before giving up the lease to a newer run, if it is safe to abandon.
+    /// After a `helm rollback`, that run may be an older program that does not know the plan's
+    /// steps.
     pub(super) fn abandon_for_successor(&mut self) -> Result<(), StopReason> {
         let open = self.journal.open().filter(|open| is_abandonable::<S>(open));
         if let Some(Ok(steps)) = open.map(|open| open.plan.decode::<S>()) {
@@ -97,15 +99,16 @@ where
     fn settle(&mut self, open: &OpenPlan) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let same_operation = plan.operation == self.operation.name();
-        // The phase is ignored: a plan for the same desired state is continued, and this phase is
-        // planned afterwards.
+        // The hook phase (before or after the upgrade) is ignored: a plan for the same desired
+        // state is continued, and this phase is planned afterwards.
         let same = same_operation && plan.fingerprint == self.operation.fingerprint();
         if open.effective() == 0 && open.state != State::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
             self.close(PlanOutcome::Superseded)?;
             return Ok(OpenPlanResolution::Clear { changed: false });
         }
-        // Self-healing neither finishes nor undoes Helm's plans, and its own never block Helm.
+        // A self-healing run neither finishes nor undoes a plan that a Helm hook left open. A plan
+        // that self-healing left open never blocks a Helm hook.
         let is_responsible = plan.phase == REPAIR_PHASE
             || (same_operation && self.operation.phase() != REPAIR_PHASE);
         if !is_responsible && !is_abandonable::<S>(open) {
@@ -144,7 +147,9 @@ where
     ) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let own = same && plan.phase == self.operation.phase();
-        // Such a plan must not block new values, which may be the only way to repair the cluster.
+        // A plan from another phase or desired state may be abandoned if all its steps allow that.
+        // Otherwise it would block new Helm values, which may be the only way to repair the
+        // cluster.
         let may_abandon = !own && steps.iter().all(Step::severable);
         if may_abandon && !same && matches!(open.state, State::UndoFailed { .. }) {
             return self.abandon(steps);
@@ -292,7 +297,8 @@ where
                 return Ok(outcome);
             };
             if now {
-                // Earlier observations are outdated by the change.
+                // This operation changed the cluster, so discard the earlier observations of the
+                // other operations.
                 found.fill_with(|| None);
                 nothing_since.truncate(index + 1);
                 nothing_since.extend(self.observe_all_once(&operations[index + 1..])?);

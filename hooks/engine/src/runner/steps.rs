@@ -198,7 +198,8 @@ where
                 }
                 Verdict::Act { commands, why } => {
                     self.act(&mut effort, &commands, &why)?;
-                    // The memory belongs to the wait, which has now ended.
+                    // The step has acted, so discard the values that it carried between
+                    // observations while it was waiting.
                     memory = Memory::new();
                     acted = true;
                     (done_before, failed_before) = (false, false);
@@ -268,7 +269,8 @@ where
         Ok(())
     }
 
-    /// Writes the intent if it is not written, and performs commands until one is not confirmed.
+    /// Records the step's start in the journal if that has not happened yet, and performs commands
+    /// until one is not confirmed.
     fn act(
         &mut self,
         effort: &mut StepRun<'_, S>,

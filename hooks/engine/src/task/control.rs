@@ -20,7 +20,7 @@ pub(super) struct State {
     /// How many checkpoints were submitted, and how many of them are durable.
     pub submitted: u64,
     pub saved: u64,
-    /// The end of the current permit; `None` without a lease.
+    /// The time until which the lease allows the task to write to servers; `None` without a lease.
     pub permit: Option<Instant>,
     pub is_cancelled: bool,
     pub is_finished: bool,
@@ -142,7 +142,8 @@ impl Control {
         self.advance(0)
     }
 
-    /// Waits until the lease covers one more command. Call it before every write.
+    /// Waits until the lease remains valid for long enough to run one more command. Call it before
+    /// every write.
     ///
     /// # Errors
     /// When the task is cancelled.

@@ -4,7 +4,8 @@ use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
 
 /// Identifies a message by its commit log offset, timestamps and queue position. It is stored as
-/// the ID of the group's cursor, and is empty until the first message is recorded.
+/// the ID of the broker group's position in the recording (its cursor), and is empty until the
+/// first message is recorded.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct MessageAnchor(pub String);
 

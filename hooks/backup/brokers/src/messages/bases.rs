@@ -23,10 +23,11 @@ use crate::block_on;
 
 const POLL: Duration = Duration::from_millis(100);
 const RETRY: Duration = Duration::from_secs(10);
-/// How often the users, ACLs and name server values are compared with those in the newest base.
+/// How often the users, ACLs and name server values are compared with those in the newest base
+/// backup.
 const ACCOUNTS_INTERVAL: Duration = Duration::from_mins(1);
 
-/// Creates a base whenever one is due, until the recording chain ends or is closed.
+/// Creates a base backup whenever one is due, until the current recording ends or is closed.
 pub(super) fn run(session: &RecorderSession) {
     let (writer, settings) = (session.writer, session.writer.reporter.settings());
     let task = Task {
@@ -35,8 +36,8 @@ pub(super) fn run(session: &RecorderSession) {
         log: settings.log,
     };
     let (mut newest, mut trimming) = (writer.newest_base, RetentionSchedule::default());
-    // A new recorder process always creates a base, because it does not know which accounts the
-    // earlier bases contain.
+    // A new recorder process always creates a base backup, because it does not know which accounts
+    // the earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
         (None::<BaseDocument>, Instant::now(), Instant::now());
     loop {
@@ -98,7 +99,7 @@ pub(super) fn run(session: &RecorderSession) {
     }
 }
 
-/// Creates a base. Returns its ID, the earliest time that it can restore, and its document.
+/// Creates a base backup. Returns its ID, the earliest time that it can restore, and its document.
 fn create_base(
     control: &Control,
     session: &RecorderSession,
@@ -136,8 +137,8 @@ fn create_base(
     Ok((manifest.id, ready, origin))
 }
 
-/// Waits until the recording has every message that the base refers to. After a failover, messages
-/// that the old master had when it was sampled may never arrive.
+/// Waits until the recording has every message that the base backup refers to. After a failover,
+/// messages that the old master had when it was sampled may never arrive.
 fn await_logs(control: &Control, session: &RecorderSession, origin: &BaseDocument) -> Result<()> {
     let mut is_covered = || {
         let state = session.writer.queue.state();
@@ -166,8 +167,9 @@ fn scaling_problem() -> Problem {
     )
 }
 
-/// Builds a base document without queue end offsets, and finds the first segment that it needs.
-/// Returns `None` while a broker group has no sample, or the copy of its log has not started.
+/// Builds the document of a base backup, without queue end offsets, and finds the first log segment
+/// that a restore from it needs. Returns `None` while a broker group's master has not been sampled,
+/// or the copy of its commit log has not started.
 fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
     let (groups, state) = (locked(&session.groups), &mut *session.writer.queue.state());
     state.head.last_frame = now().max(state.head.last_frame);

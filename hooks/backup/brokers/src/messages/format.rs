@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::tables::{TIMERS, Tables};
 
 pub(super) const PRODUCT: &str = "rocketmq";
-/// The format version of bases and samples. A restore refuses a newer version.
+/// The format version of base backups and of the recorded samples of broker state. A restore
+/// refuses a newer version.
 pub(super) const FORMAT: u32 = 1;
 pub(super) const SAMPLE: u32 = 1 << 16;
 /// How far the clocks of a broker and the recorder may differ, in microseconds.
@@ -39,7 +40,7 @@ pub(super) enum Coverage {
     /// The master restarted, which explains the new version of its topic table. A queue that is
     /// empty now was lost, not deleted.
     Restarted,
-    /// The sample has no information about recreated topics.
+    /// This sample of the master's state has no information about recreated topics.
     #[default]
     #[serde(other)]
     Unknown,
@@ -91,8 +92,8 @@ pub(super) struct MasterSample {
 }
 
 impl MasterSample {
-    /// Merges a later sample into this one. The caller must first take `deleted` and `probes` out
-    /// of the later sample.
+    /// Merges a later sample into this one. Its `deleted` and `probes` replace the current values,
+    /// so the caller must first move that evidence out of the later sample.
     pub fn update(&mut self, mut later: Self) {
         self.tables.update(std::mem::take(&mut later.tables));
         *self = Self {
@@ -139,27 +140,29 @@ impl MasterSample {
     }
 }
 
-/// The JSON document of a base: the state of all broker groups from which a restore starts.
+/// The JSON document of a base backup: the state of all broker groups from which a restore starts.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct BaseDocument {
     pub format: u32,
-    /// When the broker groups were listed. Only later frames can add a group.
+    /// When the broker groups were listed for this base backup. Only data recorded after this time
+    /// can add a group.
     pub time: i64,
     pub groups: Vec<BaseGroupState>,
     /// A metadata document with the users, the ACLs and the name server values.
     pub accounts: Option<String>,
 }
 
-/// The state of one broker group in a base.
+/// The state of one broker group in a base backup.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct BaseGroupState {
-    /// Frames up to this time belong to an earlier copy of the commit log, and are ignored.
+    /// Recorded frames up to this time belong to an earlier copy of the commit log, and are
+    /// ignored.
     pub since: i64,
     /// The first commit log offset that the recording has.
     pub start: u64,
-    /// The time of the last sample that `sample` includes.
+    /// When the master's state was last read and merged into `sample`.
     pub sampled: i64,
     pub sample: MasterSample,
     /// The next offset of each queue, by topic. This is the only record of a queue whose messages

@@ -72,8 +72,9 @@ impl GroupPlan {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
-            // The group has no sample before the restore point, so use its first later sample. Keep
-            // only the definitions, because offsets from a later time would skip messages.
+            // The broker group's tables were not sampled before the restore point, so use the first
+            // later sample. Keep only its definitions, because consumer offsets from a later time
+            // would skip messages.
             sample = MasterSample {
                 start: 0,
                 before: 0,
@@ -325,8 +326,8 @@ fn queue_ends(
             last.extend(end.map(|end| ((name.clone(), *id), end)));
         }
     }
-    // Topic names come from the backup and become file paths, so validate them. Padding looks like
-    // expired messages only if the log starts after offset 0.
+    // Topic names come from the backup and become file paths, so validate them. Also, a queue's
+    // padding entries pass for expired messages only if the commit log starts after offset 0.
     let is_name = |name: &str| {
         !name.is_empty()
             && name

@@ -65,7 +65,8 @@ pub(super) struct TopicRemoval {
     pub change: TopicTableChange,
     /// The topic's last entry in the topic table.
     pub settings: Value,
-    /// Whether a failover happened. The new master may never have replicated the topic's entry.
+    /// Whether a failover happened. If so, the new master may never have replicated the topic's
+    /// entry.
     pub has_new_master: bool,
 }
 
@@ -74,7 +75,8 @@ pub(super) struct TopicRemoval {
 pub(super) struct TopicDeletion {
     /// The deletion removed the runs of messages that began before this commit log offset.
     pub before: u64,
-    /// Queue probes from samples before this sequence number describe the deleted topic.
+    /// Queue end offsets from samples before this sequence number belong to the deleted topic, not
+    /// to a recreated one.
     pub sequence: u64,
 }
 
@@ -110,8 +112,8 @@ pub(super) struct TopicHistory {
     pub traces: BTreeMap<String, TopicEvidence>,
     table: Option<TopicTable>,
     count: u64,
-    /// The commit log's end in the first sample. `last_before` is the `before` of the latest
-    /// sample.
+    /// The commit log's end offset in the first sample. `last_before` is the end offset just before
+    /// the latest sample's tables were read.
     first_end: u64,
     last_before: u64,
 }
@@ -148,10 +150,10 @@ impl TopicHistory {
         Ok(())
     }
 
-    /// Like [`Self::review`], for a base. A base repeats the last sample with all its tables, and
-    /// adds the end offsets of all queues.
+    /// Like [`Self::review`], for a base backup. A base backup repeats the last sample with all its
+    /// tables, and adds the end offsets of all queues.
     pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
-        // The base repeats the last sample, so no topic was deleted in between.
+        // A base backup repeats the last sample, so no topic was deleted in between.
         (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);
@@ -205,7 +207,8 @@ impl TopicHistory {
             return;
         };
         if earlier.is_none() {
-            // This entry represents all changes before the first sample.
+            // No earlier topic table is known, so add one change that stands for all topic changes
+            // before the first sample.
             self.changes.push(TopicTableChange {
                 sequence: 0,
                 after: 0,

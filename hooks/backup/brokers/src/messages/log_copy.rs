@@ -16,7 +16,8 @@ use super::timers;
 /// The minimum time for which unread messages are kept after a restore, unless the retention is
 /// shorter.
 const TIME_TO_READ: Duration = Duration::from_hours(24);
-/// A broker rewrites a timer message with a distant due time to the commit log within two days.
+/// How long the file of a pending timer message is needed. A broker writes a message with a distant
+/// due time to the commit log again within two days.
 const TIMER_ROLL: Duration = Duration::from_hours(48);
 
 /// The times that determine when a restored commit log file may expire.
@@ -55,8 +56,9 @@ impl MessageCounts {
     pub fn ages(&self, retention: Duration) -> impl Iterator<Item = (u64, Duration)> {
         self.files.iter().map(move |(offset, file)| {
             let age = match (duration_between(file.written, self.time), self.retention) {
-                // The source would have deleted so old a file, unless stopping the release had
-                // extended its retention. Treat the file as new.
+                // The source broker would normally have deleted a file this old, so its retention
+                // must have been extended when the release was stopped. Treat the file as new, so
+                // that the target keeps it too.
                 (age, Some(recorded)) if age > recorded.saturating_add(TIME_TO_READ) => {
                     Duration::ZERO
                 }
@@ -194,8 +196,8 @@ fn restore_message(
             ledger.queues.insert(topic.to_owned(), BTreeMap::new());
         }
         if let Some(queues) = ledger.queues.get_mut(topic) {
-            // Count the messages instead of copying the offset, so that a gap fails the final
-            // check.
+            // Advance the queue's end by one per message instead of taking it from the message's
+            // offset, so that a gap in the offsets fails the final check.
             let offsets = queues.entry(record.queue).or_insert(offset..offset);
             offsets.end = offsets.end.saturating_add(record.count());
         }

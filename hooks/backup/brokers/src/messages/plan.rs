@@ -20,7 +20,8 @@ use super::survey::Brokers;
 use super::tables::is_compacted;
 use crate::document;
 
-/// The maximum size of a sample, in bytes. A base has the same limit.
+/// The maximum size in bytes of a recorded sample of a master's state, and of a base backup's
+/// document.
 const MAX_SAMPLE: usize = 64 << 20;
 
 /// The point in time to which a recording is restored.
@@ -28,8 +29,8 @@ const MAX_SAMPLE: usize = 64 << 20;
 #[serde(rename_all = "camelCase")]
 pub struct Point {
     pub(super) time: i64,
-    /// The time of the last frame, if the point is the end of a restore window. Such a point
-    /// includes every recorded message, regardless of the brokers' clocks.
+    /// The time of the last recorded frame, if the point is the end of a recovery window. Such a
+    /// point includes every recorded message, regardless of the brokers' clocks.
     pub(super) last_frame: Option<i64>,
 }
 
@@ -92,8 +93,8 @@ impl Recording {
         })
     }
 
-    /// Omits the restore windows that hold only the messages that `helm test` sent to `target`, the
-    /// brokers that are about to be restored.
+    /// Omits the recovery windows (restorable periods) that hold only the messages that `helm test`
+    /// sent to `target`, the brokers that are about to be restored.
     pub async fn omit_tests_of(&mut self, target: &Brokers) {
         let mut tests = BTreeSet::new();
         for group in 0..target.groups.len() {
@@ -234,7 +235,8 @@ impl Recording {
 /// group.
 pub(super) struct FrameDispatcher {
     point: Point,
-    /// When the base listed the broker groups. Only later frames can add a group.
+    /// When the base backup listed the broker groups. Only data recorded after this time can add a
+    /// group.
     listed: i64,
     scans: BTreeMap<u32, GroupScan>,
     /// The chunks of the sample being reassembled. Chunks of different samples never interleave.

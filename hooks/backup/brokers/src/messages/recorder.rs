@@ -22,7 +22,7 @@ pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
     let reporter = Reporter::new(host);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(reporter.settings().tick));
     while !reporter.is_stopping() {
-        // Each new chain copies all retained messages again, so back off after repeated
+        // Each new recording copies all retained messages again, so back off after repeated
         // interruptions.
         if !may_resume && pacing.wait(now()).is_some() {
             thread::sleep(RETRY);

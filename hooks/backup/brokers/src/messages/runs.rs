@@ -38,7 +38,7 @@ struct QueueReset<'a> {
     run: &'a MessageRun,
     /// The commit log offset of the message with which the queue restarts at offset 0.
     restart: Option<u64>,
-    /// The first probe that found the queue empty.
+    /// The first reading of queue end offsets that found the queue empty.
     emptied: Option<&'a QueueProbe>,
 }
 
@@ -55,7 +55,8 @@ impl TopicRuns {
             record.offset.saturating_add(record.count()),
         );
         // A replica misses a topic deletion, so after a failover it continues the deleted queue's
-        // offsets. Start a new run anyway.
+        // offsets. Start a new run of messages anyway, to separate the recreated topic's messages
+        // from the deleted ones.
         let is_recreated = |run: &MessageRun| {
             deleted_by.is_some_and(|it| run.first.position < it && it <= stored.position)
         };
@@ -187,8 +188,9 @@ impl TopicRuns {
             emptied,
         } in resets
         {
-            // Skip a run that a known deletion already covers. Also keep the messages of a queue
-            // that was empty right after a broker restart: it was lost, not deleted.
+            // Skip a run of messages that a known topic deletion has already removed. Also keep the
+            // messages of a queue that was empty right after a broker restart: it was lost, not
+            // deleted.
             if run.first.position < deletion.before || emptied.is_some_and(|it| it.follows_restart)
             {
                 continue;
@@ -209,8 +211,9 @@ impl TopicRuns {
                     });
             let from = run.last.position.saturating_add(1);
             let evaluate = |change: &TopicTableChange| {
-                // A replica keeps the queues of a deleted topic. If the reset showed before a
-                // failover, a probe of the new master therefore does not disprove the deletion.
+                // A replica keeps the queues of a deleted topic. So if the queue was seen emptied
+                // before a failover, finding it intact on the new master does not disprove the
+                // deletion.
                 let is_elected = |later: &TopicTableChange| {
                     later.sequence > change.sequence
                         && later.epoch != change.epoch

@@ -16,8 +16,8 @@ use super::runs::TopicRuns;
 use super::tables::OFFSETS;
 use super::timers::{self, ObsoleteTimers};
 
-/// The maximum number of samples that wait for the commit log to catch up. Further samples are
-/// merged, which bounds memory use.
+/// The maximum number of table samples that wait until the scan has read the messages that they
+/// refer to. Further samples are merged, which bounds memory use.
 const MAX_WAITING: usize = 32;
 /// With more open pop checkpoints than this, finished ones are dropped at every sample to save
 /// memory.
@@ -52,8 +52,8 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
 /// The state of one broker group, built up frame by frame until the restore point.
 #[derive(Debug, Default)]
 pub(super) struct GroupScan {
-    /// The group's state in the base. Its `sample` is updated with each later sample that is
-    /// applied.
+    /// The broker group's state in the base backup. Its `sample` is updated with each later sample
+    /// that is applied.
     pub origin: BaseGroupState,
     /// The commit log offset after the last message before the restore point.
     pub end: u64,
@@ -65,11 +65,11 @@ pub(super) struct GroupScan {
     pub messages: u64,
     /// The value of `messages` at the start of each commit log file, by file offset.
     pub messages_before: BTreeMap<u64, u64>,
-    /// The first sample of a group that has none in the base, even if it was taken after the
-    /// restore point.
+    /// The first sample of the master's tables, for a broker group that the base backup has no
+    /// sample of. It is kept even if it was taken after the restore point.
     pub first_sample: Option<MasterSample>,
     pub is_cut: bool,
-    /// The commit log's end offset in the base's sample.
+    /// The commit log's end offset when the base backup's tables were read.
     pub base_end: u64,
     has_reviewed_base: bool,
     log: Option<Splitter>,
@@ -114,7 +114,7 @@ impl GroupScan {
                 self.messages_before.insert(log.position(), self.messages);
                 continue;
             };
-            // Always include the messages that the base's tables refer to, regardless of the
+            // Always include the messages that the base backup's tables refer to, regardless of the
             // broker's clock.
             self.is_cut = record.stored > limit && record.log_offset >= self.base_end;
             if self.is_cut {
@@ -150,8 +150,8 @@ impl GroupScan {
         }
     }
 
-    /// Adds the base's sample to the history, once, because its tables may not appear in any frame.
-    /// Call this before adding any later sample.
+    /// Adds the base backup's tables to the topic history, once, because they may not appear in any
+    /// recorded frame. Call this before adding any later sample.
     pub fn review_base(&mut self) -> Result<()> {
         if std::mem::replace(&mut self.has_reviewed_base, true) {
             return Ok(());

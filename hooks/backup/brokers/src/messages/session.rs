@@ -34,11 +34,11 @@ pub(super) struct GroupState {
     pub tap: CommitLogTap,
     /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, MasterSample)>>,
-    /// The last recorded message of each earlier tick, until a master confirms that it has the
-    /// message.
+    /// The last recorded message of each earlier poll of the brokers. An entry stays until a master
+    /// confirms that it has the message.
     unverified: Mutex<Vec<MessageAnchor>>,
     verified: Mutex<Option<MessageAnchor>>,
-    /// The brokers that responded at the last tick.
+    /// The brokers that responded to the recorder's last poll.
     members: Mutex<Vec<BrokerStatus>>,
     /// The master from which the last sample was read.
     sampled: Mutex<Option<SampledMaster>>,
@@ -47,12 +47,13 @@ pub(super) struct GroupState {
 struct SampledMaster {
     address: String,
     boot: u64,
-    /// Whether a tick has found no master since the sample. The boot time alone does not prove a
-    /// restart, because on RocketMQ 5 a change of settings looks like one.
+    /// Whether the group was found without a master since its tables were last sampled. The boot
+    /// time alone does not prove a restart, because on RocketMQ 5 a change of settings looks like
+    /// one.
     was_down: bool,
 }
 
-/// The state that the recorder's threads share while they write one chain.
+/// The state that the recorder's threads share while they write one uninterrupted recording.
 pub(super) struct RecorderSession<'a> {
     pub writer: &'a Writer<'a>,
     pub site: &'a dyn BrokerDiscovery,
@@ -61,8 +62,8 @@ pub(super) struct RecorderSession<'a> {
     pub groups: Mutex<Vec<Arc<GroupState>>>,
 }
 
-/// Starts a new copy of a group's commit log. Restores from later bases ignore the group's earlier
-/// frames.
+/// Starts a new copy of a group's commit log. Restores from later base backups ignore the bytes
+/// recorded for the group so far.
 fn restart_log_copy(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
@@ -228,8 +229,9 @@ impl RecorderSession<'_> {
         let master = master?;
         let has_room = self.writer.queue.has_room();
         if !has_room {
-            // While the buffer is full, topics can change without being sampled. A restart then no
-            // longer explains the changes in the next topic table.
+            // While the recorder's buffer is full, topics can change without being recorded. Forget
+            // the last sampled master, so that such changes are not later attributed to a broker
+            // restart.
             *locked(&group.sampled) = None;
         }
         let is_sampled = has_room && self.sample(brokers, number, group, master).await?;
@@ -261,8 +263,9 @@ impl RecorderSession<'_> {
             }
         }
         locked(&group.unverified).clear();
-        // A restore only ever overwrites the messages of `helm test`, so losing other messages is
-        // not a restore.
+        // The master's log may have changed because a backup was restored into it. A restore only
+        // overwrites brokers with no messages but those of `helm test`, so a loss of other messages
+        // rules that out.
         let had_only_tests = has_lost
             && cursor.offset <= MAX_TEST_BYTES
             && locked(&group.tap.watch).has_only_tests();

@@ -18,13 +18,13 @@ use super::watch::DeletionWatcher;
 const POLL: Duration = Duration::from_millis(50);
 /// The pause between reads, so that small messages are batched into one frame.
 const BATCH: Duration = Duration::from_millis(20);
-/// How long a connection waits for buffer space before it disconnects. A broker cannot delete a
-/// file while it is sending that file.
+/// How long a connection waits for buffer space before it disconnects. The wait is short, because a
+/// broker cannot delete a file while it is sending that file.
 const PATIENCE: Duration = Duration::from_secs(1);
 /// The maximum number of bytes that are held back until the other replicas confirm them.
 const MAX_UNCONFIRMED: u64 = 8 << 20;
-/// The minimum distance in bytes between marks, which map commit log offsets to segments.
-/// `MAX_MARKS` limits the number of marks.
+/// The minimum distance in bytes between the index entries (marks) that map commit log offsets to
+/// segments of the recording. `MAX_MARKS` limits their number.
 const MARK_DISTANCE: u64 = 16 << 20;
 const MAX_MARKS: usize = 128;
 
@@ -39,7 +39,7 @@ pub(super) struct ReplicationSource {
     pub awaits_confirmation: bool,
 }
 
-/// The broker that a tap should read from, and the tap's last connection failure.
+/// The broker from which the recorder should stream a commit log, and the last connection failure.
 #[derive(Default)]
 pub(super) struct ReplicationLink {
     pub source: Option<ReplicationSource>,
@@ -102,7 +102,8 @@ impl CommitLogTap {
                     );
                     writer.queue.state().end(&why);
                 }
-                // The next tick chooses a broker again, because the roles may have changed.
+                // The recorder's next poll chooses a source broker again, because the master and
+                // replica roles may have changed.
                 Err(error) => {
                     *locked(&self.link) = ReplicationLink {
                         source: None,
@@ -171,7 +172,7 @@ impl CommitLogTap {
         Ok(())
     }
 
-    /// Appends whole records to the recording. Returns `false` if the chain has ended, or a new
+    /// Appends whole records to the recording. Returns `false` if the recording has ended, or a new
     /// copy of the group's log has started.
     fn append(
         &self,
@@ -192,7 +193,8 @@ impl CommitLogTap {
             marks.push((place.offset, segment));
         }
         if marks.len() > MAX_MARKS {
-            // Remove the mark whose neighbors are closest, which keeps the others evenly spaced.
+            // The index from commit log offsets to segments is full. Remove the entry whose
+            // neighbors are closest, which keeps the others evenly spaced.
             let densest =
                 (1..MAX_MARKS).min_by_key(|index| marks[index + 1].0 - marks[index - 1].0);
             marks.remove(densest.unwrap_or(1));

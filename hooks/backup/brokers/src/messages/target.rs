@@ -15,7 +15,7 @@ use super::log_copy::MessageCounts;
 use super::survey::{BrokerStatus, Brokers, unavailable};
 
 impl Brokers {
-    /// Returns the anchors of the broker's messages if all came from `helm test`, and otherwise
+    /// Returns the identifiers of the broker's messages if all came from `helm test`, and otherwise
     /// `None`.
     pub(super) async fn test_messages(
         &self,

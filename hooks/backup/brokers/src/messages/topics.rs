@@ -49,7 +49,7 @@ impl RestoredTopics {
             );
             for removal in &trace.removals {
                 // Under the same master, only a deletion removes a topic from the table. After a
-                // failover, a queue probe must confirm the deletion.
+                // failover, the topic's queues must also have been found empty.
                 let next = trace
                     .probes
                     .iter()
@@ -69,7 +69,8 @@ impl RestoredTopics {
             if topic.runs().all(|run| run.last.position < sample.before) {
                 own.evaluate_unlisted_topic(name, (topic, trace), sample);
             } else {
-                // The topic has messages newer than the sample, so it was created after the sample.
+                // The topic has messages newer than the sampled topic table, so it was created
+                // after that table was read.
                 let queues = topic
                     .queues
                     .keys()
@@ -132,8 +133,7 @@ impl RestoredTopics {
 
     /// Decides whether a topic was deleted, when the sampled topic table lacks it and all its
     /// messages precede that sample. Its messages are omitted if it is a temporary topic, its
-    /// queues were found empty, or there is neither a probe nor a failover that explains its
-    /// absence.
+    /// queues were found empty, or its queues were not read and no failover explains its absence.
     fn evaluate_unlisted_topic(
         &mut self,
         name: &str,

@@ -13,18 +13,21 @@ use super::format::{Coverage, MasterSample, QueueEnds, QueueEndsByTopic, has_mes
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
-/// For how many ticks a queue that is shorter than expected is probed again. It may only be
-/// lagging, because a master does not index messages that a hung replica has not confirmed.
+/// For how many recorder polls the end offset of a queue that is shorter than expected is read
+/// again. It may only be lagging, because a master does not index messages that a hung replica has
+/// not confirmed.
 const TICKS: u32 = 100;
 
 /// The recorder's expectations and recent observations for one topic.
 #[derive(Default)]
 struct WatchedTopic {
-    /// The expected end offset of each queue, according to the recorded messages and the last base.
+    /// The expected end offset of each queue, according to the recorded messages and the last base
+    /// backup.
     expected: QueueEnds,
     /// The commit log offset of each queue's last recorded message.
     positions: HashMap<u32, u64>,
-    /// The number of remaining ticks in which the topic's queues are probed.
+    /// The number of remaining recorder polls in which the end offsets of the topic's queues are
+    /// read.
     ticks: u32,
     /// The queue end offsets that were last written to the recording.
     reported: Option<QueueEnds>,
@@ -87,8 +90,8 @@ impl DeletionWatcher {
         }
     }
 
-    /// Adds the queue end offsets of a base, which cover the messages that an earlier recorder
-    /// process recorded.
+    /// Adds the queue end offsets of a base backup, which include the messages that an earlier
+    /// recorder process recorded.
     pub fn learn(&mut self, ends: &QueueEndsByTopic) {
         self.has_learned = true;
         for (name, queues) in ends
@@ -99,8 +102,9 @@ impl DeletionWatcher {
                 let topic = self.topics.entry(name.clone()).or_default();
                 topic.expected.entry(*id).or_insert(*end);
             }
-            // Later restores start from another base, so a queue that was emptied needs a probe in
-            // a sample too.
+            // This base backup shows an emptied queue, but a restore may start from a different
+            // one. Read the queue's end offset again, so that the recorded log also shows that it
+            // is empty.
             if let Some(topic) = self.topics.get_mut(name)
                 && queues
                     .iter()
@@ -188,8 +192,8 @@ impl DeletionWatcher {
                 .as_ref()
                 .is_some_and(|it| table.may_hide_deletion(it));
         let mut witnesses = QueueEndsByTopic::new();
-        // Skip this after a failover: a new master has all queues of its predecessor, including
-        // deleted ones.
+        // Do not look for emptied queues after a failover: a new master has all queues of its
+        // predecessor, including deleted ones.
         if interval == SampleInterval::Restart
             || (may_hide_deletion && interval != SampleInterval::Failover)
         {
@@ -233,8 +237,8 @@ impl DeletionWatcher {
                 self.topics.remove(&name);
             } else if let Some(topic) = self.topics.get_mut(&name) {
                 topic.ticks = match topic.ticks {
-                    // A deletion removes the topic's table entry before its queues, so probe once
-                    // more.
+                    // A deletion removes the topic's table entry before its queues, so read the
+                    // queues once more at the next poll.
                     _ if is_unlisted && !topic.was_unlisted => 1,
                     _ if !topic.is_short(&ends) => 0,
                     0 => TICKS,

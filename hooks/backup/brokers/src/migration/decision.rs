@@ -150,7 +150,9 @@ pub(super) fn estimate(source: &Queue, target: &Queue) -> Option<u64> {
         .limit("max-length")
         .zip(target.messages)
         .map(|(limit, held)| limit.saturating_sub(held));
-    // A batch that is prefetched at once offers each message to the target only once. Classic queues have no delivery limit.
+    // Limit the batch to the shovel's prefetch count, so that each message is offered to the target
+    // only once. Repeated rejections would use up the source's delivery limit, which classic queues
+    // do not have.
     let at_once = (source.kind != "classic").then(|| prefetch(source, true));
     [Some(by_size), by_count, at_once]
         .into_iter()

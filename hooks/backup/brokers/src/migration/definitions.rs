@@ -61,8 +61,8 @@ pub(super) async fn copy(session: &mut MigrationSession<'_>) -> Result<()> {
     check_plugins(&file.sections, &overview, &values.plugins)?;
     check_policies(&file, &queues::read(target, &values.migration).await?)?;
 
-    // Saving a checkpoint marks the start of changes: a later failure is no longer reported as a
-    // refusal.
+    // Saving a checkpoint records that the target is about to change. A later failure is then
+    // reported as an unfinished migration, not as one that was refused without changes.
     session.control.save(&json!({}))?;
     session.control.permit()?;
     target

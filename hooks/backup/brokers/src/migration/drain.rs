@@ -19,7 +19,7 @@ use crate::rabbitmq::text;
 const POLL: Duration = Duration::from_secs(2);
 /// How long errors or a lack of progress are tolerated.
 const PATIENCE: Duration = Duration::from_mins(2);
-/// Each shovel has two connections and a buffer.
+/// The maximum number of concurrent shovels. Each costs two connections and a buffer.
 const MOST_SHOVELS: usize = 32;
 
 fn format_message_count(queue: Option<&Queue>) -> String {

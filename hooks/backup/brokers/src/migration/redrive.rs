@@ -449,8 +449,8 @@ impl RedriveRun<'_> {
                 Ok((source, None)) if source.messages > Some(0) => {
                     return Ok(Some((source, u64::MAX)));
                 }
-                // An empty source or a limited target is inferred from message counts, which lag,
-                // so let them settle first.
+                // Whether the source is empty, and how much room a length-limited target has, are
+                // read from message counts. These lag, so wait until they are current.
                 Ok((source, room)) if polls >= SETTLE => return Ok(room.map(|room| (source, room))),
                 Ok(_) => {}
                 Err(MoveError::Temporary(problem)) if polls < PATIENCE => {

@@ -136,7 +136,8 @@ pub(super) fn definition(
         "reconnect-delay": 0,
     });
     if version >= Version::V4_0 {
-        // Otherwise the shovel recreates a queue that has just been deleted.
+        // Tell the shovel not to declare its source queue. Otherwise it would recreate a queue that
+        // has just been deleted.
         value["src-predeclared"] = true.into();
     }
     json!({"value": value})

@@ -42,8 +42,9 @@ impl User {
             ("Topic", &declared.publish, "Pub"),
             ("Topic", &declared.subscribe, "Sub"),
             ("Group", &declared.groups, "Sub"),
-            // A consumer without a stored offset queries the offsets of the topic and of the retry
-            // topic. The retry topic is authorized as the group.
+            // Grant `Get`, because a consumer without a stored offset queries the offsets of the
+            // topic and of the retry topic. Access to the retry topic is checked against the
+            // consumer group.
             ("Topic", &declared.subscribe, "Get"),
             ("Group", &declared.groups, "Get"),
         ] {
@@ -90,7 +91,8 @@ fn is_declared(accounts: &Accounts, name: &str) -> bool {
 }
 
 /// Returns a warning for the restore summary that lists the `created` users that the source release
-/// declared, or an empty string. Their marker may name another release.
+/// declared, or an empty string. The ACL entry that records which release manages them may name
+/// another release.
 pub(super) fn restore_warning(accounts: &Accounts, created: &BTreeSet<String>) -> String {
     let declared = created.iter().filter(|name| is_declared(accounts, name));
     let names: Vec<_> = declared.map(String::as_str).collect();

@@ -1,4 +1,4 @@
-//! Reads the commands of a chain's log.
+//! Reads the commands of a recorded replication log.
 
 use midships_backup::Result;
 use midships_backup::codec::{Identities, damaged};
@@ -16,14 +16,15 @@ pub(super) trait CommandVisitor {
         Ok(())
     }
 
-    /// Called after each word of the command.
+    /// Called after the command's name and after each argument.
     fn word(&mut self, shard: usize, command: &Command);
 
     /// Called when the command is complete. `end` is its position in the log.
     fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()>;
 }
 
-/// Passes the commands that were recorded after a base to the visitor, up to the time `until`.
+/// Passes the commands that were recorded after a base backup to the visitor, up to the time
+/// `until`.
 pub(super) fn read(
     control: &Control,
     identities: &Identities,

@@ -104,8 +104,9 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
         self.write(b"\n")
     }
 
-    /// Continues the stream `id` if the replica has followed it before, and returns the offset after which the caller must send.
-    /// Returns `None` if the replica needs a base, because it has other data or an offset outside `available`.
+    /// Continues the stream `id` if the replica has followed it before, and returns the offset
+    /// after which the caller must send. Returns `None` if the replica needs a full snapshot,
+    /// because it has other data or an offset outside `available`.
     ///
     /// # Errors
     /// When the link fails.

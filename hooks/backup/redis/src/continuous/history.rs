@@ -72,7 +72,8 @@ impl<'a> Search<'a> {
 }
 
 impl Recording {
-    /// Returns the matching events, oldest first. The log is read backwards, one base at a time, until the limit is reached.
+    /// Returns the matching events, oldest first. The log is read backwards, from one base backup
+    /// to the previous one, until the limit is reached.
     ///
     /// # Errors
     /// When a log is unreadable.
@@ -97,7 +98,8 @@ impl Recording {
                         flushes: Vec::new(),
                     };
                     commands::read(control, &self.identities, (chain, base), until, &mut finder)?;
-                    // The flush may have started before this base, so search the same period again from the previous base.
+                    // The flush may have started before this base backup, so search the same period
+                    // again from the previous base.
                     if index > 0 && finder.may_lack_start_of_flush(base.ready) {
                         continue;
                     }
@@ -163,7 +165,8 @@ impl EventFinder<'_> {
             started.and_then(|_| self.events.iter().rposition(|it| it.point == flush.point));
         match listed {
             Some(index) => self.events[index] = flush,
-            // Deletions during the flush may have pushed it out of the bounded list. Add it again as the latest event.
+            // Deletions during the flush may have pushed the flush out of the bounded list of
+            // events. Add it again as the latest event.
             None if time > self.after => push_bounded(&mut self.events, flush, self.limit),
             None => {}
         }

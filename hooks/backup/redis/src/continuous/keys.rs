@@ -14,7 +14,8 @@ pub enum Effect {
     Flushed,
 }
 
-/// The command's effect on the key in the word that was just parsed. `None` if that word is not a changed key.
+/// The command's effect on the key in the argument that was just parsed. `None` if that argument is
+/// not a changed key.
 pub(super) fn effect(command: &Command) -> Option<Effect> {
     let index = command.parsed.checked_sub(1).filter(|index| *index > 0)?;
     let is_written = match command.name() {

@@ -53,11 +53,11 @@ impl fmt::Display for Point {
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum RecoveryTarget {
-    /// The end of the newest window. Refused if the release had far more data earlier.
+    /// The end of the newest recovery window. Refused if the release had far more data earlier.
     Latest,
-    /// The end of the chain with this ID.
+    /// The end of the chain (uninterrupted recording) with this ID.
     EndOf(String),
-    /// A time within a window.
+    /// A time within a recovery window.
     At(Timestamp),
     /// Just before an event.
     Before(Point),

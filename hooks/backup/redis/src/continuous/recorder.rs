@@ -32,7 +32,8 @@ pub fn run(control: &Control, site: &dyn Site) {
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {
         if handover::wait_while_standby(control, &reporter) {
-            // The other site learns of a promotion from the next chain, so start that chain without a backoff.
+            // The other site learns of a promotion when this site starts a new recording, so start
+            // it without a backoff.
             (may_resume, pacing) = (false, FullCopyBackoff::new(site.settings().tick));
             continue;
         }
@@ -49,7 +50,8 @@ pub fn run(control: &Control, site: &dyn Site) {
     }
 }
 
-/// Resumes the chain of an earlier process, or starts a new one. `None` if a shutdown or a demotion interrupts the backoff.
+/// Resumes the recording of an earlier recorder process, or starts a new one. `None` if a shutdown
+/// or a demotion interrupts the backoff.
 fn start<'a>(
     control: &Control,
     reporter: &'a Reporter,
@@ -66,7 +68,8 @@ fn start<'a>(
             wait.as_secs()
         ));
     }
-    // A log is useless without a base, so replication does not start until the backoff allows a snapshot.
+    // A log is useless without a base backup, so replication does not start until the backoff
+    // allows a snapshot.
     while let Some(wait) = pacing.wait(now()) {
         if handover::wait_while_standby(control, reporter) {
             *pacing = FullCopyBackoff::new(site.settings().tick);

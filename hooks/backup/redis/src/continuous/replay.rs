@@ -1,4 +1,5 @@
-//! Rebuilds the data of a point as an ordinary backup in scratch space, which a restore then copies into any topology.
+//! Rebuilds the data of a recovery point as an ordinary backup in scratch space, which a restore
+//! then copies into any topology.
 //!
 //! A temporary server receives each shard's base and log as a replica. A master would expire keys during the replay, so a later
 //! `PERSIST` or `INCR` would give a different result than it originally did. A server that loads an AOF has the same problem with
@@ -46,7 +47,7 @@ pub struct ReplayEnvironment<'a> {
     pub release: Option<Release<'a>>,
 }
 
-// Keeps the released name available.
+// The former name of [`ReplayEnvironment`].
 pub use self::ReplayEnvironment as Workshop;
 
 /// Optional settings for a replay.
@@ -59,10 +60,10 @@ pub struct ReplayOptions<'a> {
     pub skip_failed_commands: bool,
 }
 
-// Keeps the released name available.
+// The former name of [`ReplayOptions`].
 pub use self::ReplayOptions as Choices;
 
-/// The rebuilt data of a point, as a temporary backup. Dropping it deletes the files.
+/// The rebuilt data of a recovery point, as a temporary backup. Dropping it deletes the files.
 pub struct ReplayedBackup {
     /// The backup to restore from.
     pub source: Source,
@@ -110,7 +111,7 @@ impl CommandVisitor for ScriptWriters {
 }
 
 impl Recording {
-    /// Rebuilds the data of a point.
+    /// Rebuilds the data of a recovery point from a base backup and the recorded log.
     ///
     /// # Errors
     /// When the chain is damaged, or the temporary server cannot load it or rejects a command.

@@ -45,7 +45,7 @@ impl Recording {
         Ok(point)
     }
 
-    /// The chain and the newest base from which a point can be reached.
+    /// The recording and its newest base backup from which a recovery point can be rebuilt.
     pub(super) fn origin(&self, point: Point) -> Result<(&Chain, &BaseBackup)> {
         self.timeline.origin(&self.release, point.time)
     }

@@ -123,7 +123,8 @@ impl<'a> Coordinator<'a> {
         });
         let mut status = status::of(&seen, &choice, plan.as_ref());
         status.stop = stopped;
-        // While servers do not respond, a problem may only be hidden, so do not log it as resolved.
+        // While servers do not respond, an earlier problem cannot be checked and may still exist,
+        // so do not log it as resolved.
         let is_hidden = status.trouble.is_none() && choice.is_undecided;
         if status.trouble != self.status.trouble && !is_hidden {
             (site.settings().log)(&status.trouble.as_ref().map_or_else(

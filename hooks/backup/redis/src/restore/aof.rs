@@ -73,7 +73,7 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
             })?);
         }
     }
-    // The recorded time survives copying, but has only whole seconds.
+    // The creation time inside the RDB file survives copying, but has only whole seconds.
     let recorded = origin.created.and_then(|seconds| {
         SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds.unsigned_abs() + 1))
     });

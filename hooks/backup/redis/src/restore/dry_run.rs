@@ -36,7 +36,8 @@ pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
         frame(target.format, FUNCTION, &entries).map_err(|error| damaged(OBJECT, error))?;
     let mut connection = target.connect(0)?;
     match connection.try_call(&[&b"FUNCTION"[..], b"RESTORE", &payload])? {
-        // A full server cannot compile, but may be about to be emptied.
+        // Ignore an out-of-memory error: a full server cannot compile functions, but the restore
+        // may be about to empty it.
         Err(error) if error != "ERR given type is not a function" && !error.starts_with("OOM") => {
             Err(Problem::new(
                 OBJECT,
@@ -55,7 +56,8 @@ pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<Fo
         return Ok(target.format);
     }
     let mut dry_run = DryRun::new(control, target, "hash templates");
-    // One field `a` with the value 1: in a listpack after the template's ID, and as a string.
+    // Two sample hashes with a template, each with the field `a` and the value 1. The first stores
+    // the value in a listpack, and the second as a string.
     dry_run.add(
         target.format,
         29,
@@ -153,7 +155,8 @@ impl<'a> DryRun<'a> {
         self.control.permit()?;
         connection.send(&std::mem::take(&mut self.batch))?;
         match connection.first_error(std::mem::take(&mut self.queued) + 1)? {
-            // A full server cannot check values, but may be about to be emptied.
+            // Ignore an out-of-memory error: a full server cannot check values, but the restore may
+            // be about to empty it.
             Some(error) if error.starts_with("OOM") => Ok(None),
             Some(error) if !error.starts_with("ERR") => Err(connection.problem(error)),
             rejection => Ok(rejection),

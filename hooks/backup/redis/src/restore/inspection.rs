@@ -98,7 +98,8 @@ impl Inspection {
     pub fn of(control: &Control, source: &Source, target: &Target) -> Result<Self> {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
-        // The ID and time of replayed data are those of the replay, which would mislead.
+        // Data rebuilt for point-in-time recovery has the ID and time of the rebuild, not of the
+        // data, so reporting them would mislead.
         let is_replayed = source
             .manifest
             .as_ref()
@@ -388,7 +389,9 @@ impl Inspector<'_> {
             self.sample(module, value.bytes)?;
         }
         if is_large {
-            // These types consist only of strings, which a server wrote and which are no longer than the whole value.
+            // Strings, sets and hashes from a midships backup need no trial decoding if the whole
+            // value is within the target's size limit. They consist only of strings, and none is
+            // longer than the value.
             let is_checked = !is_plain
                 && match key.kind {
                     0 => value.memory <= self.target.max_string,

@@ -37,7 +37,8 @@ pub(super) struct LargeValue {
 /// The large values of a file, by the key's position in it, from 1.
 pub(super) type LargeValues = BTreeMap<u64, LargeValue>;
 
-/// The refusal of a value that cannot be decoded or converted for the target.
+/// The error that refuses the restore because of a value that cannot be decoded or converted for
+/// the target.
 pub(super) fn unconvertible(
     object: &Object,
     name: &[u8],
@@ -103,7 +104,7 @@ pub(super) fn check_large_values(
 struct LargeValueChecker<'a> {
     target: &'a Target<'a>,
     object: &'a Object,
-    /// The bytes left for skeletons.
+    /// The remaining memory budget for stream metadata, in bytes.
     room: usize,
 }
 

@@ -159,7 +159,9 @@ impl MemoryBudget {
                 ));
                 let mut connection = target.connect(master)?;
                 connection.call(&["CONFIG", "SET", "maxmemory", &to.to_string()])?;
-                // The recorder would shrink its backlog too late. It enlarges it again if there is room afterwards.
+                // Shrink the replication backlog now to free memory, because the continuous
+                // backup's recorder would do so too late. The recorder enlarges it again if there
+                // is room afterwards.
                 let least = backlog::least_size(&shard.head);
                 if least != shard.head.number("repl_backlog_size") {
                     backlog::resize(&mut connection, least)?;

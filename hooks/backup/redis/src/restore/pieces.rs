@@ -47,12 +47,13 @@ pub(super) struct PiecewiseWriter<'p, 'a> {
     file: &'p InspectedFile,
     shape: DecodableType,
     temporary: Vec<u8>,
-    /// The encoded words of the next command. `count` also includes the words of the current record that have yet to be decoded.
+    /// The encoded arguments of the next command. `count` also includes the arguments of the
+    /// current element that have yet to be decoded.
     words: Vec<u8>,
     count: u64,
     /// Whether the command's header has been sent, so that the rest of the record must follow at once.
     is_open: bool,
-    /// The length of the current long word, and how much of it was written.
+    /// The length of the current long argument, and how much of it was written.
     length: u64,
     offset: u64,
     records: u64,

@@ -155,7 +155,8 @@ impl Replay<'_> {
         };
         if self.target.format.restores(reader.format(), key.kind) {
             let value = payload(reader, key, footer, &mut output).map_err(failed)?;
-            // The type precedes the value, and the decoder stops before the footer.
+            // Skip the payload's first byte, which is the RDB type. The footer need not be cut off,
+            // because decoding stops at the end of the value.
             if value.is_empty || file.has_no_fields_left(reader, key, &value, &self.value[1..]) {
                 return Ok(());
             }

@@ -14,7 +14,7 @@ use crate::connection::{Connection, put_command, unavailable};
 use crate::topology::{Server, Servers, Shard, key_counts};
 use crate::{gate, pattern, threads};
 
-/// The remedy for a target that has data.
+/// The advice in the error for a restore target that already has data.
 pub const KEEP_DATA: &str = "its data may be newer than the source, so restore into an empty release; `overwrite` would discard that data";
 pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or memory.percent of the target, or add shards, then retry";
 
@@ -112,7 +112,8 @@ impl<'a> Target<'a> {
         Ok(found)
     }
 
-    /// Whether the gate is closed on every master, so that no client can access keys.
+    /// Whether the ACL of every master still keeps clients away from all keys until the restore
+    /// finishes.
     pub fn is_gated(&self) -> bool {
         self.shards.iter().all(|shard| {
             self.servers

@@ -1,4 +1,4 @@
-//! Finds the chain and the base for a requested time.
+//! Finds the recording and the base backup from which a requested time can be restored.
 
 use std::time::{Duration, Instant};
 
@@ -12,11 +12,13 @@ use crate::waiting::poll;
 
 /// The time within which a running recorder stores a write.
 const STORED_WITHIN: Duration = Duration::from_secs(12);
-/// Limits the wait for the recorder, whatever pause its head announces.
+/// The longest wait for the recorder's next upload, even if the recorder has announced a longer
+/// pause.
 const LONGEST_WAIT: Duration = Duration::from_mins(2);
 
 impl Head {
-    /// How long a recorder that is running may take to store the next head.
+    /// How long a recorder that is running may take to upload the recording's next state (its
+    /// head).
     fn head_timeout(&self) -> Duration {
         STORED_WITHIN + Duration::from_millis(self.pause_milliseconds.into())
     }
@@ -49,7 +51,7 @@ impl Timeline {
     /// Waits until a running recorder has stored the writes up to `time`. Returns whether the
     /// timeline must be read again.
     ///
-    /// It also waits for an idle recorder, because only its next head proves that there were no
+    /// It also waits for an idle recorder, because only its next upload proves that there were no
     /// writes.
     pub fn await_writes(&self, control: &Control, time: i64) -> Result<bool> {
         let goal = time.min(now());
@@ -60,8 +62,8 @@ impl Timeline {
             return Ok(false);
         };
         control.begin("waiting for the recorder to store the last writes", 0);
-        // A write is timestamped when it arrives, which can be after the tick that confirms it. The
-        // window must reach that time too.
+        // A write is timestamped when it arrives, which can be after the check that confirmed that
+        // the log is complete. The recovery window must reach that time too.
         let (mut arrival, began) = (None, Instant::now());
         poll(control, began + LONGEST_WAIT, &mut || {
             let Some(head) = chain.read_head()?.filter(|head| head.ended.is_empty()) else {
@@ -93,7 +95,7 @@ impl Timeline {
         Ok(newest.head.until)
     }
 
-    /// The time up to which the window with this ID can be replayed.
+    /// The time up to which the recovery window with this ID can be replayed.
     pub fn end_of(&self, release: &Store, id: &str) -> Result<i64> {
         let found = self.windows().find(|(chain, _)| chain.id == id);
         found.map(|(chain, _)| chain.head.until).ok_or_else(|| {
@@ -105,7 +107,7 @@ impl Timeline {
         })
     }
 
-    /// Returns `time` if it is in a window, and an error otherwise.
+    /// Returns `time` if it is in a recovery window, and an error otherwise.
     pub fn within_window(&self, release: &Store, time: i64) -> Result<i64> {
         let is_inside = self
             .windows()
@@ -115,8 +117,8 @@ impl Timeline {
             .ok_or_else(|| self.outside_windows_problem(release, time))
     }
 
-    /// Finds the chain and the newest base from which `time` can be restored. A base is usable only
-    /// once the log has been confirmed past it.
+    /// Finds the recording and its newest base backup from which `time` can be restored. A base
+    /// backup is usable only once the log is known to be complete up to the backup's time.
     pub fn origin(&self, release: &Store, time: i64) -> Result<(&Chain, &BaseBackup)> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
         let mut origins = chains

@@ -16,12 +16,12 @@ use super::{Chain, FORMAT, HEAD, Head, MAX_HEAD, WRITE_ONCE_FORMAT, numbered, re
 use crate::Result;
 use crate::codec::{Encoding, damaged};
 
-/// The bytes to fetch first from a segment. Nearly every head fits, so the rest is rarely
-/// downloaded.
+/// The bytes to fetch first from a segment. The recording's state (its head) at the start of the
+/// segment nearly always fits, so the rest is rarely downloaded.
 const FIRST_READ: u64 = 16 << 10;
 
 impl Chain {
-    /// Reads the current head, if there is one.
+    /// Reads the recording's current state (its head), if there is one.
     ///
     /// # Errors
     /// When it is unreadable or has a newer format.
@@ -49,7 +49,8 @@ impl Chain {
         }
     }
 
-    /// Reads the current head for the recorder that is about to store `next`. A write-once chain needs no listing for that.
+    /// Reads the stored state of the recording (its head), for a recorder that is about to store
+    /// `next`. On write-once storage, this avoids listing the segments.
     pub(super) fn read_head_before(&self, next: &Head) -> Result<Option<Head>> {
         if !next.is_write_once() {
             return self.read_head();
@@ -60,7 +61,8 @@ impl Chain {
         }
     }
 
-    /// The head in a segment of a write-once chain.
+    /// Reads the recording's state (its head) from the start of a segment, where write-once
+    /// recordings store it.
     fn head_in(&self, number: u64) -> Result<Option<Head>> {
         let file = numbered::file(number);
         let invalid = || damaged(self.store.child(&file), "it does not start with its head");
@@ -77,7 +79,7 @@ impl Chain {
         Err(invalid())
     }
 
-    /// Replaces the head.
+    /// Replaces the recording's stored state (its head).
     ///
     /// # Errors
     /// When the store fails, or the chain is write-once.
@@ -98,7 +100,8 @@ impl Chain {
         })
     }
 
-    /// Stores the last segment that `head` counts, and the head.
+    /// Stores a new log segment and the recording's state `head`, whose segment count must already
+    /// include it.
     ///
     /// # Errors
     /// When the store fails, or the head counts no segment.

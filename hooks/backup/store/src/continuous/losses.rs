@@ -1,4 +1,5 @@
-//! Detects data that earlier windows had and the newest has lost, for `latest` and for retention.
+//! Detects data that earlier recovery windows had and the newest has lost. A restore of `latest`
+//! then refuses, and retention keeps the earlier window.
 //!
 //! Each broker group and each shard is also compared separately, because the loss of one hardly
 //! shows in the total.
@@ -9,7 +10,7 @@ use crate::latest::has_collapsed;
 /// Smaller shards are not compared, because they can lose half of their keys in normal use.
 const MIN_SHARD_KEYS: u64 = 10;
 
-/// The part of a release whose size is compared between windows.
+/// The part of a release whose size is compared between recovery windows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum ReleasePart<'a> {
     Whole,
@@ -19,7 +20,8 @@ pub(super) enum ReleasePart<'a> {
     Shard(&'a str),
 }
 
-/// A part that ends with less than half of the bytes or keys that it had at the end of an earlier window.
+/// A release, shard or broker group that ends with less than half of the bytes or keys that it had
+/// at the end of an earlier recovery window.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DataLoss<'a> {
     pub part: ReleasePart<'a>,
@@ -28,7 +30,7 @@ pub(super) struct DataLoss<'a> {
     pub left: u64,
 }
 
-/// A shard at the end of a window.
+/// The key counts of a Redis Cluster shard at the end of a recovery window.
 pub(super) struct ShardSize<'a> {
     pub slots: &'a str,
     pub keys: u64,
@@ -79,8 +81,8 @@ impl Chain {
         self.head.logs.get(group).is_some_and(|log| log.is_removed)
     }
 
-    /// Whether the group was added or removed during this chain. A base's item count is its number
-    /// of groups.
+    /// Whether the group was added or removed during this recording. A base backup's item count is
+    /// its number of groups.
     fn has_scaled(&self, group: usize) -> bool {
         let lacks_it =
             |base: &BaseBackup| base.manifest.items().is_some_and(|it| it <= group as u64);
@@ -119,8 +121,8 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
         parts.insert(0, (ReleasePart::Whole, whole, newest.head.keys));
         let (now, fall) = (newest.shards(), whole.saturating_sub(newest.head.keys));
         for then in earlier.shards() {
-            // An estimate is too high for a shard that hash tags leave empty, so use it only if the
-            // total has dropped as well.
+            // A shard's estimated key count is too high if hash tags leave the shard empty. So
+            // report a loss from an estimate only if the total key count has dropped as well.
             let is_estimate_confirmed = fall >= then.keys / 2;
             let had = if is_estimate_confirmed {
                 then.keys
@@ -142,8 +144,9 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
     losses
 }
 
-/// For each part that the last of `windows` has lost, the newest window that still had it. If that
-/// window had itself lost data, the earlier, larger window is returned as well.
+/// For each shard, broker group or whole release that has lost data in the last of `windows`, the
+/// newest recovery window that still had the data. If that window had itself lost data, the
+/// earlier, larger window is returned as well.
 pub(super) fn last_good<'a>(windows: &[&'a Chain]) -> Vec<&'a Chain> {
     let mut kept: Vec<DataLoss> = Vec::new();
     for loss in losses(windows) {

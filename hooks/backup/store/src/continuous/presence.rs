@@ -32,7 +32,7 @@ impl Archive {
         Ok(found.into_iter().flatten().max_by_key(|it| it.updated))
     }
 
-    /// Overwrites the presence record.
+    /// Overwrites the presence record, in which a standby reports its state to the other site.
     ///
     /// # Errors
     /// When the store fails.

@@ -7,8 +7,8 @@ use crate::Result;
 use crate::manifest::FILE;
 
 impl Archive {
-    /// Deletes the data that is not needed to restore any time after `cutoff`, once the chain
-    /// `current` has a window.
+    /// Deletes the data that is not needed to restore any time after `cutoff`, once the recording
+    /// `current` has a restorable period.
     ///
     /// It never deletes the chains of other installations, and deletes nothing while any chain or
     /// base is unreadable.
@@ -28,11 +28,12 @@ impl Archive {
         };
         let windows = timeline.windows().map(|(chain, _)| chain);
         let windows: Vec<_> = windows.filter(is_own).collect();
-        // If the servers come back empty after a long outage, keep the last chain that had their
-        // data, however old it is.
+        // If the servers come back empty after a long outage, keep the last recording that had
+        // their data, however old it is.
         let last_good = last_good(&windows);
         let mut outcome = Ok(());
-        // A chain that is still locked in the bucket must not keep the others from being trimmed.
+        // Continue after a failure, so that a recording under an object lock does not keep the
+        // others from being trimmed.
         for chain in timeline.chains.iter().filter(is_own) {
             let is_needed = chain.id == current.id
                 || last_good.iter().any(|good| good.id == chain.id)

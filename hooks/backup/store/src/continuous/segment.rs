@@ -116,7 +116,8 @@ fn take<const N: usize>(input: &mut impl Read) -> io::Result<[u8; N]> {
 }
 
 impl Chain {
-    /// Stores a segment. It replaces one that a killed recorder stored but did not count.
+    /// Stores a segment. It replaces one that a killed recorder uploaded without updating the
+    /// recording's segment count.
     ///
     /// # Errors
     /// When the store fails.

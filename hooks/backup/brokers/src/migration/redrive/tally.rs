@@ -19,7 +19,8 @@ pub(super) enum BatchOutcome {
 }
 
 /// The source queue's counts before the first batch, and the number of messages expected to have
-/// moved since. The baseline is read only once, because its two counts lag by different amounts.
+/// moved since. The counts are read only once, because the queue length and the acknowledgement
+/// total lag by different amounts.
 pub(super) struct MovedMessageCounter {
     messages: u64,
     acknowledged: u64,

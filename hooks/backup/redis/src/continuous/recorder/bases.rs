@@ -18,9 +18,11 @@ use crate::{backup, threads};
 
 const POLL: Duration = Duration::from_millis(50);
 const CATCH_UP: Duration = Duration::from_secs(10);
-/// One shard at a time bounds the memory, and the number of servers that are forked at once.
+/// How many shards are snapshotted at once. One at a time bounds the memory, and the number of
+/// servers that are forked at once.
 const STREAMS: usize = 1;
-/// A new base is taken when the log exceeds this size and four times the data's size. That bounds the duration of a replay.
+/// A new base backup is taken when the log exceeds this size and four times the data's size. That
+/// bounds the duration of a replay.
 const LONG_LOG: u64 = 1 << 30;
 
 pub(super) struct BaseBackupTaker<'a> {
@@ -77,10 +79,12 @@ impl BaseBackupTaker<'_> {
         }
     }
 
-    /// Takes a base. Returns its ID, the earliest time that it can restore, and the total memory that the servers use.
+    /// Takes a base backup. Returns its ID, the earliest time that it can restore, and the total
+    /// memory that the servers use.
     fn take(&self, control: &Control) -> Result<(String, i64, u64)> {
         let servers = self.reporter.site.servers()?;
-        // Read before the snapshots start, so that every write after them is in this segment or a later one.
+        // Read the log's segment count before the snapshots start, so that every write after them
+        // is in this segment or a later one.
         let first_segment = self.writer.queue.state().head.segments;
         let shards = servers.shards(control)?;
         let ready = std::cell::Cell::new(0);

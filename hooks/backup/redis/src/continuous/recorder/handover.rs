@@ -13,7 +13,7 @@ use super::site::Reporter;
 use super::tap::PATIENCE;
 use crate::topology::Server;
 
-/// The reason that is stored in a chain that ends because of a demotion.
+/// The reason that is stored in a recording that ends because the site was demoted to a standby.
 pub(super) const BECAME_STANDBY: &str = "the release became a standby";
 const POLL: Duration = Duration::from_secs(1);
 
@@ -24,8 +24,9 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &Reporter) -> bool
     while !reporter.site.is_stopping()
         && let Ok(servers) = reporter.site.servers()
     {
-        // Read the record before polling the servers. In the other order, a promotion could start and finish in between, and the
-        // site would report itself as a standby without a promotion.
+        // Read the site's role record before polling the servers. In the other order, a promotion
+        // could start and finish in between, and the site would report itself as a standby without
+        // a promotion.
         let record = has_rested.then(|| reporter.site.site_record()).flatten();
         let found = servers.survey(Some(PATIENCE)).0;
         if !(found.iter().any(Server::is_fed) || (has_rested && found.is_empty())) {
@@ -88,7 +89,8 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
     Ok(())
 }
 
-/// Marks this installation's newest chain as ended by a demotion.
+/// Records in this installation's newest recording that it ended because the site was demoted to a
+/// standby.
 fn mark_chain_demoted(control: &Control, reporter: &Reporter) -> Result<()> {
     let destination = reporter.destination()?;
     let newest = Archive::beside(&destination.store)?
@@ -102,7 +104,8 @@ fn mark_chain_demoted(control: &Control, reporter: &Reporter) -> Result<()> {
     if !chain.head.site().is_standby {
         chain.head.site_mut().is_standby = true;
         BECAME_STANDBY.clone_into(&mut chain.head.ended);
-        // On write-once storage, the head can only be updated by appending a segment, so append an empty one.
+        // On write-once storage, the recording's state (its head) can only be updated by appending
+        // a segment, so append an empty one.
         let directory = &reporter.settings().directory;
         let empty = Buffer::new(directory).map_err(|error| {
             Problem::new(directory.display(), error, "check the recorder's disk")

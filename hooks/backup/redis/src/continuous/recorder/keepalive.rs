@@ -17,7 +17,9 @@ pub(super) fn is_keepalive(mut bytes: &[u8]) -> bool {
     bytes.is_empty() && parser.is_between_commands()
 }
 
-/// Other channels count as writes, because their traffic could outrun the backlog between two uploads.
+/// Whether a command is keepalive traffic. Application Pub/Sub messages count as writes, because
+/// their volume could overflow the replication backlog between two of the less frequent idle
+/// uploads.
 fn changes_nothing(command: &Command) -> bool {
     matches!(
         (command.name(), command.word(1)),

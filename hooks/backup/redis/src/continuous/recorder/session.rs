@@ -1,4 +1,5 @@
-//! Records one chain within one process. At each tick, it compares the taps' offsets with those of the servers.
+//! Records one uninterrupted log within one process, and periodically compares the recorded
+//! replication offsets with those of the servers.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -18,10 +19,12 @@ use crate::connection::unavailable;
 use crate::threads;
 use crate::topology::{Server, Shard};
 
-/// How long the taps may take to reach the offsets that the masters had at the start of a tick.
+/// How long the recorder's replication connections may take to reach the offsets that the masters
+/// had at the start of a check.
 const CATCH_UP: Duration = Duration::from_secs(1);
 
-/// Records one chain: runs the recorder of each shard, and checks the log against the servers.
+/// Writes one uninterrupted recording: runs the recorder of each shard, and checks the log against
+/// the servers.
 pub(super) struct ReplicationSession<'a> {
     pub reporter: &'a Reporter<'a>,
     pub writer: Writer<'a>,
@@ -35,7 +38,8 @@ fn cursor(shard: &Shard) -> Cursor {
     }
 }
 
-/// Whether a standby or another real replica is connected. Taps and backups announce no valid port.
+/// Whether a standby or another real replica is connected. The replication connections of the
+/// recorder and of backups announce no valid port.
 fn has_replicas(server: &Server) -> bool {
     let mut ports = server
         .info
@@ -45,7 +49,7 @@ fn has_replicas(server: &Server) -> bool {
 }
 
 impl<'a> ReplicationSession<'a> {
-    /// Starts a chain at the servers' current offsets.
+    /// Starts a new recording at the servers' current offsets.
     pub fn begin(reporter: &'a Reporter, installation: String) -> Result<Self> {
         let servers = reporter.site.servers()?;
         let mut shards = servers.survey(Some(PATIENCE)).1?;

@@ -31,7 +31,8 @@ pub trait Site: Sync {
         false
     }
 
-    /// The ID of the other site's chain whose writes this site had all applied when it was promoted; empty if there is none.
+    /// The ID of the other site's recording, if this site had applied all of its writes when it was
+    /// promoted. Otherwise empty.
     fn origin(&self) -> String {
         String::new()
     }

@@ -24,8 +24,8 @@ const POLL: Duration = Duration::from_millis(100);
 /// The delay that lets small writes accumulate into one frame.
 const BATCH: Duration = Duration::from_millis(4);
 const ACK_INTERVAL: Duration = Duration::from_millis(500);
-/// The source buffers unread bytes in memory, so the tap disconnects when its lag exceeds the largest of this size, a tenth of
-/// `maxmemory`, and the backlog size.
+/// The source buffers unread bytes in memory, so the recorder disconnects when its lag exceeds the
+/// largest of this size, a tenth of `maxmemory`, and the backlog size.
 const MAX_LAG: u64 = 16 << 20;
 
 /// Whether a server can continue the stream from the cursor: the replication ID matches, and the backlog reaches back far enough.
@@ -38,7 +38,8 @@ fn has_history(info: &Information, cursor: &Cursor) -> bool {
         && info.value("repl_backlog_first_byte_offset") <= next
 }
 
-/// Whether the server would count the tap as a replica for `min-replicas-to-write`, which would weaken that guarantee.
+/// Whether the server would count the recorder's connection as a replica for
+/// `min-replicas-to-write`, which would weaken that guarantee.
 fn would_count(info: &Information) -> bool {
     info.text("role") == Some("master") && info.text(GOOD_REPLICAS).is_some()
 }
@@ -74,9 +75,11 @@ pub(super) fn create_backlog(servers: &Servers, master: &Server) -> Result<()> {
 struct SourceSelection {
     /// The addresses to try, replicas first.
     candidates: Vec<String>,
-    /// The run ID of the current source. Clearing it makes the tap reconnect.
+    /// The run ID of the server that is being replicated from. Clearing it makes the recorder
+    /// reconnect.
     source: Option<String>,
-    /// Whether the release has no replicas, so that `WAIT` cannot mistake the tap for one.
+    /// Whether the release has no replicas, so that `WAIT` cannot mistake the recorder's connection
+    /// for one.
     is_alone: bool,
 }
 
@@ -124,7 +127,8 @@ impl<'a> ShardRecorder<'a> {
 
     /// Disconnects from a source that is no longer suitable.
     ///
-    /// Returns `false` if no server can continue from `before`, which is the cursor from before the shard was polled.
+    /// Returns `false` if no server can continue from `before`, which is the recorded stream
+    /// position from before the shard was polled.
     pub fn review(&self, shard: &Shard, before: &Cursor) -> bool {
         let (cursor, mut link) = (self.cursor(), locked(&self.link));
         let has_replica = shard

@@ -28,9 +28,11 @@ use crate::threads;
 
 const POLL: Duration = Duration::from_millis(250);
 const CONNECT_TIMEOUT: Duration = Duration::from_mins(1);
-/// The stream is rewritten, so its ID and offsets are not the recorded ones.
+/// The replication ID that the temporary server is given. It is a placeholder, because the replayed
+/// commands are rewritten and no longer match the recorded ID and offsets.
 const STREAM: &str = "0000000000000000000000000000000000000001";
-/// The server keeps no file, waits for a slow store, and logs no data.
+/// The temporary server's settings: it keeps no RDB file, tolerates a slow backup store, and logs
+/// no user data.
 const SETTINGS: &str = "repl-diskless-load on-empty-db\nrdb-del-sync-files yes\nrepl-timeout 86400\ncrash-log-enabled no";
 
 fn unusable(error: io::Error) -> Problem {

@@ -63,7 +63,9 @@ fn unchanged(command: &Command) -> Vec<CommandPart> {
 /// `time` is the command's arrival in Unix microseconds, and `version` is the version of the recorded server.
 pub(super) fn rewrite(command: &Command, time: i64, version: &str) -> Option<ReplacementCommands> {
     match command.name() {
-        // These change no key. The temporary server has no cluster support, and a restore skips the keys of trimmed slots.
+        // Drop the commands that the replay does not need. Cluster commands would fail, because the
+        // temporary server has no cluster support, and a restore skips the keys of trimmed slots
+        // anyway.
         b"PING" | b"REPLCONF" | b"PUBLISH" | b"SPUBLISH" | b"CLUSTER" | b"TRIMSLOTS" => {
             Some(Vec::new())
         }

@@ -1,4 +1,5 @@
-//! Chooses the chain to follow. A newer chain replaces the standby's data, so it must pass every check first.
+//! Chooses which of the primary's chains (uninterrupted recordings) the standby follows. Switching
+//! to a newer chain replaces the standby's data, so that chain must pass every check first.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use super::observation::{DatasetState, Observation};
 use crate::backup::PERMANENT_KEYS;
 use crate::usage::{MemoryUsage, detail};
 
-/// A chain that has grown within this many microseconds belongs to a running primary.
+/// A recording that has grown within this many microseconds belongs to a running primary.
 const LIVE: i64 = 60_000_000;
 
 #[derive(Default)]
@@ -19,13 +20,14 @@ pub(super) struct ChainChoice<'a> {
     pub chain: Option<&'a Arc<Chain>>,
     /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
-    /// Why a newer chain is not followed.
+    /// Why the standby does not switch to a newer recording of the primary.
     pub declined: Option<StandbyProblem>,
-    /// Whether a newer chain cannot be checked, because servers do not respond.
+    /// Whether a newer recording of the primary cannot be checked, because servers do not respond.
     pub is_undecided: bool,
 }
 
-/// The latest time that a standby may apply. The last writes before a demotion can arrive after `through`.
+/// The latest time that a standby may apply. The last writes before a demotion can arrive after the
+/// recording's last confirmed time (`through`).
 pub(super) fn end(chain: &Chain) -> i64 {
     if chain.head.site().is_complete() {
         chain.head.through.max(chain.head.last_frame)
@@ -38,7 +40,7 @@ pub(super) fn is_live(seen: &Observation, chain: &Chain) -> bool {
     chain.head.ended.is_empty() && seen.now - chain.head.until < LIVE
 }
 
-/// The newest base from which the data at `time` can be rebuilt.
+/// The newest base backup from which the data at `time` can be rebuilt.
 pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
     chain
         .bases
@@ -46,7 +48,8 @@ pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
         .rfind(|base| base.ready <= time.min(chain.head.through))
 }
 
-/// Chooses the newest acceptable chain that has started by `limit`, or else the chain that the servers already hold.
+/// Chooses the newest acceptable recording that has started by `limit`, or else the one whose data
+/// the servers already hold.
 pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> {
     let held = seen.held().map(|stream| stream.chain.as_str());
     let mut choice = ChainChoice::default();
@@ -54,7 +57,8 @@ pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> 
         let Some((start, _)) = chain.window().filter(|_| held <= Some(&chain.id)) else {
             continue;
         };
-        // A standby without a copy takes the oldest base even if its delay has not passed.
+        // A standby that has no data yet loads the oldest base backup, even if that is newer than
+        // the configured replication delay allows.
         let goal = end(chain).min(limit.max(start));
         if held != Some(&chain.id) {
             if held.is_some() && start > limit {
@@ -95,8 +99,8 @@ enum BaseVerdict {
 
 /// Decides whether `base` may replace the servers' data.
 ///
-/// Data is discarded without the user's consent only if the primary has not lost data, and the servers have no writes of their own
-/// or the chain continues from those writes.
+/// Data is discarded without the user's consent only if the primary has not lost data, and the
+/// servers have no writes of their own or the primary's recording continues from those writes.
 fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let held = seen.held();
     let best = |shard| {
@@ -131,8 +135,8 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let continues = !origin.is_empty()
         && (handover.is_some_and(|it| it.chain == *origin)
             || seen.streams().any(|it| it.chain == *origin));
-    // An inactive chain that does not continue this site's data predates this site's time as the primary, so it must not replace
-    // it.
+    // A stopped recording that does not continue this site's data dates from before this site was
+    // the primary. It must not replace the site's newer data.
     if (has_local_data || handover.is_some()) && !continues && !is_live(seen, chain) {
         return BaseVerdict::Irrelevant;
     }
@@ -173,7 +177,8 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     BaseVerdict::Failed(trouble)
 }
 
-/// Returns the reason why the servers cannot load a base, if any: its mode, its shard count or its version.
+/// Returns the reason why the servers cannot load a base backup, if any: its mode, its shard count
+/// or its version.
 fn base_incompatibility(
     seen: &Observation,
     base: &BaseBackup,
@@ -200,7 +205,8 @@ fn base_incompatibility(
             remedy,
         );
     }
-    // Spare shards let a running standby scale out before its primary, and in after it.
+    // The standby may have more shards than the backup. That lets it scale out before its primary
+    // does, and scale in after the primary has.
     let shards = contents.objects.len();
     if shards > own || (is_first_sync && shards < own) {
         let why = format!("the primary has {shards} shards, and this standby {own}");
@@ -227,7 +233,7 @@ fn size_of(object: &Object) -> Size {
     )
 }
 
-/// Returns evidence that a base lacks data that the standby has.
+/// Returns evidence that a base backup of the primary lacks data that the standby has.
 ///
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
 fn loss(seen: &Observation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {

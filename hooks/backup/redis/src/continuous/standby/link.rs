@@ -1,4 +1,5 @@
-//! Sends one server its base and its shard's stream, as far as the plan allows.
+//! Sends one standby server a base backup and its shard's recorded replication stream, as far as
+//! the coordinator's current instructions allow.
 
 use std::net::{Shutdown, TcpStream};
 use std::sync::{Arc, Mutex};
@@ -21,7 +22,8 @@ use crate::continuous::parser::Parser;
 use crate::threads::locked;
 
 const POLL: Duration = Duration::from_millis(100);
-/// In ticks: how long a link sends before it reports its progress, and how long it waits after a base has failed.
+/// For how many coordinator ticks a connection sends before it reports its progress. `BASE_RETRY`
+/// is how many it waits after sending a base backup has failed.
 const BATCH: u32 = 5;
 const BASE_RETRY: u32 = 10;
 /// Each transfer holds buffers for the download and the decoders, so only this many run at once.
@@ -58,7 +60,7 @@ struct LinkSession<'a> {
     member: &'a Member,
 }
 
-/// A link's position in the log.
+/// The position in the recorded log up to which one standby server has been sent data.
 #[derive(Default)]
 struct LogCursor {
     /// The next segment; `None` until the server's offset has been found.
@@ -132,7 +134,8 @@ impl<'a> LinkSession<'a> {
         })
     }
 
-    /// Accesses the link's state, unless a newer connection of the server has replaced this one.
+    /// Accesses the state of this server's replication connection, unless a newer connection of the
+    /// server has replaced this one.
     fn update<T>(&self, change: impl FnOnce(&mut LinkProgress) -> T) -> Option<T> {
         let link = &mut locked(&self.shared.links)[self.index];
         let is_current = link
@@ -142,7 +145,7 @@ impl<'a> LinkSession<'a> {
         (is_current && !self.shared.site.is_stopping()).then(|| change(link))
     }
 
-    /// The current plan, if it covers this server's shard.
+    /// The coordinator's current instructions, if they include this server's shard.
     fn plan(&self) -> Result<Option<Arc<LinkInstructions>>> {
         self.update(|_| ())
             .ok_or_else(|| closed("it was replaced"))?;
@@ -157,7 +160,8 @@ impl<'a> LinkSession<'a> {
         Stream::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
     }
 
-    /// Whether the server has yet to load this base. The plan can be a tick old, and still list a load that has finished.
+    /// Whether the server has yet to load this base backup. The coordinator's instructions can be a
+    /// tick old, and still list a load that has finished.
     fn is_new(&self, base: &BaseBackup) -> bool {
         self.update(|link| link.loaded.as_ref() != Some(&base.manifest.id)) == Some(true)
     }
@@ -209,8 +213,8 @@ impl<'a> LinkSession<'a> {
         }
     }
 
-    /// Sends a base. The server drops its data only after the base and the log that makes it consistent are verified, and the plan
-    /// commits the load.
+    /// Sends a base backup. The server drops its data only after the backup and the log that makes
+    /// it consistent are verified, and the coordinator has allowed it.
     fn load(&mut self, chain: &Chain, id: &str, base: &BaseBackup) -> Result<()> {
         let (identities, name) = (self.shared.identities(), &base.manifest.id);
         for number in base.first_segment()..chain.head.segments {
@@ -273,7 +277,8 @@ impl<'a> LinkSession<'a> {
             self.member.pod, cursor.settled
         ));
         loop {
-            // Keep the link open without a plan, so that a forced promotion finds the server at its current offset.
+            // Keep the replication connection open even if there is nothing to send, so that a
+            // forced promotion finds the server at its current offset.
             let Some(plan) = self.plan()? else {
                 self.feeder.idle()?;
                 continue;
@@ -303,7 +308,8 @@ impl<'a> LinkSession<'a> {
         }
     }
 
-    /// Sends frames for a few ticks at most, and returns whether it has reached the goal.
+    /// Sends recorded commands for a few ticks at most, and returns whether the server has been
+    /// sent everything up to the target time.
     fn send(&mut self, plan: &LinkInstructions, cursor: &mut LogCursor) -> Result<bool> {
         let (chain, shard, log) = (&plan.chain, self.member.shard, &self.shared.log);
         let (identities, began, mut bytes) = (self.shared.identities(), Instant::now(), Vec::new());

@@ -9,11 +9,13 @@ use super::choice::base_at;
 use super::observation::{Observation, ObservedServer};
 use super::shared::{LinkInstructions, offset_in};
 
-/// How many ticks a segment must stay unreadable before the server skips it by loading a later base.
+/// How many ticks a log segment must stay unreadable before the server skips it by loading a later
+/// base backup.
 const STUCK: u32 = 10;
 
-/// Whether a server must replace its data with `base`: it lacks the chain, is stuck at an unreadable part of the log before the
-/// base, or has diverged from the primary by rejecting a command.
+/// Whether a server must replace its data with `base`: its data is not from the followed recording,
+/// or it is stuck at an unreadable part of the log before the base, or has diverged from the
+/// primary by rejecting a command.
 fn needs(
     seen: &Observation,
     plan: &LinkInstructions,
@@ -32,7 +34,8 @@ fn needs(
         || server.link.diverged.is_some_and(|time| time < base.ready)
 }
 
-/// Decides which servers receive a base at this tick, and which of them may drop their old data.
+/// Decides which servers receive a base backup at this tick, and which of them may drop their old
+/// data.
 pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
     let chain = plan.chain.clone();
     let Some(base) = base_at(&chain, plan.goal).filter(|_| seen.recording.problem.is_none()) else {
@@ -48,8 +51,8 @@ pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
         let mut lacking: Vec<_> = responding()
             .filter(|(_, server, _)| needs(seen, plan, base, server))
             .collect();
-        // Prefer a server that has already staged a base, then one without keys, then the least
-        // advanced, because it has the least data to lose.
+        // Prefer a server that has already received a base backup, then one without keys, then the
+        // least advanced, because it has the least data to lose.
         lacking.sort_by_key(|(_, server, data)| {
             (
                 server.link.staged.is_none(),

@@ -1,4 +1,5 @@
-//! Downloads each segment once for all links, and finds a replication offset in the log.
+//! Downloads each log segment once for all standby servers, and finds a replication offset in the
+//! log.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;

@@ -16,13 +16,15 @@ use crate::topology::PROBES;
 use crate::usage::MemoryUsage;
 
 const PATIENCE: Duration = Duration::from_millis(1_500);
-/// How many ticks a server may be without a link before `REPLICAOF` forces it to reconnect.
+/// How many ticks a server may be without a replication connection before `REPLICAOF` forces it to
+/// reconnect.
 const RECONNECT: u32 = 5;
 
 /// The data of a standby server that is not loading.
 pub(super) struct DatasetState {
     pub info: Information,
-    /// The recorded stream that the data came from; `None` for data that no feeder has sent.
+    /// The recorded stream that the data came from; `None` for data that did not come from a
+    /// recording.
     pub stream: Option<Stream>,
     pub offset: u64,
     pub size: Size,
@@ -87,8 +89,9 @@ fn query(shared: &SharedState, client: &Client, index: usize) -> Result<Option<D
             .is_some()
     };
     if is_lost {
-        // The replication timeout is long, to allow for large bases, so a server does not notice that the previous feeder's node is
-        // gone. Switching its master away and back forces a new connection.
+        // The replication timeout is long, to allow for large bases, so a server does not notice
+        // that the node of its previous master (the feeder pod) is gone. Switching its master away
+        // and back forces a new connection.
         let (host, port) = (&settings.feeder.0, &settings.feeder.1.to_string());
         for words in [
             &["MULTI"][..],
@@ -118,7 +121,8 @@ pub(super) struct Observation<'a> {
     pub recording: &'a RecordingState,
     pub servers: &'a [ObservedServer<'a>],
     pub record: &'a Record,
-    /// The chain of the previous plan, which has passed the checks.
+    /// The ID of the recording that the standby followed at the previous tick, which has passed the
+    /// checks against data loss.
     pub approved: Option<&'a str>,
     /// The standby's status from the previous tick.
     pub status: &'a Status,
@@ -143,14 +147,15 @@ impl<'a> Observation<'a> {
             .filter_map(|server| server.data.as_ref()?.stream.as_ref())
     }
 
-    /// The newest chain of this recording that a server holds.
+    /// The newest of the primary's recorded streams whose data a standby server holds.
     pub fn held(&self) -> Option<&'a Stream> {
         self.streams()
             .filter(|it| it.is_of(&self.settings().source))
             .max_by_key(|it| &it.chain)
     }
 
-    /// The latest time that the delay allows.
+    /// The latest time in the recording that the standby may apply, given its configured
+    /// replication delay.
     pub fn delayed(&self) -> i64 {
         match i64::try_from(self.settings().delay.as_micros()) {
             // The sites' clocks differ, so without a delay the local time must not limit replication.

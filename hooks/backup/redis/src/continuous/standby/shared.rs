@@ -27,7 +27,7 @@ pub(super) struct RecordingState {
     pub listed: Option<Instant>,
     /// Why the last attempt to read the recording failed.
     pub problem: Option<Problem>,
-    /// The error of an unreadable chain or base, if there is one.
+    /// The error of an unreadable recording or base backup, if there is one.
     pub damage: Option<Problem>,
 }
 
@@ -39,10 +39,11 @@ pub(super) fn offset_in(base: &BaseBackup, shard: usize) -> u64 {
         .unwrap_or(0)
 }
 
-/// The coordinator's instructions to the links for one tick.
+/// The coordinator's instructions for one tick to the threads that send data to the standby
+/// servers.
 pub(super) struct LinkInstructions {
     pub chain: Arc<Chain>,
-    /// The links send the frames up to this time.
+    /// The standby servers are sent the recorded writes up to this time.
     pub goal: i64,
     /// The servers whose data must be replaced, by member index, each with the base to load.
     pub loads: BTreeMap<usize, BaseBackup>,
@@ -73,18 +74,18 @@ pub(super) struct AppliedPosition {
     pub offset: u64,
 }
 
-/// The state of one server's link.
+/// The state of one standby server's replication connection.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkProgress {
     /// The server's replication connection; `None` while the server is not connected.
     pub socket: Option<Arc<TcpStream>>,
     /// Since when the server has been disconnected.
     pub unlinked: Option<Instant>,
-    /// The ID of the base that the server has stored, but not loaded yet.
+    /// The ID of the base backup that the server has stored, but not loaded yet.
     pub staged: Option<String>,
-    /// Whether the server may load the staged base.
+    /// Whether the server may load the base backup in `staged`, which replaces its data.
     pub is_committed: bool,
-    /// The ID of the base that the server loaded last.
+    /// The ID of the base backup that the server loaded last.
     pub loaded: Option<String>,
     pub applied: Option<AppliedPosition>,
     /// Why the recording cannot be sent, and since when.
@@ -121,7 +122,9 @@ impl<'a> SharedState<'a> {
         locked(&self.plan).clone()
     }
 
-    /// Publishes a plan. All its commits take effect under one lock, so that a later plan cannot hold back only some of the shards.
+    /// Publishes the coordinator's instructions. All permissions to load a base backup take effect
+    /// under one lock, so that later instructions cannot stop some shards after others have dropped
+    /// their data.
     pub fn publish(&self, plan: Option<LinkInstructions>) {
         let mut links = locked(&self.links);
         for (&server, base) in plan.iter().flat_map(|plan| {

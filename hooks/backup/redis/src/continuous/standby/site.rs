@@ -1,4 +1,5 @@
-//! The interface between the feeder and the process that hosts it.
+//! The interface between the feeder, which sends the primary's recording to the standby's servers,
+//! and the process that hosts it.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -41,7 +42,8 @@ impl Member {
 pub struct Settings {
     /// All servers of the standby.
     pub members: Vec<Member>,
-    /// The host and port at which the servers reach the feeder.
+    /// The host and port at which the servers reach the feeder, the process that acts as their
+    /// master.
     pub feeder: (String, u16),
     /// The directory in which verified segments are cached.
     pub directory: PathBuf,
@@ -91,7 +93,8 @@ impl Settings {
 pub trait Link: Read + Write {}
 impl<T: Read + Write> Link for T {}
 
-/// The feeder's environment. Its methods are called repeatedly, so that rotated credentials take effect.
+/// The environment of the feeder, which acts as the master of the standby's servers. Its methods
+/// are called repeatedly, so that rotated credentials take effect.
 pub trait Site: Sync {
     /// The standby's servers, the feeder's address and the replication timing.
     fn settings(&self) -> &Settings;

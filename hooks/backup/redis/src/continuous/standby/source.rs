@@ -10,7 +10,8 @@ use midships_backup::continuous::Archive;
 use super::shared::{RecordingState, SharedState};
 use crate::threads::locked;
 
-/// The ticks between two listings of all chains and bases, while the newest chain grows and while it does not.
+/// The ticks between two listings of all recordings and base backups. The first constant applies
+/// while the newest recording grows, and the second while it does not.
 const LISTING_WHILE_LIVE: u32 = 60;
 const LISTING_OTHERWISE: u32 = 3;
 
@@ -51,8 +52,8 @@ pub(super) fn watch(shared: &SharedState) {
 fn list(shared: &SharedState, recording: &mut RecordingState) -> Result<()> {
     let (began, (store, identities)) = (Instant::now(), shared.site.source()?);
     let archive = Archive::beside(&store)?;
-    // Read the presence before the chains. If the other site is promoted and demoted in between, the listing then shows its new
-    // chain.
+    // Read the other site's standby heartbeat (its presence) before listing its recordings. If that
+    // site is promoted and demoted in between, the listing then shows its new recording.
     recording.presence = archive.presence()?;
     let mut timeline = archive.timeline()?;
     recording.damage = timeline.problems.pop();

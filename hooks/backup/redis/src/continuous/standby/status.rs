@@ -11,9 +11,10 @@ use super::shared::{LinkInstructions, offset_in};
 
 /// A recording whose last data is older than this many microseconds has stopped. The margin allows for clock skew between sites.
 const STOPPED: i64 = 30_000_000;
-/// A server counts as up to date if it lags the plan's goal by less than this many microseconds.
+/// A server counts as up to date if it lags the time that it is meant to have applied by less than
+/// this many microseconds.
 const UP_TO_DATE: i64 = 15_000_000;
-/// A chain is expected to get its first base within this many microseconds.
+/// A new recording is expected to get its first base backup within this many microseconds.
 const FIRST_BASE: i64 = 3_600_000_000;
 const SOURCE: &str = "replication.source";
 const KEEPS: &str = "The standby keeps its data";
@@ -77,7 +78,8 @@ pub(super) fn of(
     status
 }
 
-/// The time that every shard has reached. While a shard has no link, the last known time is returned.
+/// The time in the recording that every shard has applied. While a shard has no connected server,
+/// the last known time is returned.
 pub(super) fn applied(seen: &Observation, chain: &str) -> Option<i64> {
     let shards = seen
         .streams()
@@ -106,20 +108,23 @@ fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<StandbyProblem> {
         .or_else(|| ended(seen, chain))
 }
 
-/// Whether the source holds the other site's recording or presence. An empty source does not count, because it may be mistyped.
+/// Whether the configured source directory holds the other site's recording or standby heartbeat.
+/// An empty directory does not count, because its path may be mistyped.
 fn sees_other_site(seen: &Observation) -> bool {
     (seen.recording.presence.is_some() || !seen.recording.chains.is_empty())
         && !is_own(seen)
         && !is_unrelated(seen)
 }
 
-/// Whether the source is a standby that could not continue from this site's last write.
+/// Whether the other site is a standby of a different recording, so that it could not continue from
+/// this site's last write.
 fn is_unrelated(seen: &Observation) -> bool {
     let presence = seen.recording.presence.as_ref();
     presence.is_some_and(|other| other.follows_another(seen.record))
 }
 
-/// Whether the source is where this site has recorded its own demotion.
+/// Whether the configured source directory is this site's own: the one in which it recorded its
+/// demotion.
 fn is_own(seen: &Observation) -> bool {
     let own = seen.record.handover.as_ref().map(|it| &it.chain);
     seen.recording.chains.iter().any(|it| Some(&it.id) == own)
@@ -149,7 +154,7 @@ pub(super) fn unreadable(seen: &Observation) -> StandbyProblem {
     }
 }
 
-/// Why there is no chain to follow.
+/// Why the standby has no recording of the primary to follow.
 pub(super) fn without_chain(seen: &Observation) -> StandbyProblem {
     let misconfigured =
         |why: String, remedy: &str| StandbyProblem::new(Cause::Misconfigured, SOURCE, why, remedy);
@@ -196,7 +201,7 @@ pub(super) fn without_chain(seen: &Observation) -> StandbyProblem {
     }
 }
 
-/// Why a link cannot send the recording.
+/// Why the recording cannot be sent to a standby server.
 pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
     let (server, problem) = seen
         .servers
@@ -263,7 +268,8 @@ fn ended(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
             "lower it, or raise backup.continuous.keepHours at the primary",
         ));
     }
-    // A delayed standby may follow an older chain, but its protection depends on the newest.
+    // A standby with a replication delay may still follow an older recording. Check the newest one,
+    // because only that shows whether the primary's writes are still being recorded.
     let newest = seen.recording.chains.last()?;
     let last = seen
         .recording

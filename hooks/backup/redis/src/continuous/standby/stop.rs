@@ -12,7 +12,8 @@ use super::choice::{ChainChoice, choose, end};
 use super::observation::Observation;
 use super::status;
 
-/// How many ticks a stop request waits for the store, or for a link.
+/// How many ticks a request to stop replication for a promotion waits for the store, or for a
+/// server to connect.
 const PATIENCE: u32 = 5;
 const FORCE: &str =
     "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
@@ -20,7 +21,8 @@ const FORCE: &str =
 enum StopDecision<'a> {
     /// The stop request cannot be decided yet.
     Waiting,
-    /// The request is accepted, and the shards must first apply this chain up to its goal time.
+    /// The request is accepted, and the shards must first apply this recording up to the chosen
+    /// stop time.
     Approaching(ChainChoice<'a>),
     /// The servers are promoted with the data that they have now.
     AsTheyAre,
@@ -30,7 +32,8 @@ fn refusal(field: &str, why: String, remedy: &str) -> StandbyProblem {
     StandbyProblem::new(Cause::Declined, field, why, remedy)
 }
 
-/// Returns the chain that the links follow at this tick, and the response to the stop request, which was first seen at `since`.
+/// Returns the recording that the servers follow at this tick, and the response to the stop
+/// request, which was first seen at `since`.
 pub(super) fn decide<'a>(
     seen: &Observation<'a>,
     since: Option<Instant>,
@@ -73,7 +76,8 @@ pub(super) fn decide<'a>(
     (choice, Some(stopped))
 }
 
-/// Evaluates a stop request. `pinned` is the goal from an earlier tick, which must stay fixed even if the primary keeps writing.
+/// Evaluates a request to stop replication for a promotion. `pinned` is the stop time from an
+/// earlier tick, which must stay fixed even if the primary keeps writing.
 fn respond<'a>(
     seen: &Observation<'a>,
     stop: &Stop,
@@ -157,7 +161,8 @@ fn respond<'a>(
     }
 }
 
-/// Refuses the promotion unless the other site is a standby, and the chosen chain has all of its writes.
+/// Refuses the promotion unless the other site is a standby, and the chosen recording has all of
+/// its writes.
 fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), StandbyProblem> {
     let recording = seen.recording;
     let newest = recording.chains.last();
@@ -165,7 +170,8 @@ fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), Standby
         newest.is_some_and(|it| it.id == chain.id) && chain.head.site().is_complete()
     };
     let following = match choice.chain {
-        // For an undecided or declined chain, the caller waits or refuses, and reports the reason.
+        // If a newer recording could not be checked or was rejected, the caller waits or refuses
+        // the promotion, and reports the reason.
         _ if choice.is_undecided || choice.declined.is_some() => Following::Everything,
         Some(chain) if is_whole(chain) => Following::Everything,
         Some(_) => Following::Part,
@@ -229,7 +235,8 @@ fn check_time(
     Err(refusal("replication.promoteAt", why, &remedy))
 }
 
-/// Completes the response once each shard has a server at the goal.
+/// Completes the response to a promotion's stop request, once each shard has a server that has
+/// applied the recording up to the stop time.
 fn complete_at_goal(seen: &Observation, choice: &ChainChoice, stopped: &mut StopResponse) {
     let Some(chain) = choice.chain else {
         return;

@@ -12,7 +12,8 @@ pub fn microseconds(duration: Duration) -> i64 {
     duration.as_micros().try_into().unwrap_or(i64::MAX)
 }
 
-/// The backoff state, which is kept across chains. Times are Unix microseconds.
+/// The backoff state, which is kept when one recording ends and the next starts. Times are Unix
+/// microseconds.
 #[derive(Debug)]
 pub struct FullCopyBackoff {
     tick: Duration,

@@ -1,4 +1,4 @@
-//! The part of a chain that is not in the store yet.
+//! The recorded data that is buffered locally and has not been uploaded to the store yet.
 
 use std::collections::VecDeque;
 use std::io;
@@ -18,17 +18,18 @@ const MAX_LATE_PERIODS: usize = 200;
 /// The state that the threads of a recorder share.
 #[derive(Debug)]
 pub struct State {
-    /// The head that the open segment will have, except that it does not count that segment yet.
+    /// The recording's state, as it will be stored with the open segment. Its segment count does
+    /// not include that segment yet.
     pub head: Head,
     /// Whether writes may have arrived late since `head.through`.
     pub is_late: bool,
-    /// The earliest time that can be restored from a base, once there is one.
+    /// The earliest time that can be restored from a base backup, once there is one.
     pub ready: Option<i64>,
     /// Whether the last upload succeeded.
     pub is_store_up: bool,
-    /// The bytes appended since the caller last reset this counter for a new base.
+    /// The bytes appended since the caller last reset this counter for a new base backup.
     pub bytes_since_base: u64,
-    /// The sealed segments that await upload, each with the head that counts it.
+    /// The completed segments that await upload, each with the recording's state to store with it.
     pub(super) sealed: VecDeque<(Buffer, Head)>,
     /// The size of the open segment and of those that are not stored yet.
     pub(super) buffered: u64,
@@ -48,8 +49,8 @@ impl State {
         self.open.is_none()
     }
 
-    /// Whether the store has a window for the base that became usable at `ready`. That requires a
-    /// stored segment from after that time.
+    /// Whether the uploaded log makes the base backup that became usable at `ready` restorable.
+    /// That requires a stored segment from after that time.
     #[must_use]
     pub fn has_window(&self, ready: i64) -> bool {
         ready < self.schedule.through() && self.sealed.is_empty()
@@ -82,8 +83,9 @@ impl State {
         Some(time)
     }
 
-    /// Closes the current period of late writes, if there is one. Above the limit on periods, the
-    /// oldest two are merged, which can only mark more times as inexact.
+    /// Ends the current period in which the recorder lagged and timestamped writes late, if there
+    /// is one. Above the limit on periods, the oldest two are merged, which can only mark more
+    /// times as inexact.
     pub fn catch_up(&mut self) {
         if !std::mem::take(&mut self.is_late) || self.head.through <= 0 {
             return;
@@ -98,7 +100,7 @@ impl State {
         }
     }
 
-    /// Ends the chain, unless it has ended already.
+    /// Ends the recording, unless it has ended already.
     pub fn end(&mut self, cause: &str) {
         if self.head.ended.is_empty() {
             cause.clone_into(&mut self.head.ended);

@@ -31,9 +31,9 @@ pub struct Settings {
     /// The interval for checking the log against the servers, which is also the minimum interval
     /// between segments.
     pub tick: Duration,
-    /// The longest time between bases.
+    /// The longest time between base backups.
     pub base_interval: Duration,
-    /// How far back the windows are kept.
+    /// How far back the recovery windows are kept.
     pub retention: Duration,
     /// Writes a log line.
     pub log: fn(&str),
@@ -82,7 +82,7 @@ impl Settings {
 pub struct Status {
     /// The latest time that can be restored, in Unix microseconds.
     pub recoverable: Option<i64>,
-    /// The newest gap.
+    /// The newest period that cannot be restored.
     pub gap: Option<Gap>,
     /// The current problems, by the activity that is failing.
     pub problems: BTreeMap<&'static str, String>,
@@ -107,8 +107,8 @@ impl Status {
         &mut self.handover
     }
 
-    /// The write fence of a demotion and the chain's ID, once that chain has every write from
-    /// before the fence.
+    /// The `min-replicas-to-write` value with which a demotion blocked writes, and the recording's
+    /// ID. Set once the recording has every write that was accepted before.
     #[must_use]
     pub fn drained(&self) -> Option<(u64, &str)> {
         self.handover
@@ -117,8 +117,8 @@ impl Status {
             .map(|(fence, chain)| (*fence, chain.as_str()))
     }
 
-    /// The ID of the final chain, once it has every write and shows the other site that this one is
-    /// now a standby.
+    /// The ID of the last recording before a demotion, once it has every write and shows the other
+    /// site that this one is now a standby.
     #[must_use]
     pub fn sealed(&self) -> Option<&str> {
         self.handover.sealed.as_deref()
@@ -215,8 +215,8 @@ impl<'a> Reporter<'a> {
         });
     }
 
-    /// Updates the status with the newest window and gap in the store. Ignores a gap that a restore
-    /// into an unused release caused.
+    /// Updates the status with the newest recovery window and gap in the store. Ignores a gap that
+    /// a restore into an unused release caused.
     pub fn timeline(&self, timeline: &Timeline) {
         let is_expected = |gap: &Gap| {
             let mut windows = timeline.windows();

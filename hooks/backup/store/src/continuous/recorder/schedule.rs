@@ -18,7 +18,7 @@ const CLUSTER_IDLE_TICKS: u32 = 5;
 pub(super) struct UploadSchedule {
     tick: Duration,
     interval_ticks: u32,
-    /// The time of the last event that a stored head must confirm.
+    /// The time of the last write or other event that an upload must still confirm as recorded.
     last_write: i64,
     last: Option<SealedSegment>,
 }
@@ -46,7 +46,7 @@ impl UploadSchedule {
         self.last_write = self.last_write.max(time);
     }
 
-    /// The end of the window in the most recently sealed head.
+    /// The end of the recovery window, as of the last segment that was queued for upload.
     pub fn through(&self) -> i64 {
         self.last.as_ref().map_or(0, |last| last.through)
     }
@@ -70,8 +70,9 @@ impl UploadSchedule {
         }
     }
 
-    /// Whether to seal a segment now. A role change and the first window are uploaded without
-    /// delay. `ready` is the earliest time that can be restored from a base.
+    /// Whether to queue the open segment for upload now. A role change and the start of the first
+    /// recovery window are uploaded without delay. `ready` is the earliest time that can be
+    /// restored from a base backup.
     pub fn is_due(&self, now: Instant, head: &Head, ready: Option<i64>) -> bool {
         self.last.as_ref().is_none_or(|last| {
             let interval = self.interval(head);

@@ -57,7 +57,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Stores one segment. Returns `false` if another process has taken over the chain, which
+    /// Stores one segment. Returns `false` if another process has taken over the recording, which
     /// happens when a node is cut off from Kubernetes.
     fn store(
         &self,

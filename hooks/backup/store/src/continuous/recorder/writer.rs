@@ -1,4 +1,5 @@
-//! Starts or resumes a chain, and drives its segments, bases and retention.
+//! Starts or resumes a chain (an uninterrupted recording), and manages its log segments, base
+//! backups and retention.
 
 use std::time::{Duration, Instant};
 
@@ -29,7 +30,8 @@ pub struct Writer<'a> {
     pub reporter: &'a Reporter<'a>,
     /// The segments that are not in the store yet.
     pub queue: Queue,
-    /// The time of the newest base that an earlier process stored in this chain.
+    /// The time of the newest base backup that an earlier recorder process stored in this
+    /// recording.
     pub newest_base: Option<i64>,
     pub(super) chain: String,
     /// The writer ID of the process whose chain this one continues.
@@ -37,7 +39,7 @@ pub struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    /// Starts a chain.
+    /// Starts a new chain (an uninterrupted recording).
     ///
     /// # Errors
     /// When the local disk fails.
@@ -80,14 +82,15 @@ impl<'a> Writer<'a> {
                 "recording {} has ended: {}",
                 chain.id, chain.head.ended
             ));
-            // Ignore a failure: this write only records the cause of the gap, and a head that
-            // cannot be replaced is the usual reason for changing the setting.
+            // Ignore a failure, because this write only records why the recording ended. It is also
+            // likely to fail: users usually enable `writeOnce` because the bucket refuses
+            // overwrites.
             let _ = chain.write_head(&chain.head);
             return Ok(None);
         }
-        // A base may have been stored while the segments that it needs were still in the lost
-        // buffer. Their bytes will arrive again with later times, so the base's time no longer
-        // matches the log, and it must be deleted.
+        // A base backup may have been stored while the log segments that it needs were still in the
+        // previous process's buffer, which is lost. Their bytes will arrive again with later times,
+        // so the base's time no longer matches the log, and it must be deleted.
         let bases = chain.bases.iter().map(|base| base.ready);
         let (usable, lost): (Vec<_>, Vec<_>) =
             bases.partition(|ready| *ready <= chain.head.through);
@@ -97,8 +100,9 @@ impl<'a> Writer<'a> {
             if !chain.head.is_write_once() {
                 return Err(problem);
             }
-            // An object lock may protect the base for days. Start a new chain instead: the base is
-            // never used as long as its own chain does not grow.
+            // An object lock may keep the outdated base backup from being deleted for days. Start a
+            // new recording instead: that backup is never used as long as its own recording does
+            // not grow.
             reporter.log(&format!(
                 "WARNING: recording {} cannot continue, because a base that it has not reached cannot be deleted: {}",
                 chain.id, problem.why
@@ -138,7 +142,8 @@ impl<'a> Writer<'a> {
             let (began, is_last) = (Instant::now(), reporter.is_stopping());
             let confirmed = confirm();
             if confirmed != Ok(true) {
-                // Without a confirmation, do not assume that the servers are idle.
+                // If the log could not be confirmed to have every write, do not assume that the
+                // servers are idle.
                 let mut state = queue.state();
                 state.is_late = true;
                 state.schedule.note_write(now());
@@ -164,7 +169,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Updates the status with the windows that the store holds after the last upload.
+    /// Updates the status with the recovery windows that the store holds after the last upload.
     pub fn finish(&self) {
         if let Ok(timeline) = self.archive().and_then(|archive| archive.timeline()) {
             self.reporter.timeline(&timeline);
@@ -175,7 +180,8 @@ impl<'a> Writer<'a> {
         Archive::beside(&self.reporter.destination()?.store)
     }
 
-    /// Stores a base. `produce` must [mark](crate::continuous::Base::mark) it.
+    /// Stores a base backup. `produce` must record the backup's place in the log with
+    /// [`BaseBackup::mark`](crate::continuous::BaseBackup::mark).
     ///
     /// # Errors
     /// When `produce` or the store fails.
@@ -193,13 +199,14 @@ impl<'a> Writer<'a> {
             ..destination
         }
         .create(control, produce)?;
-        // A base is usable only once a later head is stored, so schedule an upload.
+        // A base backup is usable only once the log has been uploaded past its time, so schedule an
+        // upload.
         self.queue.state().schedule.note_write(now());
         Ok(manifest)
     }
 
-    /// Applies retention once, as soon as the store has a window for the base that became usable at
-    /// `ready`.
+    /// Applies retention once, as soon as the base backup that became usable at `ready` can be
+    /// restored from the uploaded log.
     pub fn trim(&self, ready: Option<i64>, trimming: &mut RetentionSchedule) {
         let has_window = ready.is_some_and(|ready| self.queue.state().has_window(ready));
         if !has_window || trimming.is_done || trimming.not_before > Some(Instant::now()) {
