@@ -23,7 +23,7 @@ enum PathSegment {
     Index(usize),
 }
 
-/// One `KEY=VALUE`.
+/// One `KEY=VALUE` pair from a `--set`, `--set-string` or `--set-json` flag.
 #[derive(Debug)]
 pub struct Setting {
     path: Vec<PathSegment>,

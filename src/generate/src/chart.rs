@@ -91,13 +91,13 @@ pub(crate) struct ChartInputs<'a> {
     pub keywords: Vec<String>,
     /// The icon as a URL, or `None` to use the base chart's icon.
     pub icon: Option<String>,
-    /// All fields of the base chart.
+    /// All fields of the built-in chart. An offering may expose only some of them.
     pub base: &'a Description,
     /// The fields that can be set.
     pub described: &'a Description,
     /// The fields that forms show.
     pub forms: &'a Description,
-    /// The base chart's values that result from the defaults.
+    /// The complete values of the underlying built-in chart when the user sets nothing.
     pub values: Value,
     /// The values that an offering sets itself; `None` for a built-in chart.
     pub completion: Option<&'a OfferingOverrides>,
@@ -292,7 +292,8 @@ fn short_form(plan: &ChartInputs<'_>) -> Result<Option<(&'static str, Descriptio
     described.transpose().context(DescribeSnafu)
 }
 
-/// The fields whose defaults publishing replaces.
+/// The fields whose defaults are replaced when the chart is published: the midships images and the
+/// runbook URL.
 fn published_fields(plan: &ChartInputs<'_>) -> Vec<String> {
     let groups = plan.entry.own_image_groups(plan.base).into_iter();
     groups
@@ -420,7 +421,8 @@ fn rendered_sources(
     Ok((files.collect(), namespace))
 }
 
-/// Makes a template normalize the values first, because Helm promises no rendering order. NOTES also print the resulting warnings.
+/// Makes a template normalize the values first, because Helm does not guarantee the order in which
+/// templates render. `NOTES.txt` also prints the warnings from normalization.
 fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
     let end = match source.strip_prefix("templates/") {
         Some("NOTES.txt") => {
@@ -432,7 +434,8 @@ fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
     format!("{{{{- include \"{chart}.prepare\" . -}}}}\n{text}{end}")
 }
 
-/// The templates that `applied.yaml` renders again to list their objects. The user's own manifests need not be in the release's namespace.
+/// The templates that `applied.yaml` renders a second time to list the release's objects. The
+/// user's extra manifests are excluded, because they may be in another namespace.
 fn object_templates(entry: &ChartEntry) -> Vec<&'static str> {
     let without_own_objects = ["applied.yaml", "extra-manifests.yaml", "refuse.yaml"];
     let files = entry
@@ -519,7 +522,8 @@ fn portal_images(plan: &ChartInputs<'_>) -> Vec<Value> {
     settable.map(image).collect()
 }
 
-/// For each storage group, the fields and values under which it uses a `hostPath`.
+/// For each `storage.hostPath` field, the condition under which it applies, as pairs of a field
+/// path and its matching values.
 fn host_path_conditions(description: &Description) -> Vec<Value> {
     let fields = description.fields().into_iter();
     fields
@@ -533,7 +537,8 @@ fn host_path_conditions(description: &Description) -> Vec<Value> {
         .collect()
 }
 
-/// Returns the defaults that publishing replaces, as JSON inside a quoted YAML string.
+/// Returns the defaults that are set when a chart is published (images and runbook URL), as JSON
+/// inside a quoted YAML string.
 fn published_defaults(plan: &ChartInputs<'_>) -> String {
     let defaults = plan.described.defaults();
     let images = [HOOK_IMAGE, CONSOLE_IMAGE].into_iter().filter_map(|field| {

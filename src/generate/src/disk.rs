@@ -170,7 +170,8 @@ impl OutputPlan {
             );
         }
         let tree = OutputDirectory(root.to_owned());
-        // Includes built-in charts that an earlier version generated and this one does not.
+        // Collect the built-in charts that earlier runs wrote here, so that the files of a chart
+        // that no longer exists are removed too.
         let schemas = tree.entries("schemas")?;
         let owners = schemas.iter().filter_map(|path| Inventory::owner(path));
         let mut built_in = BTreeSet::new();
@@ -328,7 +329,7 @@ impl OutputPlan {
                 .is_some_and(|found| inventory.matches(path, &found)))
     }
 
-    /// The files that an earlier run wrote for this owner.
+    /// The files that an earlier run wrote for `owner`, which is a chart name or [`SHARED`].
     fn previous_output(&self, owner: &str) -> Result<Inventory, DiskError> {
         let marker = offering_marker(owner);
         let recorded = recorded(&self.tree, owner)?;
@@ -360,7 +361,8 @@ impl OutputPlan {
         Ok(inventory)
     }
 
-    /// Reconstructs the inventory of an offering that the first release generated.
+    /// Reconstructs the list of an offering's generated files. The first midships release did not
+    /// record that list.
     fn unrecorded_offering(&self, owner: &str) -> Result<Inventory, DiskError> {
         let templates = format!("charts/{owner}/templates");
         let mut inventory = Inventory::default();

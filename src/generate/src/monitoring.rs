@@ -32,7 +32,8 @@ fn alerts(catalog: &Catalog) -> Value {
     };
     let own = catalog.alerts.iter();
     let own = own.map(|alert| rule(alert, &catalog.name_of(alert)));
-    // The families share one runbook entry for each common alert.
+    // Alerts that Redis, RabbitMQ and RocketMQ share have one runbook entry, so their anchor has no
+    // product prefix.
     let common = catalog.common_alerts.iter();
     let common = common.map(|alert| rule(alert, alert.name));
     json!({ "record": DESIRED_PODS, "alerts": own.chain(common).collect::<Vec<_>>() })
@@ -72,7 +73,8 @@ fn variable(label: &str, query: &str, regex: &str) -> Value {
         "datasource": data_source(),
         "query": query,
         "regex": regex,
-        // Reload when the time range changes, and sort alphabetically.
+        // In Grafana, `refresh: 2` reloads the variable when the time range changes. Its options
+        // are sorted alphabetically.
         "refresh": 2,
         "sort": 1,
     })
@@ -93,7 +95,8 @@ fn panels(catalog: &Catalog) -> Vec<Value> {
                 "refId": "A",
                 "expr": catalog.query(query, "$namespace", "${release}", "$__rate_interval"),
                 "legendFormat": legend,
-                // Over a range, a stat would keep showing the last value from before an outage.
+                // Stat panels use an instant query. A range query would keep showing the last value
+                // from before an outage.
                 "instant": kind == "stat",
                 "range": kind != "stat",
             }],

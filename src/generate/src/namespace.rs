@@ -9,11 +9,12 @@ use std::fmt::Write;
 
 use sha2::{Digest, Sha256};
 
-/// The file that defines the names without a version. Helm prefers the definition with the shortest path, so these never replace those
-/// of a released chart, which has no other names.
+/// The file that defines unversioned aliases of the chart's named templates. Its path is deep
+/// because Helm prefers the definition with the shortest path. The aliases then never override the
+/// templates of an older chart, which has only unversioned names.
 pub(crate) const ALIASES: &str = "templates/names/0/0/0/0/0/0/0/0/_aliases.tpl";
 
-/// The prefix of the templates that are included by a computed name.
+/// The name prefix of the validation rule templates, which are included by a computed name.
 const RULES: &str = "rule.";
 
 /// The named templates of one chart.
@@ -24,7 +25,9 @@ pub(crate) struct TemplateNamespace<'a> {
 }
 
 impl<'a> TemplateNamespace<'a> {
-    /// The namespace of `templates`, whose names start with `base`. With `is_variant`, `chart` and `version` do not determine their text.
+    /// Collects the named templates in `templates` whose names start with `base`. Set `is_variant`
+    /// if another chart with the same name and version can have different templates; the prefix
+    /// then includes a digest.
     pub(crate) fn new<'t>(
         base: &'a str,
         (chart, version): (&str, &str),
@@ -53,14 +56,16 @@ impl<'a> TemplateNamespace<'a> {
         }
     }
 
-    /// A template with its names moved into the namespace. Other strings, such as `"rabbitmq.conf"`, stay.
+    /// Returns the template text with the chart's unique prefix on its named templates. Other
+    /// strings, such as `"rabbitmq.conf"`, are unchanged.
     pub(crate) fn apply(&self, text: &str) -> String {
         let start = format!("\"{}.", self.base);
         let mut parts = text.split(&start);
         let mut renamed = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let name = part.split_once('"').map_or("", |(name, _)| name);
-            // Rename only template references, because a locked value can contain the same string.
+            // Rename only template references, because a value that an offering fixes can contain
+            // the same string.
             let is_reference = ["include", "define", "template", "print"]
                 .iter()
                 .any(|word| renamed.trim_end().ends_with(word));
@@ -78,7 +83,8 @@ impl<'a> TemplateNamespace<'a> {
         names.filter(|name| !name.starts_with(RULES))
     }
 
-    /// The text of [`ALIASES`].
+    /// Returns the content of the file that defines unversioned aliases of the chart's named
+    /// templates ([`ALIASES`]).
     pub(crate) fn aliases(&self, chart: &str) -> String {
         let mut text =
             "{{/* The names without a version, for the templates of a parent chart. */}}\n"

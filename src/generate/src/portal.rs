@@ -41,7 +41,8 @@ pub(crate) struct PortalFormInputs<'a> {
     pub short: Option<&'a Description>,
     /// The chart's defaults.
     pub defaults: &'a Value,
-    /// The fields that publishing sets. A portal resubmits every value that it has seen, so it must not see these.
+    /// The fields whose defaults are set when the chart is published. They are kept out of the
+    /// form, because a portal resubmits every value that it has seen.
     pub published: &'a [String],
 }
 
@@ -125,7 +126,7 @@ impl PortalForm {
     }
 }
 
-/// One schema that validates as `values` and draws as `form`.
+/// Combines two schemas into one, in which validators see `values` and form renderers see `form`.
 ///
 /// Draft-07 validators ignore the keys beside `$ref`, and renderers read them. A renderer that resolves the reference finds only
 /// an empty `if`, whose `then` the root overrides.

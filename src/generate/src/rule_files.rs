@@ -59,7 +59,8 @@ pub(crate) fn of(
         };
         rules.iter().map(entry).collect()
     };
-    // Required fields that an offering locks must not be empty either.
+    // Also check the required fields that an offering locks: users cannot set them, but they must
+    // not be empty.
     let locked = base
         .fields()
         .into_iter()
@@ -115,7 +116,8 @@ fn terms(condition: &Condition) -> Value {
     )
 }
 
-/// Makes a rule read its section from `$.section` and `$.field`, and its long lists from `tables`.
+/// Rewrites a rule's template so that one copy serves all values sections: it reads the section
+/// name from `$.section` and `$.field`. Long lists of literals are moved to `tables`.
 fn parameterized(text: &str, id: &str, tables: &mut Value) -> String {
     let mut pieces = actions::parse(text);
     let mut count = 0;

@@ -23,7 +23,8 @@ pub struct Totals {
     pub storage_bytes: u64,
 }
 
-/// Identical pods: their number, the group that describes them, and the group of a built-in sidecar.
+/// A set of identical pods: their count, the values section that configures them, and the values
+/// section of their built-in sidecar, if any.
 type Workload = (u64, &'static str, Option<&'static str>);
 
 fn workloads(chart: &str, values: &Value) -> Vec<Workload> {
@@ -84,7 +85,8 @@ fn workloads(chart: &str, values: &Value) -> Vec<Workload> {
     }
 }
 
-/// The certificate exporter, under the conditions of the template `watchesCertificate`.
+/// The certificate exporter's pod, if the values enable it. The conditions must match the Helm
+/// template `watchesCertificate`.
 fn certificate_exporter(values: &Value) -> Option<Workload> {
     let disabled = values["alerts"]["disabled"].as_array()?.iter();
     let disabled = disabled.filter(|name| word(name).contains("CertificateExpir"));
@@ -92,14 +94,15 @@ fn certificate_exporter(values: &Value) -> Option<Workload> {
     (is_wanted && values["tls"]["secretName"] != "").then_some((1, "hook", None))
 }
 
-/// The recorder for point-in-time recovery.
+/// The pod that records writes for point-in-time recovery, if continuous backup is enabled.
 fn recorder(values: &Value) -> Option<Workload> {
     let backup = &values["backup"];
     (backup["enabled"] == true && backup["continuous"]["enabled"] == true)
         .then_some((1, "hook", None))
 }
 
-/// The feeder of a Redis Cluster standby.
+/// The pod that replays the primary site's writes to a Redis Cluster standby, if the release is
+/// one.
 fn feeder(chart: &str, values: &Value) -> Option<Workload> {
     (chart == "redis-cluster" && values["replication"]["role"] == "Standby")
         .then_some((1, "hook", None))

@@ -20,7 +20,8 @@ use crate::description::{Description, is_within};
 use crate::fields::Bytes;
 use crate::manifest::restarting_users;
 
-/// The operation that expands PVCs. A field with this mutability can only be increased.
+/// The name of the operation that expands PVCs. A field that is applied by this operation can only
+/// be increased.
 pub const GROW_VOLUMES: &str = "grow_volumes";
 /// The operation that gives pods new PVCs. It requires `replaceVolumes` in the same group as the changed field.
 const REPLACE_VOLUMES: &str = "replace_volumes";
@@ -228,7 +229,8 @@ pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
     }
 }
 
-/// Describes, in English and Chinese, the effect of changing a field with this mutability.
+/// Describes, in English and Chinese, the effect of changing a field, given its `x-mutability`
+/// value such as `restart`.
 #[must_use]
 pub fn words(mutability: &str) -> (&'static str, &'static str) {
     match mutability {

@@ -33,7 +33,7 @@ use snafu::{ResultExt, Snafu};
 
 use crate::condition::{Condition, ConditionError, at};
 
-/// The dialect that Helm of every supported version and the form renderers read.
+/// The JSON Schema draft that all supported Helm versions and form renderers understand.
 const DIALECT: &str = "http://json-schema.org/draft-07/schema#";
 /// The first version of every chart, and the default for `x-since`.
 const FIRST_VERSION: &str = "0.1.0";
@@ -150,7 +150,7 @@ impl Description {
         &self.schema
     }
 
-    /// The chart's default values, including those of the manifest fields.
+    /// The chart's default values, including the fields that the hook's `desired.json` omits.
     #[must_use]
     pub fn defaults(&self) -> &Value {
         &self.defaults
@@ -271,7 +271,8 @@ fn normalize_schema(schema: &mut Value, default: Option<&Value>) {
     }
     let is_group = object.contains_key("properties");
     if is_group {
-        // Each field carries its own default. One derived from `#[serde(default)]` would contradict an offering's.
+        // Remove a group's default, because each field carries its own. The group default derived
+        // from `#[serde(default)]` would contradict the defaults that an offering sets.
         object.shift_remove("default");
     }
     if let Some(default) = default.filter(|_| !is_group) {

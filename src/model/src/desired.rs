@@ -36,8 +36,9 @@ pub struct Desired<V> {
 }
 
 impl<V: Serialize> Desired<V> {
-    /// The JSON to hash for a plan fingerprint. It omits values that no plan depends on, and switches added since the first
-    /// release while they are off, so that a plan opened by an older hook is still resumed.
+    /// The JSON to hash for the fingerprint that decides whether an interrupted operation can
+    /// resume. It omits values that no operation depends on, and newer options while they are off.
+    /// An operation that an older hook started therefore keeps its fingerprint.
     ///
     /// # Errors
     /// When the values cannot be serialized: never for those of this crate.

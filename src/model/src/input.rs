@@ -57,9 +57,11 @@ pub struct Input {
     pub text: String,
     /// The Helm revision, if known.
     pub revision: Option<u64>,
-    /// The manifest fields, and facts that the templates determined at render time.
+    /// The values that `desired.json` omits, and facts that the templates determined at render
+    /// time.
     pub rendering: Rendering,
-    /// The offering that was installed, or null.
+    /// A description of the offering (a chart derived from a built-in one) that was installed, or
+    /// null.
     pub offering: Value,
     /// The defaults that were set when the chart was published, or null.
     pub published: Value,

@@ -29,7 +29,8 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
         Vec::new()
     }
 
-    /// Adds the downtime, data loss and refusals of an upgrade from these values to new ones.
+    /// Adds the downtime, data loss and forbidden changes of an upgrade from these values to new
+    /// ones.
     fn assess(&self, _new: &Self, _assessment: &mut Assessment) {}
 
     /// Estimates the maximum duration of these operations in seconds. Returns `None` if the chart has no operations.
@@ -179,7 +180,8 @@ impl Model {
         Ok(findings)
     }
 
-    /// The hints that replace a rule's general one at specific paths.
+    /// Field-specific hints for a rule, by path. They replace the rule's general hint, and name the
+    /// field to set instead of a reserved configuration key.
     #[must_use]
     pub fn hints(&self, rule: &str) -> BTreeMap<String, String> {
         if !rule.ends_with("configuration-is-not-owned") {
@@ -196,7 +198,8 @@ impl Model {
         (self.advisories)()
     }
 
-    /// The advisories that values violate, as warnings. Values that are not this chart's have none.
+    /// Returns a warning for each violation of [`ChartValues::ADVISORIES`]. Returns none if the
+    /// values do not fit this chart's values struct.
     #[must_use]
     pub fn advise(&self, values: &Value, description: &Description) -> Vec<Finding> {
         let mut findings = (self.advise)(values, None, description).unwrap_or_default();
@@ -207,7 +210,8 @@ impl Model {
         findings
     }
 
-    /// The advisories that an upgrade newly violates, as errors.
+    /// Returns an error for each violation of [`ChartValues::ADVISORIES`] that an upgrade
+    /// introduces.
     #[must_use]
     pub fn new_violations(
         &self,

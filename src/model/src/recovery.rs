@@ -1,11 +1,12 @@
-//! The fields that refusals, findings and guides tell an operator to set in order to recover or to go on with an upgrade.
+//! The fields that error messages and guides tell an operator to set in order to recover a release
+//! or to continue an upgrade.
 //!
 //! They give consent, start a recovery or allow it more time. Fields that size a release or enable a feature are excluded, even if a
 //! message suggests one, because the platform team decides those.
 
 use serde_json::{Value, json};
 
-/// Fields and groups by their full path.
+/// The full paths of the fields and groups that an operator may need for a recovery.
 const PLACES: [&str; 29] = [
     "allowDataLossOnStop",
     "backup.beforeUpgrade",
@@ -38,7 +39,7 @@ const PLACES: [&str; 29] = [
     "topology.allowDefaultQueueTypeChange",
 ];
 
-/// Fields that each server component has.
+/// The path suffixes of the recovery fields that each server component has.
 const SUFFIXES: [&str; 3] = [
     ".pod.startupSeconds",
     ".storage.lostNodes",

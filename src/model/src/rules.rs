@@ -105,7 +105,8 @@ pub struct Rule<V> {
     ///
     /// It is rendered once per section, with `<< section >>` replaced by the section's name and `<< chart >>` by the chart's.
     pub template: &'static str,
-    /// The sections for which the template is rendered. A rule without sections has a single empty name.
+    /// The values sections, such as `brokers`, that the rule is applied to. A rule without sections
+    /// has a single empty name.
     pub sections: &'static [&'static str],
     /// Cases that must be accepted or refused.
     pub examples: &'static [Example],
@@ -122,7 +123,7 @@ pub struct RuleText {
     pub hint: &'static str,
     /// The check as a Helm template.
     pub template: &'static str,
-    /// The sections for which the template is rendered.
+    /// The values sections, such as `brokers`, that the rule is applied to.
     pub sections: &'static [&'static str],
     /// Cases that must be accepted or refused.
     pub examples: &'static [Example],

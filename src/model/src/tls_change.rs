@@ -1,10 +1,11 @@
-//! The changes of TLS that need a stop, and those that even a stop does not allow.
+//! The TLS changes that require stopping the release, and those that are impossible even then.
 
 use serde_json::Value;
 
 use crate::risk::{Assessment, RiskKind};
 
-/// Why `tls` cannot change across a stop, in English and in Chinese. `old` and `new` are complete values.
+/// Returns the reason, in English and Chinese, why `tls` cannot change even while the release is
+/// stopped. `old` and `new` must include the defaults.
 #[must_use]
 pub fn obstacle(old: &Value, new: &Value) -> Option<(&'static str, &'static str)> {
     let is_linked = |values: &Value| {

@@ -33,9 +33,10 @@ impl Default for Zones {
 /// The members of a chart that elect leaders by majority.
 #[derive(Clone, Copy, Debug)]
 pub struct Quorum {
-    /// The path of the field with their number.
+    /// The path of the values field that sets the number of voting members.
     pub field: &'static str,
-    /// Their `midships/component` label; `None` if a pod's current role decides whether it votes.
+    /// The `midships/component` label of the voting pods; `None` if a pod's current role decides
+    /// whether it votes.
     pub component: Option<&'static str>,
 }
 
@@ -80,7 +81,8 @@ pub(crate) const COUNT: Int = int("zones.count");
 const VOTERS: Int = int("{section}");
 const PER_ZONE: Int = VOTERS.div_ceil(&COUNT);
 
-/// An even spread leaves a majority outside every zone. The section is the chart's [`Quorum::field`].
+/// Requires that a majority of evenly spread voting members survives the loss of any zone. Charts
+/// apply the rule to their [`Quorum::field`].
 pub(crate) const MAJORITY_SURVIVES: Spec = Spec {
     id: "majority-survives-zone-loss",
     allowed: "fewer than half of the voting members in any one zone",

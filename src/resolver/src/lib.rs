@@ -39,7 +39,8 @@ pub fn skip_modules() {
     SKIPS_MODULES.store(true, Ordering::Relaxed);
 }
 
-/// The address of a host that only a skipped module knows, such as an mDNS name. The machine's `getent` can load that module safely.
+/// Resolves a host name that only a disabled NSS module knows, such as an mDNS name. It runs the
+/// machine's `getent`, which can load that module safely.
 #[doc(hidden)]
 #[must_use]
 pub fn address_from_modules(host: &str) -> Option<IpAddr> {

@@ -16,7 +16,9 @@ use crate::printer::Printer;
 /// When standard output is closed or full.
 pub fn run(options: &CompletionsOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let charts: Vec<&'static str> = models().map(|model| model.chart).collect();
-    // Only the scripts get the names as possible values. The commands keep their own errors and exit codes for an unknown chart.
+    // Chart names are declared as possible argument values only here, for completion. The real
+    // parser accepts any name, so that each command reports an unknown chart with its own error and
+    // exit code.
     let mut program = Arguments::command().mut_subcommands(|command| {
         command.mut_args(|argument| {
             if is_chart(&argument) {

@@ -212,7 +212,7 @@ pub enum Error {
         /// `hook` or `console`.
         program: &'static str,
     },
-    /// `install` refuses, or a program that it runs has failed.
+    /// `midships install` rejected the request, or a program that it runs has failed.
     #[snafu(display("{problem}"))]
     Install {
         /// A description of the problem and its remedy.

@@ -70,7 +70,7 @@ fn file_in(archive: impl Read, name: &str) -> io::Result<Vec<u8>> {
     )))
 }
 
-/// The field of the charts that names a program's image.
+/// The path of the values field that holds the image of the hook or the console.
 pub(super) fn field(program: Program) -> &'static str {
     match program {
         Program::Hook => HOOK_IMAGE,

@@ -118,7 +118,8 @@ pub fn selected_charts(
     Ok(chosen)
 }
 
-/// Helm refuses a placeholder image, and a portal's form has no field to replace it.
+/// Warns about charts that still have the placeholder hook or console image. Installing such a
+/// chart fails, and a portal's form has no field to replace the image.
 fn warn_of_placeholders(charts: &[Chart], printer: &mut Printer<'_>) {
     for program in ["hook", "console"] {
         let placeholders =

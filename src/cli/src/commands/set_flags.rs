@@ -6,7 +6,7 @@ use super::Error;
 use crate::arguments::SetFlags;
 use crate::set_values::{self, Setting, ValueSyntax};
 
-/// The settings, in the order in which Helm applies them.
+/// Parses the `--set` flags and their variants, in the order in which Helm applies them.
 ///
 /// # Errors
 /// When an argument is malformed.

@@ -10,7 +10,8 @@ use std::path::{Component, Path};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// The owner of the schemas that belong to no chart. It is not a valid chart name.
+/// A stand-in chart name for the schema files that belong to no chart. No real chart can have this
+/// name.
 pub(super) const SHARED: &str = "_shared";
 /// The output of the first release, which wrote no inventories, in `sha256sum` format. Never regenerate this file.
 const FIRST_RELEASE: &str = include_str!("first-release.sha256");
@@ -23,7 +24,7 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    /// The path of an owner's inventory.
+    /// The path of the file that lists the generated files of the chart `owner`.
     pub(super) fn path(owner: &str) -> String {
         format!("schemas/.{owner}.generated.json")
     }
@@ -34,7 +35,8 @@ impl Inventory {
             .strip_suffix(".generated.json")
     }
 
-    /// Parses an inventory, dropping paths that cannot belong to its owner. Returns `None` if it is damaged.
+    /// Parses a list of generated files, dropping paths that cannot belong to the chart `owner`.
+    /// Returns `None` if the list is damaged.
     pub(super) fn parse(owner: &str, bytes: &[u8]) -> Option<Self> {
         let mut inventory: Self = serde_json::from_slice(bytes).ok()?;
         inventory.files.retain(|path, _| {
@@ -44,7 +46,8 @@ impl Inventory {
         Some(inventory)
     }
 
-    /// The inventory that the first release would have written for a built-in chart.
+    /// The list of files that the first midships release wrote for a built-in chart. That release
+    /// did not record the list itself.
     pub(super) fn first_release(owner: &str) -> Self {
         let files = first_release_files().filter(|(_, path)| owner_of(path) == Some(owner));
         Self {
@@ -54,7 +57,7 @@ impl Inventory {
         }
     }
 
-    /// The inventory as a file.
+    /// Serializes the list of generated files for storage on disk.
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         format!("{:#}\n", serde_json::json!(self)).into_bytes()
     }
@@ -73,8 +76,9 @@ fn first_release_files() -> impl Iterator<Item = (&'static str, &'static str)> {
         .filter_map(|line| line.split_once("  "))
 }
 
-/// Whether a template of an offering without an inventory was generated. Its digest depends on the offering, so it is
-/// recognized by the named templates that it defines or includes.
+/// Whether midships generated this template, for an offering whose generated files were not
+/// recorded. The content differs between offerings, so it is recognized by the named templates that
+/// it defines or includes, not by a digest.
 pub(super) fn is_offering_template(owner: &str, template: &str, content: &[u8]) -> bool {
     let text = String::from_utf8_lossy(content);
     let suffix = format!("/templates/{template}");

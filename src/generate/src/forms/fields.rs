@@ -1,4 +1,5 @@
-//! The levels, groups, options and plain schemas of fields, which the form dialects share.
+//! Helpers that the generators for all form libraries share: field levels, groups, UI options and
+//! simplified schemas.
 
 use midships_model::description::Description;
 use serde_json::{Map, Value};

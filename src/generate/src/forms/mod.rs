@@ -23,8 +23,8 @@ pub(crate) use prose::plain_descriptions;
 pub(crate) use rancher::{kind as question_type, questions, short_questions};
 pub(crate) use texts::Language;
 
-/// Returns the JSON files of every form dialect, keyed by file name suffix. The fields in
-/// `set_by_publishing` start empty.
+/// Returns the JSON files for every form library, keyed by file name suffix. The fields in
+/// `set_by_publishing` get no default, because a published chart supplies its own.
 pub(crate) fn schemas(
     description: &Description,
     set_by_publishing: &[String],

@@ -1,4 +1,5 @@
-//! The form half of a portal's `values.schema.json`: one type per field, each choice once, and only keys that the portal reads.
+//! Generates the part of `values.schema.json` from which a portal renders its install form. Each
+//! field has one type, each choice appears once, and only keys that the portal reads are kept.
 
 use midships_model::condition::{Condition, Term, at, word};
 use midships_model::description::{Description, is_empty, is_within};
@@ -8,7 +9,8 @@ use super::fields::LEVELS;
 use super::texts::Language;
 use crate::schema;
 
-/// The most fields of a group whose order `OpenShift` keeps. In a larger group, it only puts the required ones first.
+/// The largest number of fields in a group for which the `OpenShift` console keeps their order. In
+/// a larger group, it only puts the required fields first.
 const MOST_ORDERED: usize = 8;
 /// The keywords that a portal can check while the user types.
 const CONSTRAINTS: [&str; 6] = [
@@ -35,7 +37,7 @@ pub(crate) struct Form<'a> {
     pub fields: &'a Description,
     /// Whether to leave out the help of groups and the notes about later changes.
     pub is_short: bool,
-    /// The paths that come first, in order.
+    /// The paths of the fields that the form shows first, in order.
     pub essentials: Vec<&'a str>,
     /// The values that the portal starts with.
     pub defaults: &'a Value,
@@ -49,7 +51,8 @@ impl Form<'_> {
             .unwrap_or_else(|| json!({ "type": "object", "properties": {} }))
     }
 
-    /// A group without texts, or `None` if the portal can draw none of its fields.
+    /// Returns the form schema of a group of fields, without title or help. Returns `None` if the
+    /// portal can render none of the fields.
     fn group(&self, path: &str, schema: &Value) -> Option<Value> {
         let mut members: Vec<_> = schema["properties"]
             .as_object()?
@@ -67,7 +70,9 @@ impl Form<'_> {
         members.sort_by_key(|(rank, ..)| *rank);
         let mut group = json!({ "type": "object" });
         if self.dialect == Dialect::OpenShift && members.len() > MOST_ORDERED {
-            // OpenShift drops empty values, which a stricter validator would then miss.
+            // Mark the essential fields as required, so that OpenShift shows them first. Skip those
+            // with an empty default: OpenShift drops empty values, and validation would then report
+            // them as missing.
             let first = members.iter().filter(|(rank, _, member)| {
                 rank.0 == 0
                     && member
@@ -152,7 +157,8 @@ impl Form<'_> {
             .to_owned()
     }
 
-    /// The input for a value, or `None` if only the portal's YAML editor can set it.
+    /// Returns the schema of the form input for a field, or `None` if only the portal's YAML editor
+    /// can set the field.
     pub(crate) fn input(&self, schema: &Value) -> Option<Value> {
         // A quantity may also be a number, but a form input submits it as a string.
         let is_text = schema["type"]
@@ -213,7 +219,7 @@ impl Form<'_> {
             .collect();
         let is_listed = match self.dialect {
             Dialect::OpenShift => true,
-            // Version 3 draws a select, and version 4 a text input.
+            // KubeSphere 3 renders these choices as a dropdown, and KubeSphere 4 as a text input.
             Dialect::KubeSphere => {
                 if !choices.is_empty() && input["type"] == "string" {
                     input["render"] = json!("select");
@@ -224,7 +230,8 @@ impl Form<'_> {
                 }
                 false
             }
-            // A select is mandatory. So is any other input, unless it has a pattern or a minimum length of 0.
+            // KubeGems never lets a dropdown be empty. Any other input may be empty only if it has
+            // a pattern or a minimum length of 0.
             Dialect::KubeGems => {
                 if choices.iter().any(String::is_empty) {
                     input
@@ -253,7 +260,8 @@ impl Form<'_> {
         }
     }
 
-    /// Hides a member while a condition fails. Returns whether the portal can express all of the condition.
+    /// Hides a field or group in the form while `condition` is false. Returns whether the portal
+    /// can express the whole condition.
     fn hide(&self, member: &mut Value, condition: &Condition) -> bool {
         match self.dialect {
             Dialect::OpenShift => false,
@@ -262,7 +270,7 @@ impl Form<'_> {
                 true
             }
             // KubeSphere compares only one field with one value, so prefer the pair that hides the
-            // member under the default values.
+            // field under the default values.
             Dialect::KubeSphere => {
                 let pairs = |term: &Term| {
                     term.others

@@ -1,4 +1,4 @@
-//! Keeps the defaults that publishing replaces out of forms.
+//! Keeps the defaults that are set when a chart is published, such as its images, out of forms.
 //!
 //! Form libraries submit every default. A checkout's placeholder image would then override the image of the published chart.
 

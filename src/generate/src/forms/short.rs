@@ -9,7 +9,8 @@ use super::texts::Language;
 use super::{json_forms, rancher, schemas};
 use crate::schema;
 
-/// The files of every dialect, by the part of their name after `CHART.short.`.
+/// Returns the short form's files for every form library, keyed by the part of the file name after
+/// `CHART.short.`.
 pub(crate) fn files(
     description: &Description,
 ) -> Result<BTreeMap<&'static str, Vec<u8>>, serde_json::Error> {
@@ -29,7 +30,8 @@ pub(crate) fn files(
                     .fold(&mut *form, |ui, step| &mut ui[step]);
                 ui["ui:help"] = std::mem::replace(&mut ui["ui:description"], json!(""));
             }
-            // RJSF 6 then draws no frames around the groups. Older versions ignore an unknown field.
+            // This layout makes RJSF 6 draw no frames around the groups. Older versions ignore an
+            // unknown field.
             let paths: Vec<&str> = description
                 .fields()
                 .iter()

@@ -98,7 +98,8 @@ impl Language {
         format!("{}{space}{name}{colon}{}", sentence(help), sentence(text))
     }
 
-    /// Appends the choices of a field that get no security fixes, because portals show a choice without its help.
+    /// Appends a list of the version choices that get no security fixes to a field's help. Portals
+    /// do not show the help of individual choices.
     pub(super) fn with_unmaintained(self, help: &str, schema: &Value) -> String {
         let choices = schema["enum"].as_array().into_iter().flatten();
         let names: Vec<&str> = choices
@@ -127,7 +128,8 @@ impl Language {
                 let help = plain_text(schema[help][index].as_str().unwrap_or_default());
                 match help.trim_end_matches(['.', '。']) {
                     "" => value,
-                    // The help of a version starts with its name.
+                    // The help of a version such as "Redis 8.0" already starts with that name, so
+                    // do not repeat it.
                     help if value.contains(' ') && help.starts_with(&value) => help.to_owned(),
                     help => format!("{value} – {help}"),
                 }

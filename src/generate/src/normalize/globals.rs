@@ -14,7 +14,8 @@ pub(crate) const KEYS: [&str; 4] = [
     "defaultStorageClass",
 ];
 
-/// The registry that Rancher passes to every chart. It counts after `imageRegistry`.
+/// The `global` key of the registry that Rancher passes to every chart. `imageRegistry` takes
+/// precedence over it.
 pub(crate) const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
 
 /// A field that takes its value from a global one.

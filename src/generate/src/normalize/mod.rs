@@ -18,7 +18,8 @@ pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
     let manifest = manifest.filter(|field| field.schema["x-manifest"] == true);
     let manifest: Vec<_> = manifest
         .map(|field| {
-            // A group that has only manifest fields is removed as a whole.
+            // If all fields of a group are marked `x-manifest`, remove the whole group instead of
+            // the single field.
             let group = field
                 .path
                 .match_indices('.')

@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 /// Helm reads numbers as floats, which hold any integer of up to 15 digits exactly.
 pub(super) const MAX_EXACT: f64 = 1e15;
 
-/// The JSON pointer to the member of a schema that takes a number or boolean as text.
+/// The JSON pointer to the part of a schema in which a number or boolean is accepted and converted
+/// to a string.
 pub(super) fn text_member(schema: &Value) -> Option<&'static str> {
     match schema["propertyNames"]["pattern"].as_str() {
         Some(KEY_PATTERN | LABEL_NAME_PATTERN)
@@ -37,7 +38,8 @@ pub(super) fn as_text(value: &Value) -> Option<String> {
 pub(super) struct VersionSpellings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub aliases: BTreeMap<String, String>,
-    /// Numbers that have lost a digit of the choice, as 8.1 has of 8.10.
+    /// Versions that lose a trailing zero when written as a YAML number: an unquoted 8.10 is read
+    /// as 8.1.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub ambiguous: BTreeMap<String, String>,
 }
@@ -57,7 +59,8 @@ impl VersionSpellings {
                 return Self::default();
             }
             let mut spellings = vec![json!(choice.to_lowercase())];
-            // A bare number never selects another product than the chart is named after.
+            // A version without a product name never selects Valkey, because the charts are named
+            // after Redis.
             if product != "Valkey" {
                 spellings.push(json!(digits));
                 if let Some(number) = crate::yaml::plain(digits).filter(Value::is_number) {
@@ -75,7 +78,8 @@ impl VersionSpellings {
                 .aliases
                 .extend(others.map(|spelling| (spelling.to_string(), choice.to_owned())));
         }
-        // An offering can list both 8.1 and 8.10.
+        // An offering can list both 8.1 and 8.10 as choices. The number 8.1 is then ambiguous, so
+        // it must not be an alias.
         versions
             .aliases
             .retain(|spelling, _| !versions.ambiguous.contains_key(spelling));

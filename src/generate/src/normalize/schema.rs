@@ -9,8 +9,9 @@ use serde_json::{Value, json};
 use super::scalars::{self, MAX_EXACT, VersionSpellings};
 use super::shape::{SpellingKind, is_required};
 
-/// Widens a schema in place. Fields keep a single type where possible, because Kubeapps builds its form from this schema, and Helm
-/// removes a null field that has a default before it validates.
+/// Widens a schema in place to accept alternative spellings. Fields keep a single type where
+/// possible, because Kubeapps builds its form from this schema. A field with a default need not
+/// allow null, because Helm removes the null before it validates.
 pub(crate) fn widen(schema: &mut Value) {
     let kind = SpellingKind::of(schema);
     let is_group = matches!(kind, Some(SpellingKind::Group | SpellingKind::Resources));
@@ -78,7 +79,8 @@ pub(crate) fn widen(schema: &mut Value) {
     }
 }
 
-/// An ambiguous number passes the schema, so that the template can explain what YAML did to it.
+/// Widens the schema of a version field. An ambiguous number such as 8.1 (for 8.10) is accepted
+/// here, so that the template can reject it with a clearer message.
 fn widen_version(schema: &mut Value) {
     let VersionSpellings { aliases, ambiguous } = VersionSpellings::of(schema);
     let choices = schema["enum"].as_array().cloned().unwrap_or_default();
@@ -93,7 +95,8 @@ fn widen_version(schema: &mut Value) {
         });
     let mut spellings: Vec<(usize, Value)> =
         choices.iter().cloned().enumerate().chain(others).collect();
-    // Helm's validator takes 4.2 for a duplicate of an earlier "4.2", but not the other way around.
+    // Put numbers before strings. Helm's validator treats 4.2 as a duplicate of an earlier "4.2",
+    // but not the other way around.
     spellings.sort_by_key(|(_, spelling)| spelling.is_string());
     for key in ["x-enum-help", "x-enum-help-zh"] {
         if let Some(help) = schema.get_mut(key) {

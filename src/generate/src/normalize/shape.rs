@@ -1,4 +1,4 @@
-//! The part of a schema that normalization needs, and normalization itself.
+//! Normalizes values to their canonical spelling, using a reduced form of the chart's schema.
 
 use std::collections::BTreeMap;
 use std::ops::Not;
@@ -18,7 +18,8 @@ use super::scalars::{self, VersionSpellings};
 pub(super) enum SpellingKind {
     /// A group of fields: any may be absent or null, and `x-` keys are ignored.
     Group,
-    /// A group of requests or limits: other resource names are moved to `other`.
+    /// A `requests` or `limits` group. Resources other than CPU and memory are moved under its
+    /// `other` key.
     Resources,
     /// A size, which may be a number of bytes.
     Bytes,
@@ -54,7 +55,8 @@ impl SpellingKind {
     }
 }
 
-/// How to normalize one value. Whatever the schema passes through to Kubernetes has no shape and keeps its nulls.
+/// How to normalize one value. Kubernetes objects that the chart passes through are not normalized,
+/// and keep their nulls.
 #[derive(Debug, Serialize)]
 pub(crate) struct ValueShape {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,7 +83,7 @@ pub(crate) struct ValueShape {
 }
 
 impl ValueShape {
-    /// The shape of the values that a schema from a description accepts.
+    /// Derives the normalization rules for a value from its JSON Schema.
     pub(crate) fn of(schema: &Value) -> Self {
         let kind = SpellingKind::of(schema);
         let properties = schema["properties"].as_object().into_iter().flatten();
@@ -116,7 +118,7 @@ impl ValueShape {
         shape
     }
 
-    /// The shape of a field, map value or list item.
+    /// The normalization rules for a field, map value or list item of this value.
     pub(crate) fn member(&self, key: &str) -> Option<&Self> {
         self.fields.get(key).or(self.each.as_deref())
     }

@@ -35,7 +35,9 @@ pub struct Comparison {
     pub compatible: bool,
     /// The fields whose values the new version may refuse.
     pub fields: Vec<NarrowedField>,
-    /// The given releases. Without any: one with the defaults of each size, and examples of releases that are refused.
+    /// The result for each release that the caller gave. If none was given, the results are for
+    /// sample releases: one with the defaults of each size preset, and examples that cannot
+    /// upgrade.
     pub releases: Vec<ReleaseUpgrade>,
 }
 
@@ -75,7 +77,8 @@ pub struct ReleaseUpgrade {
     pub outcome: UpgradeOutcome,
     /// Why the release's current values are refused.
     pub refusals: Vec<String>,
-    /// The edits to the release's values that `changes` assumes.
+    /// The edits that must be made to the release's values before the upgrade. `changes` assumes
+    /// that they were made.
     pub edits: Vec<String>,
     /// The fields that change, under their paths in the base chart.
     pub changes: Vec<Change>,
@@ -139,7 +142,8 @@ impl Offering {
             let text = versions.narrowing(field);
             // A rule between two fields can refuse a value of a field whose own bounds are unchanged.
             let is_exposed = previous.form().schema_at(field.path).is_some();
-            // Where the defaults are refused, every example would repeat that.
+            // Skip the examples if even the default values cannot upgrade, because each example
+            // would repeat that error.
             if releases.is_empty()
                 && !has_stranded
                 && (text.is_some() || is_exposed && defaults_upgrade)

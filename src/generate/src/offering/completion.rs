@@ -40,7 +40,7 @@ pub(crate) struct OfferingOverrides {
     pub(super) choice: Option<SizeSelector>,
     /// The bounds of quantities.
     pub(super) ranges: Vec<QuantityRange>,
-    /// The offering's own fields.
+    /// The fields that the offering adds to those of the built-in chart.
     pub(super) own: Vec<OwnFieldTargets>,
 }
 
@@ -72,13 +72,15 @@ impl OfferingOverrides {
         self.choice.as_ref().map(|choice| choice.field.as_str())
     }
 
-    /// Whether a path is that of an own field that only manifests read.
+    /// Whether `path` is a field that the offering adds only for its extra manifests, so that it
+    /// sets no value of the built-in chart.
     pub(crate) fn is_only_for_manifests(&self, path: &str) -> bool {
         let mut own = self.own.iter();
         own.any(|field| field.name == path && field.targets.is_empty())
     }
 
-    /// The own field that sets a map key, or one of the keys of a map.
+    /// The name of the offering-defined field that sets the map key at `path`, or any key of the
+    /// map at `path`.
     pub(crate) fn own_field_of(&self, path: &str) -> Option<&str> {
         let sets = |MapKey { map, key }: &MapKey| path == map || path == format!("{map}.{key}");
         let field = self
@@ -88,7 +90,8 @@ impl OfferingOverrides {
         Some(&field.name)
     }
 
-    /// The map keys in `values` that own fields overwrite, each with the name of that field.
+    /// The map keys in `values` that are overwritten by fields that the offering adds, each with
+    /// the name of that field.
     pub(crate) fn overwritten_keys(&self, values: &Value) -> Vec<(String, &str)> {
         let own = self
             .own
@@ -106,7 +109,7 @@ impl OfferingOverrides {
         keys.collect()
     }
 
-    /// The names of the sizes.
+    /// The names of the offering's size presets.
     pub(crate) fn sizes(&self) -> Vec<&str> {
         let choice = self.choice.iter();
         choice

@@ -1,4 +1,5 @@
-//! Warns the author of an offering about locks that block a recovery, and about open fields that undo a lock.
+//! Warns the author of an offering about locked (unchangeable) fields that users would need for a
+//! recovery, and about settable fields that can bypass such a lock.
 
 use midships_model::condition::at;
 use midships_model::description::Description;
@@ -76,7 +77,7 @@ const BYPASSES: [(&str, &[&str], &str); 11] = [
     ),
 ];
 
-/// The start of a path that matches a pattern of [`BYPASSES`].
+/// Returns the prefix of `path` that `*` matches in a pattern of [`BYPASSES`].
 fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     match pattern.strip_prefix('*') {
         Some(suffix) => path.strip_suffix(suffix),
@@ -84,7 +85,8 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     }
 }
 
-/// Warns about each lock that blocks a recovery, or that an unlocked field can bypass.
+/// Warns about each field that the offering locks although a recovery needs it, or whose lock
+/// another field can bypass.
 pub(super) fn check(
     file: &File,
     base: &Description,

@@ -91,7 +91,8 @@ pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// The errors for included names that are close to those of the chart's named templates. A parent chart may define any other.
+/// Returns an error for each `include` that looks like a misspelling of one of the chart's named
+/// templates. Other unknown names are allowed, because a parent chart may define them.
 pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart>) -> Vec<Finding> {
     let mut included = Vec::new();
     for (steps, excerpt) in file.excerpts() {

@@ -269,7 +269,8 @@ impl Offering {
         }
     }
 
-    /// The warnings about the offering's file, such as a lock that blocks a recovery.
+    /// The warnings about the offering's file, such as a locked field that users would need for a
+    /// recovery.
     #[must_use]
     pub fn warnings(&self) -> &[Finding] {
         &self.warnings
@@ -363,7 +364,8 @@ impl Offering {
         validate::advisories::end_of_life_of(&self.target(), text)
     }
 
-    /// Finds the directives that stop a server, as [`crate::rejected_directives`] does.
+    /// Finds the Redis directives that prevent a server from starting, as
+    /// [`crate::rejected_directives`] does.
     #[must_use]
     pub fn rejected_directives(&self, text: &str) -> Vec<Finding> {
         validate::advisories::rejected_directives_of(&self.target(), text)
@@ -483,7 +485,8 @@ impl Offering {
         set.map(|(steps, _)| format!("{}.{path}", dotted(&steps)))
     }
 
-    /// The defaults, bounds and choices of own fields that a server would not start with.
+    /// Reports fields that the offering adds whose default, bounds or choices would produce a Redis
+    /// directive that the server rejects.
     fn directive_findings(&self) -> Vec<Finding> {
         let fields = self.file.fields.iter().enumerate();
         let rejected = fields.filter_map(|(index, field)| {
@@ -507,8 +510,8 @@ impl Offering {
         rejected.collect()
     }
 
-    /// Checks the defaults of each size against the base chart's rules. A required field that the
-    /// form asks for may be empty.
+    /// Validates the default values of each size preset against the built-in chart's rules. A
+    /// required field may be empty if the form asks the user for it.
     fn defaults_findings(&self) -> Result<Vec<Finding>, OfferingError> {
         let mut findings = Vec::new();
         let sizes = self.file.sizes.as_ref();

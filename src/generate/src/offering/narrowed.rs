@@ -33,7 +33,8 @@ pub(super) fn narrowed(
             sizes.choices.iter().map(|size| json!(text(size))).collect()
         };
         put(&mut defaults, &sizes.field, &json!(sizes.default));
-        // Portals and the README show no help for a choice, so the field's help includes it.
+        // Portals and the README do not show the help of individual choices, so add it to the help
+        // of the size field.
         let mut help = (sizes.help.clone(), sizes.help_zh.clone());
         for size in &sizes.choices {
             let chinese = if size.help_zh.is_empty() {
@@ -93,7 +94,8 @@ pub(super) fn narrowed(
     (schema, defaults)
 }
 
-/// The properties that stay required, plus the offering's own. Optional ones may be absent after `helm upgrade --reuse-values`.
+/// The properties that the built-in chart requires, plus those that the offering adds. The others
+/// stay optional, because they may be absent after `helm upgrade --reuse-values`.
 fn required(base: &Value, properties: &Map<String, Value>) -> Value {
     let is_required = |name: &&String| {
         base["properties"].get(name).is_none()
@@ -163,8 +165,8 @@ impl SchemaNarrower<'_> {
         Some(group)
     }
 
-    /// Returns the schema of a field, or `None` if the offering sets it or hides it from this
-    /// reader.
+    /// Returns the schema of a field, or `None` if the offering sets it or hides it from forms and
+    /// the schema is for a form.
     fn field(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
         let mut schema = schema.clone();
         match self.states.of(path)? {
@@ -182,14 +184,15 @@ impl SchemaNarrower<'_> {
         self.mutability(path, &mut schema);
         let default = self.states.default_of(path)?;
         schema["default"] = default.clone();
-        // An offering chooses what its forms preselect.
+        // Drop the built-in chart's recommended value, so that forms preselect the offering's
+        // default.
         schema.as_object_mut()?.shift_remove("x-recommended");
         put(defaults, path, default);
         Some(schema)
     }
 
-    /// Resolves a field's conditional mutability, whose condition may depend on a field that the
-    /// offering sets.
+    /// Resolves the effect of changing a field (its mutability) where that depends on another
+    /// field, which the offering may have fixed.
     fn mutability(&self, path: &str, schema: &mut Value) {
         let fields = self.base.fields();
         let field = fields.iter().find(|field| field.path == path);
@@ -210,7 +213,8 @@ impl SchemaNarrower<'_> {
         }
     }
 
-    /// A condition on the fields that are left. A form cannot change a hidden field, so it assumes the default.
+    /// Reduces a visibility condition to the fields that users can still set. For forms, a hidden
+    /// field is assumed to have its default. Returns `None` if the condition can never hold.
     fn simplified(&self, condition: &Condition) -> Option<Condition> {
         let terms = simplified(condition, self.states)?.terms.into_iter();
         let (hidden, terms): (Vec<_>, Vec<_>) = terms.partition(|term| {

@@ -1,4 +1,4 @@
-//! Finds the mistakes in an offering's own fields.
+//! Validates the fields that an offering adds to those of the built-in chart.
 
 use midships_model::condition::{at, word};
 use midships_model::description::{Description, OF_PARENTS};

@@ -26,7 +26,8 @@ pub(super) fn is_quantity(schema: &Value) -> bool {
 }
 
 impl QuantityRange {
-    /// Whether a value is within the bounds. Zero and the empty string lift a limit, so they never are.
+    /// Whether a value is within the bounds. Zero and the empty string mean "unlimited", so they
+    /// are always out of bounds.
     pub(super) fn admits(&self, value: &Value) -> bool {
         let bound = |bound: &Option<String>| bound.as_deref().and_then(thousandths);
         let range =
@@ -75,7 +76,8 @@ impl QuantityRange {
             ("x-summary-zh", &chinese),
         ] {
             if let Some(Value::String(help)) = schema.get_mut(key) {
-                // A bounded field cannot be left empty.
+                // Remove the help sentences about leaving the field empty, because a field with
+                // bounds must have a value.
                 let sentences = help
                     .split_inclusive(['.', '。'])
                     .filter(|sentence| !sentence.contains("empty") && !sentence.contains("留空"));
@@ -85,7 +87,7 @@ impl QuantityRange {
         schema["x-bounded"] = json!(true);
     }
 
-    /// The error for values that are out of range.
+    /// Returns an error if this field's quantity in `values` is outside the bounds.
     pub(super) fn finding(&self, values: &Value) -> Option<Finding> {
         let value = at(values, &self.path).filter(|value| !self.admits(value))?;
         Some(Finding {
@@ -98,7 +100,8 @@ impl QuantityRange {
         })
     }
 
-    /// The same check in a template. It computes as [`thousandths`] does.
+    /// Returns the Helm template that checks these bounds. It parses quantities as [`thousandths`]
+    /// does.
     pub(super) fn template(&self, chart: &str) -> String {
         let amount = |of: &str| format!("(mulf (include \"{chart}.quantity\" {of}) 1000 | ceil)");
         let value = format!(".Values.{}", self.path);

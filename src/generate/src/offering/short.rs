@@ -45,7 +45,8 @@ pub(crate) fn source(chart: &str) -> Option<&'static str> {
 pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, DescriptionError> {
     let file: File = serde_json::from_value(yaml::compose(source).root.value())
         .map_err(|source| DescriptionError::Defaults { source })?;
-    // The tests validate the files, which is too slow to repeat on every run.
+    // Findings are discarded here. Tests validate these built-in files, and doing so on every run
+    // would be too slow.
     let states = FieldStates::of_file(&file, base, &mut Findings::default());
     let (mut schema, defaults) = narrowed(&file, base, &states, DescriptionAudience::Forms);
     for field in base.fields() {
@@ -53,12 +54,14 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
         let Some(own) = schema.pointer_mut(&pointer) else {
             continue;
         };
-        // The base chart does not know the presets, so each dialect must submit them.
+        // The short form's default differs from the chart's. Mark it as recommended, so that forms
+        // submit it explicitly.
         if own["default"] != *field.default {
             own["x-recommended"] = own["default"].clone();
         }
         match (file.chart.as_str(), field.path) {
-            // An offering can list only strings as choices.
+            // Offer only odd node counts. They are set here, because an offering file can list only
+            // strings as choices.
             (rabbitmq::CHART, "replicas") => {
                 let most = own["maximum"].as_u64().unwrap_or(1);
                 own["enum"] = (1..=most).step_by(2).collect::<Value>();

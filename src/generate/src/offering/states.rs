@@ -34,7 +34,8 @@ pub(super) struct FieldStates<'a> {
     defaults: BTreeMap<String, Value>,
 }
 
-/// Fields that depend on where a chart is installed, and that its error messages tell users to set.
+/// Fields that stay settable unless the offering locks them explicitly. They depend on where the
+/// chart is installed, and its error messages tell users to set them.
 const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
 
 /// Words that YAML reads as a boolean or null unless they are quoted.
@@ -94,7 +95,8 @@ impl<'a> FieldStates<'a> {
                     .flatten()
                     .all(|(_, length)| *length < path.len())
             {
-                // These fields could get around a lock, so a group or `others` does not open them.
+                // These fields could bypass other locked fields. They stay locked unless listed by
+                // their own path; listing their group or setting `others` is not enough.
                 FieldState::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
@@ -133,7 +135,7 @@ impl<'a> FieldStates<'a> {
         self.file.sizes.as_ref()
     }
 
-    /// The default of a field, with the presets.
+    /// The default of a field, after the offering's `presets` are applied.
     pub(super) fn default_of(&self, path: &str) -> Option<&Value> {
         self.defaults.get(path)
     }
@@ -188,7 +190,8 @@ impl<'a> FieldStates<'a> {
         each.collect()
     }
 
-    /// Returns the mutabilities of the fields that differ between sizes, most disruptive first.
+    /// Returns the effects of a change (such as a restart) for the fields that differ between size
+    /// presets, most disruptive first.
     pub(super) fn mutabilities_of_sizes(&self, base: &Description) -> Vec<String> {
         let strength = |word: &str| match word {
             "create-only" | "while-stopped" | "enable_controllers" | "replace_volumes" => 4,
@@ -340,7 +343,8 @@ impl<'a> FieldStates<'a> {
     ) {
         let steps = ["exposed", index, "path"];
         for term in &field.visible.terms {
-            // `others: Locked` leaves a recovery field hidden, and forms assume its default.
+            // Even with `others: Locked`, a field that is needed for recovery is only hidden. Forms
+            // assume its default, so depending on it is not an error.
             let is_for_recovery = base
                 .schema_at(&term.path)
                 .is_some_and(|schema| schema["x-recovery"] == true)
@@ -374,7 +378,7 @@ impl<'a> FieldStates<'a> {
     }
 }
 
-/// The fields of an excerpt with their values.
+/// Flattens partial values from an offering file into pairs of field path and value.
 pub(super) fn settings(excerpt: &PartialValues, base: &Description) -> Vec<FieldSetting> {
     let excerpt = Value::Object(excerpt.clone());
     let fields = base.fields().into_iter();

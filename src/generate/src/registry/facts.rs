@@ -1,4 +1,4 @@
-//! The facts that templates read about a chart's values, and helpers that compute them.
+//! The template variables that are computed from a chart's values, and helpers that compute them.
 
 use midships_model::fields::{Image, Resources, certificates};
 use midships_model::rocketmq::access_control;

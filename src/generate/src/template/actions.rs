@@ -7,7 +7,7 @@ const KEYWORDS: [&str; 9] = [
     "if", "else", "with", "range", "end", "define", "template", "break", "continue",
 ];
 
-/// An operand.
+/// An operand of a command in a Helm template.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Operand {
     /// A literal, a variable, a field or a function name.
@@ -29,7 +29,7 @@ pub(crate) struct Action {
     pub pipeline: Pipeline,
 }
 
-/// A part of a template. Comments are text.
+/// A piece of a Helm template: literal text or an action. Template comments count as text.
 #[derive(Clone, Debug)]
 pub(crate) enum TemplatePiece {
     Text(String),
@@ -269,7 +269,8 @@ impl WrappingPrinter {
         }
     }
 
-    /// Prints a term. It can start a new line if `following` has the width that must stay on its line.
+    /// Prints an operand. If `following` is set, the operand may be wrapped to a new line; the
+    /// number is the width of the text that must stay on the same line after it.
     fn term(&mut self, term: &Operand, indent: usize, space: &str, following: Option<usize>) {
         let flat = term.flat();
         let fits_below = indent + flat.len() <= WIDTH;
@@ -303,7 +304,7 @@ impl WrappingPrinter {
     }
 }
 
-/// A long string in parts that end in a space or a comma.
+/// Splits a long string into line-sized parts, breaking after a space or a comma.
 fn parts(text: &str) -> Vec<String> {
     let mut parts: Vec<String> = Vec::new();
     for word in text.split_inclusive([' ', ',']) {

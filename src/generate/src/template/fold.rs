@@ -116,7 +116,7 @@ fn term(term: &mut Operand, is_condition: bool) {
     if let [command] = &inner[..]
         && let [only @ Operand::Word(word)] = &command[..]
         && fields.is_empty()
-        // A function needs its parentheses.
+        // Keep the parentheses around a function name, because they make it a call.
         && (!word.starts_with(char::is_alphabetic) || truth(only).is_some())
     {
         *term = only.clone();
@@ -160,7 +160,8 @@ fn call(command: &mut Vec<Operand>, is_condition: bool) {
     if !name.is("and") && !name.is("or") || operands.is_empty() {
         return;
     }
-    // The result is the first operand that decides, or else the last one.
+    // In Go templates, `or` returns its first true operand and `and` its first false one. If there
+    // is none, both return the last operand.
     let (name, deciding) = (name.clone(), name.is("or"));
     let end = operands
         .iter()

@@ -21,7 +21,8 @@ pub(super) struct HelperCall<'a> {
     /// The name of the template's file, without `_` and `.tpl`.
     pub topic: &'a str,
     pub comment: &'a str,
-    /// Names and Helm expressions. The block reads them as `$.NAME`, beside the members of the root.
+    /// The block's arguments, as names and Helm expressions. The block reads each as `$.NAME`, in
+    /// addition to the root context such as `$.Values`.
     pub arguments: Vec<(String, String)>,
     /// The indentation at the place of use, if it differs from that of the block's first line.
     pub indent: Option<usize>,
@@ -35,7 +36,8 @@ impl Helpers {
     pub(super) fn include(&self, block: &str, mut call: HelperCall<'_>) -> Result<String, Error> {
         let block = block.trim_end();
         let margin = block.len() - block.trim_start_matches(' ').len();
-        // A block that starts with an action may print nothing, so it brings its own line breaks and indentation.
+        // A block that starts with `{{-` may print nothing. It keeps its own line breaks and
+        // indentation, so that the caller does not emit a blank line.
         let is_conditional = block.trim_start().starts_with("{{-");
         let removed = if is_conditional { 0 } else { margin };
         let lines = block

@@ -1,4 +1,5 @@
-//! Applies a chart's advisories to a values file: warnings for an existing release, errors when an upgrade introduces them.
+//! Applies a chart's advisories to a values file. These are rules whose violation is only a warning
+//! for an existing release, but an error when an upgrade introduces it.
 
 use midships_model::redis::version::Version;
 use midships_model::rocketmq::properties;
@@ -35,7 +36,8 @@ pub(super) fn warnings(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding
     findings
 }
 
-/// The violations that the complete old values do not have, as errors.
+/// Returns as errors the advisory rule violations that the new values have and the old values do
+/// not.
 pub(crate) fn introduced(target: &ValidationTarget<'_>, old: &Value, text: &str) -> Vec<Finding> {
     locate(target, text, |new| {
         target.entry.model.new_violations(old, new, target.base)

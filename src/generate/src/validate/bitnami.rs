@@ -3,7 +3,7 @@
 use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
-/// The warnings for complete values.
+/// Returns a warning for each Bitnami image in the values, which must include the defaults.
 pub(super) fn warnings(values: &Value) -> Vec<Finding> {
     let groups = values.as_object().into_iter().flatten();
     groups

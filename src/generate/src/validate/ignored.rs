@@ -13,7 +13,8 @@ use crate::yaml::Node;
 /// The ID of the rule that warns about values without effect.
 pub(super) const NO_EFFECT: &str = "no-effect";
 
-/// The warnings for a document, given its complete values.
+/// Returns the warnings about ineffective values in a values file, given its values merged with the
+/// defaults.
 pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut warn = |path: String, allowed: &str, hint: String| {

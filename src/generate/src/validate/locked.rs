@@ -5,18 +5,18 @@ use midships_model::rules::Finding;
 use super::places::join;
 use super::target::ValidationTarget;
 
-/// The words that start a remedy. The next word can be a field.
+/// The verbs that start a suggested fix in a hint. The word after one may be a field name.
 const VERBS: [&str; 16] = [
     "add", "change", "choose", "clear", "correct", "disable", "enable", "install", "lower",
     "raise", "remove", "rename", "set", "start", "use", "widen",
 ];
-/// The hint if every remedy needs a locked field.
+/// The hint to show if every suggested fix needs a field that the offering locks.
 const ASK: &str = "undo this setting, or ask the offering's maintainer to change the locked field that it depends on";
 
-/// The finding with only the remedies that the target allows.
+/// Removes the suggested fixes that need a field that the offering locks from a finding's hint.
 pub(super) fn without_locked(target: &ValidationTarget<'_>, mut finding: Finding) -> Finding {
     if finding.rule == "unknown-field" && target.base.schema_at(&finding.path).is_some() {
-        // The field is locked, not misspelled.
+        // The offering locks this field, so do not suggest a spelling correction.
         finding.suggestion = None;
     }
     let is_open = |text: &str| !names_locked(target, &finding.path, text);
@@ -29,7 +29,8 @@ pub(super) fn without_locked(target: &ValidationTarget<'_>, mut finding: Finding
             open.retain(|remedy| is_open(remedy));
             open.join(", or ")
         });
-        // The later clauses explain the first.
+        // Drop the whole sentence if its first clause was removed, because the later clauses only
+        // explain the first.
         let first = clauses.next().filter(|clause| !clause.is_empty())?;
         let rest = clauses.filter(|clause| !clause.is_empty());
         Some(
@@ -48,14 +49,14 @@ pub(super) fn without_locked(target: &ValidationTarget<'_>, mut finding: Finding
     finding
 }
 
-/// Splits a clause at each "or" that starts another remedy.
+/// Splits a clause of a hint at each "or" that starts another suggested fix.
 fn alternatives(clause: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut start = 0;
     for (index, separator) in clause.match_indices(" or ") {
         let (before, next) = (&clause[start..index], index + separator.len());
         let verb = clause[next..].split(' ').next().unwrap_or_default();
-        // In "raise or lower the count", both verbs belong to one remedy.
+        // In "raise or lower the count", both verbs belong to one suggested fix.
         if VERBS.contains(&verb) && before.contains(' ') {
             found.push(before.trim_end_matches(','));
             start = next;

@@ -6,7 +6,8 @@ use super::places::dotted;
 use crate::normalize::ValueShape;
 use crate::yaml::{Node, NodeContent};
 
-/// The findings in `node`, which is at the path `steps` and has the given shape.
+/// Finds the unquoted scalars in `node` that YAML changes, such as `1.10`. `steps` is the node's
+/// path, and `shape` its normalization rules.
 pub(super) fn findings(shape: &ValueShape, node: &Node, steps: &[String]) -> Vec<Finding> {
     let descend = |key: String, node: &Node| {
         shape

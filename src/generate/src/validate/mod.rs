@@ -95,7 +95,8 @@ pub(crate) fn check(
     Ok(finished(target, findings.into_iter()))
 }
 
-/// The findings in the order of the text, with hints that the target's users can follow.
+/// Sorts the findings by source position, and removes hints that name a field that the offering
+/// locks.
 fn finished(
     target: &ValidationTarget<'_>,
     findings: impl Iterator<Item = Finding>,
@@ -199,7 +200,8 @@ pub(crate) fn forbidden(target: &ValidationTarget<'_>, old: &str, new: &str) -> 
                 .iter()
                 .any(|word| field["x-mutability"] == *word)
         });
-        // A size can also be refused for the restart that it causes.
+        // A size change can also be rejected because of the restart that it causes. A larger size
+        // would not help then, so do not suggest one.
         let can_grow = can_grow && field.is_some_and(|field| field_words(field).0 == change.text);
         let mut finding = Finding {
             path: change.path.clone(),

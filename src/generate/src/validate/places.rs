@@ -23,7 +23,7 @@ pub(super) fn with_positions(mut finding: Finding, root: &Node, defaults: &Value
     let place = |path: &str| {
         let found = root.at_path(path)?;
         match found.entry {
-            // The key itself is refused.
+            // The finding is about the key rather than its value, so point at the key.
             Some(entry) if entry.key == finding.found => Some(entry.place),
             _ => Some(place_of(found)),
         }

@@ -20,7 +20,7 @@ fn has_implicit_limit(topology: &Topology, queue: &Queue) -> bool {
     queue.kind == QueueType::Quorum && !is_set("delivery-limit") && !is_set("dead-letter-exchange")
 }
 
-/// The warnings for complete values.
+/// Returns the RabbitMQ warnings for values that include the defaults.
 pub(super) fn warnings(values: &Value) -> Vec<Finding> {
     let warning = |path: &str, rule: &str, found: &str, allowed: &str, hint: &str| Finding {
         path: path.to_owned(),

@@ -1,4 +1,6 @@
-//! Finds the entries of `tuning.configuration` that stop a Redis server. In a cluster, the preflight Job asks the image itself.
+//! Finds the entries of `tuning.configuration` that prevent a Redis server from starting. This
+//! check is offline; during an install, the preflight Job tests the entries against the actual
+//! image.
 
 use midships_model::fields::configuration::ConfigurationValue;
 use midships_model::redis::directives::{self, DIRECTIVE_IS_KNOWN};
@@ -15,7 +17,8 @@ use super::nearest::nearest;
 /// The directives of the modules in the official Redis 8 images.
 const OF_BUNDLED_MODULES: [&str; 5] = ["bf-", "cf-", "json-", "search-", "ts-"];
 
-/// The findings for complete values. Only a problem that is certain for the selected image is an error.
+/// Returns a finding for each rejected Redis directive in the merged values. It is an error only if
+/// the selected image is certain to reject the directive.
 pub(super) fn findings(values: &Value) -> Vec<Finding> {
     let Ok(version) = Version::deserialize(&values["version"]) else {
         return Vec::new();

@@ -198,7 +198,8 @@ impl SchemaErrorReporter<'_> {
         }
     }
 
-    /// Undoes the move of a resource name to `other`, so that a finding points at the user's text.
+    /// Returns the path as the user wrote it. Normalization moves resources other than CPU and
+    /// memory under `other`, so that segment is removed again.
     fn steps_as_written(&self, steps: &[String]) -> Vec<String> {
         let mut written = steps.to_vec();
         if matches!(steps, [.., group, _] if group == "other") && self.found(steps).is_none() {
@@ -404,7 +405,8 @@ impl SchemaErrorReporter<'_> {
         if instance.is_null() {
             return null_finding(String::new(), described(here), None);
         }
-        // Quotes would not help: a version field takes numbers.
+        // A version field accepts numbers, so report an unknown version instead of suggesting
+        // quotes.
         if instance.is_number()
             && steps == ["version"]
             && here["enum"].is_array()
@@ -491,7 +493,8 @@ impl SchemaErrorReporter<'_> {
         finding
     }
 
-    /// A version that is written as a number. JSON and YAML drop a trailing zero, so 8.1 can stand for two products.
+    /// Reports an unknown version that was written as a number. YAML drops a trailing zero, so 8.1
+    /// may mean either 8.1 or 8.10.
     fn wrong_version(&self, steps: &[String], here: &Value, number: &str) -> Finding {
         let mut finding = self.wrong_choice(steps, here, &number.into());
         let longer = format!(" {number}0");
@@ -580,7 +583,8 @@ impl SchemaErrorReporter<'_> {
     }
 }
 
-/// The fix for an image field of other charts. Removing or renaming it would select another image.
+/// Returns the hint for an image key that other charts have and this one lacks, such as
+/// `image.digest`. The usual hint to remove or rename the key would select a different image.
 fn image_hint(group: &str, name: &str) -> Option<String> {
     match (group.rsplit('.').next()?, name) {
         ("image", "digest" | "sha") => Some(format!(

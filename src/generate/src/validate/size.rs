@@ -16,7 +16,7 @@ const CHART: usize = 360 << 10;
 /// The number of copies of the values in Helm's release record: its own, and up to four ConfigMaps.
 const COPIES: usize = 5;
 
-/// The length in Helm's JSON, which escapes three more characters.
+/// The length of a value in Helm's JSON encoding, which also escapes `<`, `>` and `&`.
 fn length(value: &Value) -> usize {
     let text = value.to_string();
     text.len() + 5 * text.matches(['<', '>', '&']).count()
@@ -33,7 +33,8 @@ fn dominant_path(values: &Value, total: usize) -> Option<String> {
     )
 }
 
-/// The path to report, and how its size relates to the whole.
+/// Returns the path of the field that contributes most to the size of the values, and a phrase that
+/// describes its share.
 fn largest(values: &Value) -> (String, &'static str) {
     if let Some(path) = dominant_path(values, length(values)) {
         return (path, "most of them in this field");

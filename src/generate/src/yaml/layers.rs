@@ -113,7 +113,8 @@ impl ValuesFiles {
             }
             NodeContent::Mapping(_) => {
                 let mut fields = BTreeMap::new();
-                // Anything but a mapping discards the layers below it.
+                // Merge only the trailing run of mappings: a file that has any other value here
+                // overrides all earlier files.
                 for (file, entries) in layers
                     .iter()
                     .rev()

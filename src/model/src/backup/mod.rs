@@ -1,4 +1,4 @@
-//! The `backup` and `restore` sections, which are the same for every family.
+//! The `backup` and `restore` sections, which are the same for Redis, RabbitMQ and RocketMQ.
 
 pub mod location;
 pub mod rules;

@@ -50,7 +50,8 @@ pub(crate) const fn schedules_ascend<V: Serialize>() -> Rule<V> {
     })
 }
 
-/// The violations in the backup schedule and, if the chart has a drill, in its schedule.
+/// Reports descending cron ranges in the backup schedule and, if the chart has one, in the schedule
+/// of the restore drill.
 #[must_use]
 pub fn descending_ranges(backup: &str, drill: Option<&str>) -> Vec<Violation> {
     let mut violations = descending("backup.schedule", backup);

@@ -67,7 +67,8 @@ pub const NAME_OR_EMPTY_PATTERN: &str = r"^([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$";
 /// Matches a StorageClass name, `-` for no class, or the empty string for the default class.
 pub const STORAGE_CLASS_PATTERN: &str = r"^(-|[a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$";
 
-/// Changes every `restart` mutability to `rollout`, for a chart whose pods are replaced by a Deployment instead of by an operation.
+/// Changes each field's `x-mutability` from `restart` to `rollout`, for a chart whose pods are
+/// replaced by a Deployment instead of by a hook Job.
 pub(crate) fn rolled_out(schema: &mut Schema) {
     if let Some(schema) = schema.as_object_mut() {
         schema.values_mut().for_each(roll_out);

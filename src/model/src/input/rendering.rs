@@ -19,7 +19,8 @@ pub const INIT_PASSWORD: &str = "init-password";
     reason = "the chart sets them independently"
 )]
 pub struct Rendering {
-    /// False for the charts of version 0.1, which lack the RBAC rules of the guards.
+    /// Whether the chart grants the RBAC rules for the hook's safety checks on Kubernetes objects.
+    /// False for charts of version 0.1.
     #[serde(skip)]
     pub has_guards: bool,
     /// `manifest.json` as it is stored.
@@ -30,39 +31,47 @@ pub struct Rendering {
     pub values: ManifestValues,
     /// Whether Argo CD or Flux manages the release.
     pub git_ops: bool,
-    /// Whether the apply may create Secrets and other objects that the values name.
+    /// Whether applying the release's manifests may create Secrets and other objects that the
+    /// values refer to.
     pub creates_secrets: bool,
     /// The content of the connection Secret, if the values enable it.
     pub connection: Option<Connection>,
     /// The full names of all midships charts in the release.
     pub siblings: Vec<String>,
-    /// The chart's name in its parent chart, or empty without a parent. Present if the templates could not look for the StatefulSets of
-    /// other charts.
+    /// The chart's name in its parent chart, or empty without a parent. Set only if Helm's `lookup`
+    /// was unavailable, so that the templates could not check the StatefulSets of other charts.
     pub subchart: Option<String>,
-    /// Present if the templates cannot tell whether the release is from an older chart.
+    /// How the first released charts would render these values differently. Set only if the
+    /// templates cannot tell whether such a chart installed the release.
     pub legacy: Option<LegacyDifferences>,
-    /// The new pod template of each component; empty after the apply. Absent unless all replacements are checked.
+    /// The new pod template of each component, for the pre-upgrade Job; empty for the post-upgrade
+    /// Job. Absent unless `checkReplacements` is enabled.
     pub pods: Option<BTreeMap<String, Value>>,
-    /// After the apply, the pod template of each component as it was before any post-renderer.
+    /// For the post-upgrade Job, the pod template of each component as the chart rendered it,
+    /// before any post-renderer.
     #[doc(hidden)]
     pub chart_pods: BTreeMap<String, Value>,
     /// The labels of each pod template, if the templates could not check them against existing Services.
     pub pod_labels: Vec<BTreeMap<String, String>>,
-    /// Whether the Role allows relabeling pods, which it does only where a chart update could restart them.
+    /// Whether the hook's Role allows labeling pods as up to date, which avoids a restart when only
+    /// the chart has changed.
     pub keeps_pods: bool,
     /// Whether the Role allows resizing pods in place.
     pub resizes_pods: bool,
-    /// The Service and the ConfigMap that own the protected members.
+    /// The names of the Service and the ConfigMap that become owners of the server objects that the
+    /// hook protects from deletion during an upgrade.
     pub owners: Option<(String, String)>,
     /// The hook Jobs that Helm would not delete: failed Jobs of hooks that are now disabled, and the Job that created the first password.
     pub disabled_jobs: Vec<String>,
     /// Whether Helm would leave this Job's objects behind at an uninstall.
     pub owns_hook_objects: bool,
-    /// Whether the Role lets the Job create a journal and a lease of its own before a first install.
+    /// Whether the hook's Role lets the Job create its own operation journal and Lease before a
+    /// first install.
     pub has_install_store: bool,
     /// Whether the release has Deployments, which the Role of the post-upgrade Job then lets it list.
     pub has_deployments: bool,
-    /// Whether an alert watches for skipped hooks.
+    /// Whether the post-upgrade Job must record its success, for the alert that detects upgrades
+    /// that skipped their hooks.
     pub records_success: bool,
 }
 
@@ -82,9 +91,10 @@ pub struct Manifest {
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct LegacyDifferences {
-    /// The fields that `global` has changed, by JSON pointer, with their own values.
+    /// The fields that `global` values have overridden, by JSON pointer, each with its value before
+    /// the override.
     pub values: BTreeMap<String, Value>,
-    /// Whether user IDs are now left to `OpenShift`.
+    /// Whether the pods now omit their user IDs, so that `OpenShift` assigns them.
     pub omits_ids: bool,
 }
 
@@ -139,7 +149,8 @@ impl Rendering {
         self.values.stop.stopped
     }
 
-    /// Whether a dry run precedes each eviction and each rebuild. With `checkReplacements: false`, the Roles do not allow that.
+    /// Whether the hook tests admission with a server-side dry run before it evicts or rebuilds a
+    /// pod. With `checkReplacements: false`, its Roles do not allow that.
     #[must_use]
     pub fn checks_admission(&self) -> bool {
         self.has_guards && self.manifest.values.get("checkReplacements") != Some(&false.into())
@@ -151,7 +162,7 @@ impl Rendering {
         self.values.self_healing.restarts
     }
 
-    /// Whether the values enable the recorder for point-in-time recovery.
+    /// Whether the values enable continuous backup for point-in-time recovery.
     #[must_use]
     pub fn records(&self) -> bool {
         self.values.backup.continuous.enabled

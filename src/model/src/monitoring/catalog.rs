@@ -1,4 +1,4 @@
-//! The types in which a family declares its alerts and panels.
+//! The types that declare the alerts and dashboard panels of Redis, RabbitMQ and RocketMQ.
 //!
 //! Queries and descriptions contain `@name@` placeholders. [`Catalog::expand`] replaces the selectors. The chart replaces
 //! `@namespace@`, `@fullName@`, the thresholds and the desired sizes when Helm renders it.
@@ -40,7 +40,7 @@ pub enum Trigger {
     FewerPods {
         /// A query with a series for each running pod.
         running: &'static str,
-        /// The desired number.
+        /// The desired number of pods.
         desired: &'static str,
     },
 }
@@ -64,7 +64,7 @@ impl Trigger {
 /// An alerting rule.
 #[derive(Clone, Copy, Debug)]
 pub struct Alert {
-    /// The name without the family's prefix.
+    /// The alert's name without the product prefix.
     pub name: &'static str,
     /// The default severity.
     pub severity: Severity,
@@ -130,20 +130,21 @@ pub struct Panel {
     pub query: &'static str,
 }
 
-/// The alerts and panels of a family.
+/// The alerts and dashboard panels of one product: Redis, RabbitMQ or RocketMQ.
 #[derive(Debug)]
 pub struct Catalog {
     /// The product name, which prefixes the alert names.
     pub product: &'static str,
     /// A metric that every server exports, from which the dashboard lists releases.
     pub discovery_metric: &'static str,
-    /// A regular expression for the name of a server pod after the full name and a dash. It defines `@servers@`.
+    /// A regular expression for the part of a server pod's name after `FULLNAME-`. The `@servers@`
+    /// placeholder in queries selects these pods.
     pub servers: &'static str,
     /// The placeholder and the regular expression of each other kind of pod.
     pub other_pods: &'static [(&'static str, &'static str)],
     /// The alerts on the product's own metrics.
     pub alerts: &'static [Alert],
-    /// The alerts that all families share.
+    /// The alerts that Redis, RabbitMQ and RocketMQ share.
     pub common_alerts: &'static [Alert],
     /// The key metrics.
     pub overview: &'static [Stat],

@@ -1,4 +1,5 @@
-//! Alerts and panels that all families share. They read kube-state-metrics, the kubelet and the certificate exporter.
+//! Alerts and panels that Redis, RabbitMQ and RocketMQ share. They read kube-state-metrics, the
+//! kubelet and the certificate exporter.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -7,7 +8,8 @@ use super::catalog::Severity::{Critical, Warning};
 use super::catalog::Trigger::When;
 use super::catalog::{Alert, Panel, Unit};
 
-/// Fires when the latest writes are not yet restorable. Only families with a recorder include it.
+/// Fires when the latest writes are not yet restorable. Only products with continuous backup
+/// include it.
 pub(super) const RECORDING_BEHIND: Alert = Alert {
     name: "RecordingBehind",
     severity: Warning,
@@ -20,7 +22,8 @@ pub(super) const RECORDING_BEHIND: Alert = Alert {
     description: "The latest writes cannot be restored. The Deployment @fullName@-recorder is down, or cannot reach the servers or the store.",
 };
 
-/// Fires for an hour after a gap in the continuous backup. Only families with a recorder include it.
+/// Fires for an hour after a gap in the continuous backup. Only products with continuous backup
+/// include it.
 pub(super) const RECORDING_GAP: Alert = Alert {
     name: "RecordingGap",
     severity: Warning,
@@ -134,7 +137,8 @@ pub(super) const ALERTS: &[Alert] = &[
         description: "Backups were scheduled {{ $value | humanizeDuration }} ago, but none has \
                       succeeded.",
     },
-    // A successful post-upgrade Job updates the ConfigMap `synced`, after the apply has updated `after`.
+    // Helm updates the ConfigMap `FULLNAME-after` in an upgrade, and a successful post-upgrade Job
+    // then updates `FULLNAME-synced`. If the first is newer, that Job has not succeeded.
     Alert {
         name: "HooksSkipped",
         severity: Warning,
@@ -164,7 +168,8 @@ pub(super) const ALERTS: &[Alert] = &[
         summary: "An operation failed",
         description: "Job {{ $labels.job_name }} failed. Its log gives the reason and the remedy.",
     },
-    // A threshold above a third of the lifetime would fire before every renewal, so a share of the lifetime replaces it.
+    // If the threshold exceeds a third of the certificate's lifetime, the alert would fire before
+    // every regular renewal. It then fires when a quarter of the lifetime is left instead.
     Alert {
         name: "CertificateExpiring",
         severity: Warning,

@@ -1,4 +1,5 @@
-//! Alert rules, dashboard panels and key metrics of each family, and the values that configure them.
+//! Alert rules, dashboard panels and key metrics of each product, and the values that configure
+//! them.
 //!
 //! Series are selected by the standard target labels `namespace` and `pod`, so no relabeling is needed.
 
@@ -36,7 +37,7 @@ pub struct KeyMetric {
     pub query: String,
 }
 
-/// The catalog of a chart's family, if the chart runs servers.
+/// The alerts and dashboard panels of a chart's product, if the chart runs servers.
 #[must_use]
 pub fn catalog_of(chart: &str) -> Option<&'static Catalog> {
     match chart {

@@ -203,7 +203,8 @@ const ALERTS: &[Alert] = &[
         description: "{{ $value | humanize }} messages wait for delivery, and the cluster has no \
                       consumer.",
     },
-    // A few unacknowledged messages are usual for long tasks.
+    // Require at least 100 unacknowledged messages, because a few are normal while consumers run
+    // long tasks.
     Alert {
         name: "ConsumersStuck",
         severity: Warning,

@@ -152,7 +152,8 @@ const ALERTS: &[Alert] = &[
     },
     common::RECORDING_BEHIND,
     common::RECORDING_GAP,
-    // A standby announces port 1, and is no candidate for a failover.
+    // A standby at another site announces port 1. It is not counted as a replica, because it cannot
+    // take over in a failover.
     Alert {
         name: "ReplicasMissing",
         severity: Warning,
@@ -166,7 +167,8 @@ const ALERTS: &[Alert] = &[
         summary: "A master has too few replicas",
         description: "{{ $labels.pod }} has {{ $value }} of @replicaCount@ replicas.",
     },
-    // A backup and the recorder read like a replica with port -1 or 0.
+    // Backups connect to the master as replicas that announce port -1 or 0, so the query excludes
+    // those ports.
     Alert {
         name: "ReplicationLag",
         severity: Warning,

@@ -269,8 +269,8 @@ const ALERTS: &[Alert] = &[
         description: "Group {{ $labels.consumer_group }} has left a message of {{ $labels.topic }} \
                       unconsumed for {{ $value | humanizeDuration }}.",
     },
-    // Brokers stop reporting lag when the last consumer leaves, which resolves the two alerts above.
-    // The temporary topic of `helm test` is exempt.
+    // Brokers stop reporting lag when the last consumer leaves, which resolves the lag alerts, so
+    // this alert covers that case. The temporary topic of `helm test` is exempt.
     Alert {
         name: "ConsumerGroupOffline",
         severity: Warning,

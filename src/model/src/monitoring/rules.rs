@@ -20,7 +20,8 @@ const RESERVED_LABELS: &[&str] = &[
 ];
 const INTERVAL: Int = int("metrics.serviceMonitor.intervalSeconds");
 
-/// Without metrics, every server would be reported as down.
+/// Requires metrics when alerts are enabled. Without metrics, every server would be reported as
+/// down.
 pub(crate) const NEED_METRICS: Spec = Spec {
     id: "alerts-need-metrics",
     allowed: "true only while metrics.enabled is true",
@@ -38,7 +39,8 @@ pub(crate) const NEED_METRICS: Spec = Spec {
     ],
 };
 
-/// Rates need two samples in five minutes, and a server without one counts as down.
+/// Limits the scrape interval when alerts are enabled. Rate queries need two samples in five
+/// minutes, and a server without a recent sample counts as down.
 pub(crate) const NEED_RECENT_SAMPLES: Spec = Spec {
     id: "alerts-need-recent-samples",
     allowed: "at most 120 while alerts.enabled is true",

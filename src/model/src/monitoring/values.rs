@@ -15,9 +15,10 @@ pub const DURATION_PATTERN: &str = "^([0-9]{1,4}d)?([0-9]{1,4}h)?([0-9]{1,4}m)?(
 /// The address of the runbook, to which an anchor is appended.
 pub const RUNBOOK_PATTERN: &str = "^[^# \\t\\r\\n]+$";
 
-/// The thresholds of a family, which also select the alert names that the schema accepts.
+/// The alert thresholds of one product. The type also determines the alert names that the schema
+/// accepts.
 pub trait FamilyThresholds: Default + JsonSchema + Serialize {
-    /// The family's catalog.
+    /// The product's alerts and dashboard panels.
     const CATALOG: &'static Catalog;
 }
 

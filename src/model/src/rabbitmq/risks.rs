@@ -1,4 +1,4 @@
-//! Downtime, data loss and refusals of a RabbitMQ upgrade.
+//! Downtime, data loss and forbidden changes in a RabbitMQ upgrade.
 
 use super::topology::Topology;
 use super::values::Values;

@@ -633,7 +633,8 @@ impl FederationUpstream {
                 "message-ttl",
                 (u64::from(self.message_ttl_seconds) * 1000).into(),
             ),
-            // The buffer must survive the loss of an upstream node.
+            // Use a quorum queue, so that messages buffered for federation survive the loss of an
+            // upstream node.
             ("queue-type", QueueType::Quorum.name().into()),
         ];
         settings

@@ -1,17 +1,24 @@
-//! The state that the feeder of a Redis Cluster standby, the recorder and the hook Jobs share. Times are Unix microseconds.
+//! The shared state of a Redis Cluster standby. Times are Unix microseconds.
 //!
-//! Each key of the ConfigMap `FULLNAME-standby` holds JSON, and has one writer: the feeder writes [`STATUS`], and the Jobs the others.
+//! The primary site's *recorder* writes a continuous backup, made of *chains*: unbroken logs of the
+//! writes to all shards. The standby's *feeder* replays a chain to its servers by acting as their
+//! master.
+//!
+//! Each key of the ConfigMap `FULLNAME-standby` holds JSON, and has one writer: the feeder writes
+//! [`STATUS`], and the hook Jobs the others.
 
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// The name suffix of the ConfigMap and of the feeder's Deployment.
+/// The name suffix of the standby's ConfigMap, and of the Deployment that replays the primary
+/// site's backup to its servers.
 pub const SUFFIX: &str = "standby";
 /// The name suffix of the Service that the servers replicate from.
 pub const FEEDER_SERVICE: &str = "feeder";
-/// The port on which the feeder answers `PSYNC`.
+/// The port on which the feeder, which replays the primary site's backup to the standby's servers,
+/// answers `PSYNC`.
 pub const FEEDER_PORT: u16 = 6390;
 /// The `save` setting of a standby. It keeps an RDB file and no AOF, because only that file stores the replication offset.
 pub const SAVE_POINTS: &str = "300 1";
@@ -35,32 +42,38 @@ pub const ACCEPTED: &str = "accepted";
 pub const ORIGIN: &str = "origin";
 /// The key of [`Record::promoted`].
 pub const PROMOTED: &str = "promoted";
-/// A wildcard for [`Record::accepted`]: it confirms discarding data that did not come from a feeder, whichever chain replaces that data.
+/// A wildcard for [`Record::accepted`]. It confirms that local data that was not replicated from
+/// the other site may be replaced by any of that site's backup logs.
 pub const ANY_CHAIN: &str = "any";
-/// A key of the recorder's ConfigMap. Its value is `FENCE CHAIN`, and means that the chain has every write from before that fence.
+/// A key of the continuous backup's ConfigMap. Its value is `FENCE CHAIN`, and means that the
+/// backup log with the ID `CHAIN` has every write from before a demotion blocked writes with the
+/// value `FENCE`.
 pub const DRAINED: &str = "drained";
-/// A key of the recorder's ConfigMap. It names the chain that marks this site as a standby for the other site.
+/// A key of the continuous backup's ConfigMap. It holds the ID of the backup log (chain) that tells
+/// the other site that this site has become a standby.
 pub const SEALED: &str = "sealed";
-/// A key of the recorder's ConfigMap. It holds the [`Record::intent`] that has been published to the backup storage for the other site.
+/// A key of the continuous backup's ConfigMap. It holds the ID of the promotion
+/// ([`Record::intent`]) that has been published to the backup storage for the other site.
 pub const ANNOUNCED: &str = "announced";
 
 /// The parsed content of the ConfigMap `FULLNAME-standby`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Record {
-    /// The feeder's last report.
+    /// The last replication status from the process that feeds the standby's servers.
     pub status: Option<Status>,
-    /// Identifies a promotion that the recorder must announce to the other site.
+    /// The ID of a promotion that must be announced to the other site through the backup storage.
     pub intent: Option<u64>,
-    /// A request for the feeder to stop all shards at the same point in time.
+    /// A request to stop replicating to all shards at the same point in time.
     pub stop: Option<Stop>,
     /// The data that the servers had when they were demoted.
     pub handover: Option<Dataset>,
     /// The data that is being promoted. It is removed when every server has joined the cluster.
     pub promotion: Option<Dataset>,
-    /// The chain that `discardLocalData` allowed to replace the local data. Any value means that the confirmation has been used.
+    /// The ID of the backup log (chain) that `discardLocalData` allowed to replace the local data.
+    /// Any value means that this confirmation has been used.
     pub accepted: Option<String>,
-    /// The other site's chain that the last promotion included completely.
+    /// The ID of the other site's backup log (chain) that the last promotion included completely.
     pub origin: Option<String>,
     /// Describes the last promotion, with the time of its data.
     pub promoted: Option<String>,
@@ -86,28 +99,30 @@ impl Record {
     }
 }
 
-/// The replication status that the feeder writes periodically.
+/// The standby's replication status, written periodically by the process that feeds its servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Status {
-    /// A digest of the values that the feeder runs with.
+    /// A digest of the Helm values that the reporting process runs with.
     pub configuration: String,
-    /// When the feeder wrote this status.
+    /// When this status was written, in Unix microseconds.
     pub updated: i64,
-    /// The chain that the feeder follows; empty before the first sync.
+    /// The ID of the backup log (chain) that the standby replays; empty before the first sync.
     pub chain: String,
-    /// The slots of each shard, for the chains that servers hold. A promotion needs them even if the storage is lost.
+    /// The slots of each shard, for each backup log (chain) whose data the servers hold. They are
+    /// kept here because a promotion needs them even if the backup storage is lost.
     pub layouts: BTreeMap<String, Vec<String>>,
     /// Every shard has the writes up to this time.
     pub applied: Option<i64>,
-    /// The end of the recording.
+    /// The time up to which the primary site's continuous backup reaches.
     pub recorded: Option<i64>,
-    /// Whether every server follows the chain and is up to date.
+    /// Whether every server replicates from the current backup log and is up to date.
     pub is_synced: bool,
     /// Whether the primary site has been demoted, so that this site can be promoted without data loss.
     pub is_primary_demoted: bool,
-    /// Whether this site has been demoted, and the other one has not recorded anything since.
+    /// Whether this site has been demoted, and the other site has written no continuous backup
+    /// since.
     pub awaits_promotion: bool,
     /// Why the standby is not a current copy.
     pub trouble: Option<StandbyProblem>,
@@ -116,10 +131,12 @@ pub struct Status {
 }
 
 impl Status {
-    /// The feeder writes its status at least three times within this period.
+    /// The age in microseconds after which a status is stale. It is rewritten at least three times
+    /// within this period.
     const MAX_AGE: i64 = 30_000_000;
 
-    /// Whether the status is recent enough to show that the feeder is running.
+    /// Whether the status is recent enough to show that the process that writes it is still
+    /// running.
     #[must_use]
     pub fn is_current(&self, now: i64) -> bool {
         now - self.updated < Self::MAX_AGE
@@ -134,7 +151,7 @@ pub enum Cause {
     Misconfigured,
     /// A sync would lose data, and needs a confirmation.
     Declined,
-    /// The recording does not continue. The standby recovers when it does.
+    /// The primary site's continuous backup has stopped. The standby recovers when it resumes.
     #[serde(other)]
     Interrupted,
 }
@@ -151,7 +168,8 @@ pub struct StandbyProblem {
     pub why: String,
     /// Instructions for fixing the problem.
     pub remedy: String,
-    /// The chain that was declined.
+    /// The ID of the backup log (chain) that the standby declined to sync from, because that would
+    /// lose data.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub chain: String,
 }
@@ -191,7 +209,7 @@ pub struct Stop {
     pub time: String,
 }
 
-/// The feeder's response to a [`Stop`].
+/// The response to a [`Stop`] request, from the process that feeds the standby's servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
@@ -204,7 +222,8 @@ pub struct StopResponse {
     pub refusal: Option<StandbyProblem>,
     /// The time at which the shards stop.
     pub time: Option<i64>,
-    /// The chain that the shards follow. It is empty, as is `offsets`, if the servers keep their current data.
+    /// The ID of the backup log (chain) that the shards replay. It is empty, as is `offsets`, if
+    /// the servers keep their current data.
     pub chain: String,
     /// The replication offset of each shard at `time`.
     pub offsets: Vec<u64>,
@@ -222,7 +241,8 @@ pub use self::StopResponse as Stopped;
 pub struct Dataset {
     /// Identifies the demotion or the promotion.
     pub id: u64,
-    /// In a promotion, the chain that the servers follow. In a handover, this site's chain, if that has all of the data.
+    /// The ID of a backup log (chain). In a promotion, it is the log that the servers replay. In a
+    /// demotion, it is this site's own log, if that has all of the data.
     pub chain: String,
     /// The time of the data, if it is known.
     pub time: Option<i64>,
@@ -252,16 +272,17 @@ pub struct ShardServer {
 /// The former name of [`ShardServer`].
 pub use self::ShardServer as Holder;
 
-/// The recording, chain and shard encoded in a standby server's replication ID. Redis stores the ID with its data, so it identifies a
-/// volume.
+/// The origin of a standby server's data, as encoded in its replication ID: the continuous backup,
+/// the log (chain) within it, and the shard. Redis stores the ID with its data, so it also
+/// identifies the content of a volume.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Stream {
-    /// The ID of the chain. IDs sort by time.
+    /// The ID of the chain, an unbroken log within the continuous backup. IDs sort by time.
     pub chain: String,
     /// The index of the shard.
     pub shard: usize,
-    /// The number of shards in the chain.
+    /// The number of shards in the backup log.
     pub shards: usize,
     source: u32,
 }
@@ -269,7 +290,7 @@ pub struct Stream {
 impl Stream {
     const MAGIC: &str = "fee0";
 
-    /// One shard of a chain in the recording that `source` names.
+    /// Identifies one shard of the log `chain` in the continuous backup that `source` names.
     #[must_use]
     pub fn new(source: &str, chain: &str, shard: usize, shards: usize) -> Self {
         // Hash with FNV-1a, because the result must not change between releases.
@@ -284,7 +305,7 @@ impl Stream {
         }
     }
 
-    /// Whether this stream belongs to the recording that `source` names.
+    /// Whether this stream belongs to the continuous backup that `source` names.
     #[must_use]
     pub fn is_of(&self, source: &str) -> bool {
         *self == Self::new(source, &self.chain, self.shard, self.shards)

@@ -7,7 +7,8 @@ use crate::rules::expression::{Bool, Operator, Text, call, text};
 
 pub(crate) const VERSION: Text = text("version");
 
-/// A method of [`Version`], and the key under which the named template `CHART.implied` lists its result.
+/// Builds a rule condition for a feature of the Redis version. Rust evaluates it with the
+/// [`Version`] method `$method`, and Helm reads `$key` from the named template `CHART.implied`.
 macro_rules! feature {
     ($method:ident, $key:literal) => {{
         const FEATURE: Operator = Operator {

@@ -94,7 +94,7 @@ pub(super) fn contradicts(tag: &str, version: Version) -> bool {
         .split(['_', '@', '-'])
         .next();
     let name = match name.unwrap_or_default() {
-        // These major versions have had their last minor release.
+        // Redis 5 and 6 get no more minor releases, so these tags always mean 5.0 and 6.2.
         "5" => "5.0",
         "6" => "6.2",
         name => name,

@@ -13,21 +13,22 @@ const SOURCE: &str = "replication.source";
 pub const CHECK_SOURCE: &str = "replication.source must equal the other site's backup.destination, including the prefix, and \
     replication.primaryRelease must be its NAMESPACE/FULLNAME. That site needs backup.continuous, and chart version 0.5.0 or later";
 
-/// The site status that a standby's recorder writes to the backup storage, next to the recording.
+/// The site status that a standby writes to the backup storage, next to its continuous backup, for
+/// the other site to read.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Presence {
     /// Whether a promotion has begun since the site last became a standby.
     pub is_promoted: bool,
-    /// The chain that the site follows; empty before its first sync.
+    /// The ID of the backup log (chain) that the site replays; empty before its first sync.
     pub follows: String,
-    /// When the recorder wrote this status, in Unix microseconds.
+    /// When this status was written, in Unix microseconds.
     pub updated: i64,
 }
 
 impl Presence {
-    /// How often a standby's recorder writes the status, in microseconds.
+    /// How often a standby writes this status, in microseconds.
     pub const INTERVAL: i64 = 10_000_000;
 
     /// Derives a site's status from its standby ConfigMap.
@@ -44,7 +45,8 @@ impl Presence {
         }
     }
 
-    /// Whether this status is from a standby that does not follow the chain handed over in `record`.
+    /// Whether this status is from a standby that does not replay the backup log that this site
+    /// left at its demotion, as stored in `record`.
     #[must_use]
     pub fn follows_another(&self, record: &Record) -> bool {
         let own = record
@@ -54,27 +56,30 @@ impl Presence {
         !self.is_promoted && !own.is_empty() && self.follows != own
     }
 
-    /// Whether the status is recent. A site whose recorder has stopped could be promoted without announcing it.
+    /// Whether the status is recent. A site that has stopped writing its status could be promoted
+    /// without announcing it.
     fn is_current(&self, now: i64) -> bool {
         now - self.updated < 4 * Self::INTERVAL
     }
 }
 
-/// How the servers of a standby relate to the other site's recording.
+/// How much of the other site's continuous backup the servers of a standby replay.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Following {
-    /// The servers follow the other site's newest chain, which has every write from before that site's demotion.
+    /// The servers follow the other site's newest backup log, which has every write from before
+    /// that site's demotion.
     Everything,
-    /// The servers follow a chain that may lack writes.
+    /// The servers replay a backup log that may lack some of the other site's writes.
     Part,
-    /// The servers follow no chain, so a promotion would serve the data that they had as a primary.
+    /// The servers replay no backup log, so a promotion would serve the data that they had as a
+    /// primary.
     Nothing,
 }
 
 /// Checks that the other site accepts no writes, and has accepted none that this one lacks.
 ///
-/// `is_recording` is whether its newest chain is that of a primary.
+/// `is_recording` is whether the other site wrote its newest backup log as a primary.
 ///
 /// # Errors
 /// When either cannot be proven. An empty source proves nothing, because it may be the wrong one.
@@ -116,7 +121,8 @@ pub fn check_promotion(
             "no running standby reports there, so nothing proves that the other site has not been promoted",
             &format!("first correct it with the role Standby: {CHECK_SOURCE}"),
         ),
-        // If this site has handed over no chain, a standby that follows one may belong to another cluster.
+        // Accept only a standby that replays the backup log that this site left at its demotion.
+        // Any other standby may belong to a different cluster.
         (Following::Nothing, Some(other)) if own == Some(&other.follows) => Ok(()),
         (Following::Nothing, Some(_)) => refuse(
             SOURCE,

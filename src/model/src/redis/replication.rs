@@ -65,7 +65,8 @@ impl Replication {
         }
     }
 
-    /// Adds the consequences of a role change. With Sentinel, leaving or returning to `None` changes the pods.
+    /// Adds the consequences of a change of `replication.role`. With Sentinel, a change from or to
+    /// the role `None` also changes the pods.
     pub(crate) fn assess(
         &self,
         new: &Self,
@@ -134,7 +135,8 @@ impl Replication {
 pub(crate) const ROLE: Text = text("replication.role");
 const STALE: Text = message!("true with role {}", ROLE);
 
-/// Refuses a confirmation that is left set, because it would apply to the next role change.
+/// Rejects `forcePromotion` or `discardLocalData` when left set after a role change, because it
+/// would silently confirm the next one.
 pub(crate) const CONFIRMATIONS_MATCH_ROLE: Spec = Spec {
     id: "confirmation-matches-role",
     allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",

@@ -1,4 +1,5 @@
-//! Downtime, data loss and refusals of an upgrade of the Redis charts. The refusals mirror those of the pre-upgrade Job.
+//! Downtime, data loss and forbidden changes in an upgrade of the Redis charts. The pre-upgrade Job
+//! rejects the same changes.
 
 use super::Values;
 use super::authentication::{Authentication, PasswordSource};
@@ -20,7 +21,8 @@ const MEMORY_LIMIT: &str = "server.resources.limits.memory";
 /// Assesses the servers. `replicas` is the number of replicas that each master has throughout the upgrade.
 pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &mut Assessment) {
     let (before, after) = (old.groups(), new.groups());
-    // Correcting `version` to match a pinned image downgrades nothing.
+    // If the image tag is pinned and unchanged, a lower `version` only corrects the value and is
+    // not a downgrade.
     let keeps_image =
         !after.server.image.tag.is_empty() && before.server.image == after.server.image;
     if !keeps_image && !after.version.reads_append_only_files_of(before.version) {
@@ -197,7 +199,8 @@ pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment
     }
 }
 
-/// Assesses the password of servers that also authenticate to each other.
+/// Adds the risks of a password change, for servers that also use the password to authenticate to
+/// each other.
 pub(crate) fn shared_password(
     old: &Authentication,
     new: &Authentication,

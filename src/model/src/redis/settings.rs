@@ -38,7 +38,8 @@ pub const ONLINE: [(&str, &str); 25] = [
     ("stream-node-max-entries", "100"),
 ];
 
-/// The keys, joined by spaces, as templates read them.
+/// The names of the directives that can change without a restart, joined by spaces for the
+/// templates.
 #[must_use]
 pub fn online_keys() -> String {
     let keys: Vec<&str> = ONLINE.iter().map(|(key, _)| *key).collect();
@@ -104,7 +105,8 @@ pub(crate) fn managed_keys(online: BTreeMap<String, String>) -> Vec<(String, Str
     for key in online.into_keys() {
         let field = field(&key);
         if !field.starts_with("tuning.configuration.") {
-            // Redis has two names for these directives.
+            // Also reserve the directive's other spelling: Redis accepts both ziplist and listpack,
+            // and both replica and slave.
             fields.insert(
                 key.replace("ziplist", "listpack")
                     .replace("replica", "slave"),

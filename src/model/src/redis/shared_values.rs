@@ -171,7 +171,8 @@ pub(crate) const HAPROXY_SPREAD: HelpOverride = (
     "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",
 );
 
-/// Lets `tls.secretName` change only across a stop, for the charts whose servers connect to each other.
+/// Allows `tls.secretName` to change only while the release is stopped, for the charts whose
+/// servers connect to each other.
 pub(crate) fn require_stop_for_tls(schema: &mut Schema) {
     let secret = "/properties/tls/properties/secretName/x-mutability";
     if let Some(mutability) = schema.pointer_mut(secret) {

@@ -89,7 +89,8 @@ impl Takeover {
     }
 }
 
-/// A takeover needs a role, because the release would otherwise start as an empty master.
+/// Requires a `replication.role` while `takeover.enabled` is true. Without one, the release would
+/// start as an empty master instead of replicating the source.
 pub(crate) const TAKEOVER_HAS_ROLE: Spec = Spec {
     id: "takeover-has-role",
     allowed: "Standby or Primary while takeover.enabled is true",

@@ -33,7 +33,8 @@ pub enum BundledModules {
 }
 
 impl BundledModules {
-    /// Whether a server of this version loads them. Existing releases run 8.0 without modules, so `Auto` leaves that version alone.
+    /// Whether a server of this version loads the bundled modules. `Auto` does not load them on
+    /// 8.0, because existing releases run that version without modules.
     #[must_use]
     pub fn are_loaded_by(self, version: Version) -> bool {
         match self {

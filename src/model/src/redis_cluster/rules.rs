@@ -24,7 +24,8 @@ const SPAN: Int = int("shards.count")
     .minus(&number(1))
     .times(&number(MOST_REPLICAS as u64 + 1))
     .plus(&REPLICAS);
-/// The port range that starts at the section's field.
+/// The first node port of the range being checked. `{section}` is a field name such as
+/// `firstBusNodePort`.
 const FIRST: Int = int("outside.{section}");
 const LAST: Int = FIRST.plus(&SPAN);
 const IS_BUS: Bool = SECTION.is("firstBusNodePort");

@@ -1,4 +1,4 @@
-//! Downtime, data loss and refusals of an upgrade of Redis with Sentinel.
+//! Downtime, data loss and forbidden changes in an upgrade of Redis with Sentinel.
 
 use super::Values;
 use crate::redis::risks;

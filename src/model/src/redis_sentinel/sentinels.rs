@@ -126,7 +126,8 @@ impl Default for Sentinels {
             failover_timeout_milliseconds: 60_000,
             parallel_syncs: 1,
             metrics: false,
-            // Far more CPU than a Sentinel uses: on a busy node the request sets its CPU share, and writers wait for it in a failover.
+            // Request far more CPU than a Sentinel normally uses. On a busy node the request sets
+            // its CPU share, and a slow Sentinel prolongs the write outage of a failover.
             resources: resources("100m", "32Mi", "64Mi"),
             storage: storage("64Mi"),
             pod: SentinelPod::default(),

@@ -24,7 +24,8 @@ pub(super) const MAJORITY_SURVIVES: Spec = Spec {
     ..zones::MAJORITY_SURVIVES
 };
 
-/// This rule applies to three or more zones, because two zones already violate the majority rule.
+/// Requires `sentinels.quorum` and `servers.minReplicas` to remain satisfiable after the loss of a
+/// zone. It applies only to three or more zones, because another rule already rejects two.
 pub(super) const WRITES_SURVIVE: Spec = Spec {
     id: "writes-survive-zone-loss",
     allowed: "at most the number that remains after the loss of a zone",

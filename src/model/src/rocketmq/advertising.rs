@@ -26,7 +26,8 @@ pub enum Advertise {
 const MODE: Text = text("outside.advertise");
 const IS_BALANCED: Bool = MODE.is("LoadBalancer");
 
-/// With controllers, broker IDs change, so the hook identifies an externally advertised broker by its node port.
+/// Requires the address that brokers advertise to be exposed. With controllers, node ports are
+/// required too: broker IDs then change, so the hook identifies a broker by its node port.
 pub(super) const ADDRESS_IS_EXPOSED: Spec = Spec {
     id: "advertised-address-is-exposed",
     allowed: "NodeIP or Host with outside.nodePorts; LoadBalancer with outside.loadBalancers, and \

@@ -29,7 +29,8 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
         return Vec::new();
     }
     let conflicting = changes.iter().filter(|change| {
-        // New replicas need no operation, but the conversion would wait for them.
+        // Adding replicas normally needs no operation. It still conflicts, because the switch to
+        // controllers would wait for the new replicas.
         (matches!(change.effect, Effect::Restart | Effect::Operation(_))
             || change.path == "brokers.replicasPerGroup")
             && change.path != "brokers.replication"

@@ -20,7 +20,7 @@ const DEFAULTS: [&str; 2] = ["v1", "default"];
 /// This property must be empty. A plugin such as tiered storage keeps messages that the commit log no longer has.
 const PLUGIN: &str = "messageStorePlugIn";
 
-/// Whether a broker with this setting can be recorded, or restored into.
+/// Whether a broker with this setting supports continuous backup and restoring from one.
 #[must_use]
 pub fn is_recordable(key: &str, value: &str) -> bool {
     let value = value.to_lowercase();

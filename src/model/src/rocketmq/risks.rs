@@ -1,4 +1,5 @@
-//! Downtime, data loss and refusals of an upgrade of RocketMQ. The refusals mirror those of the pre-upgrade Job.
+//! Downtime, data loss and forbidden changes in an upgrade of RocketMQ. The pre-upgrade Job rejects
+//! the same changes.
 
 use super::advertising::Advertise;
 use super::{Brokers, NameServerSource, Timing, Values};
@@ -8,7 +9,8 @@ use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
-    // Only with TLS or load balancer addresses do server pods have an init container from the hook image.
+    // Server pods use the hook image (in an init container) only with TLS or load balancer
+    // addresses. Otherwise, changing the hook settings restarts nothing.
     if new.tls.secret_name.is_empty() && new.outside.advertise != Advertise::LoadBalancer {
         assessment.mark_online(&["hook"]);
     } else if !new.proxy.enabled {

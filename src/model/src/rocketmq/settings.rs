@@ -33,7 +33,8 @@ pub fn is_online(key: &str) -> bool {
     ONLINE.iter().any(|(online, _)| *online == key)
 }
 
-/// The keys, joined by spaces, as templates read them.
+/// The names of the broker properties that can change without a restart, joined by spaces for the
+/// templates.
 #[must_use]
 pub fn online_keys() -> String {
     let keys: Vec<&str> = ONLINE.iter().map(|(key, _)| *key).collect();

@@ -31,7 +31,8 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
     rule!(Spec {
-        // Reports and offerings recognize an empty `topic` by this rule ID.
+        // Use the ID of the generic required-field rule, so that reports and offerings treat an
+        // empty `topic` as a missing field.
         id: crate::rules::REQUIRED,
         allowed: "a topic name",
         hint: "set topic, or list several in topics",

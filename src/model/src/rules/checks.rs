@@ -2,7 +2,8 @@
 
 use super::expression::{Bool, Expression, Node, Text};
 
-/// An action, and the conditions under which it runs.
+/// One statement of a validation rule: an action, such as reporting a field, and the conditions
+/// under which it runs.
 #[derive(Clone, Copy)]
 pub(crate) struct Check {
     pub(super) action: Action,
@@ -73,7 +74,8 @@ pub(crate) const fn each(list: &'static str, check: &'static Check) -> Check {
     Check::new(Action::Each(list, None, check))
 }
 
-/// Like [`each`], and sets `IS_REPEATED`. The related field `{first}` is the first item with the same key.
+/// Like [`each`], but also detects duplicates: `IS_REPEATED` is true if an earlier item has the
+/// same key, and the path `{first}` refers to that item.
 pub(crate) const fn each_keyed(list: &'static str, key: Text, check: &'static Check) -> Check {
     Check::new(Action::Each(list, Some(key), check))
 }

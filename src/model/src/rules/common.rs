@@ -1,4 +1,5 @@
-//! Rules and checks that several families share. Each chart supplies its own sections and examples.
+//! Rules and checks that the charts of several products share. Each chart supplies its own sections
+//! and examples.
 
 use super::prelude::*;
 use crate::fields::network::FIRST_NODE_PORT;
@@ -79,7 +80,8 @@ pub(crate) const RELEASE_NAME_MAKES_SERVICES: Spec = Spec {
     examples: &[],
 };
 
-/// The port field that the section names.
+/// The port field being checked. `{section}` is replaced with each field path that the rule is
+/// applied to.
 pub(crate) const PORT: Int = int("{section}");
 /// Whether [`PORT`] is set but below the `NodePort` range. The schema enforces the upper bound.
 pub(crate) const IS_BELOW_NODE_PORTS: Bool =

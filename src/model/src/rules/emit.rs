@@ -24,10 +24,12 @@ pub(crate) const fn template(check: &Check) -> Buffer {
 }
 
 struct TemplateWriter {
-    /// The statements that build the indexes. They precede the body.
+    /// The template statements that build the rule's lookup tables of list keys. They are written
+    /// before `body`.
     indexes: Buffer,
     body: Buffer,
-    /// The paths of the enclosing loops; empty outside them.
+    /// The values paths of the list and the map that enclosing loops iterate over; empty outside
+    /// such loops.
     list: &'static str,
     map: &'static str,
 }
@@ -109,7 +111,8 @@ impl TemplateWriter {
             Node::Number(number) => self.number(number),
             Node::Literal(text) => self.quoted(text),
             Node::Field(Kind::Int, path) => self.raw("(int ").field(path).raw(")"),
-            // Helm fills in no defaults inside list items.
+            // Helm fills in no defaults inside list items, so treat a missing field as the empty
+            // string.
             Node::Field(Kind::Text, path) if strip(path.as_bytes(), b"{item}").is_some() => {
                 self.raw("(default \"\" ").field(path).raw(" | toString)")
             }

@@ -162,7 +162,8 @@ impl Scope<'_> {
         items.filter_map(key).collect()
     }
 
-    /// Whether any condition has the result. Like Go's `and` and `or`, it stops at the first one.
+    /// Whether any of the conditions evaluates to `result`. Like Go's `and` and `or`, it stops at
+    /// the first that does.
     fn has_result(&self, conditions: &[Bool], result: bool) -> Option<bool> {
         for condition in conditions {
             if self.value(&condition.0)? == result {

@@ -114,7 +114,8 @@ pub(crate) const fn literal(value: &'static str) -> Text {
     typed(Node::Literal(value))
 }
 
-/// A number that the manifests also use: the named template `CHART.NAME` in Helm, and the second argument of `rule!` in Rust.
+/// A number that the chart's manifests also compute. Helm gets it from the named template
+/// `CHART.NAME`, and Rust from the function passed as the second argument of `rule!`.
 pub(crate) const fn helper(name: &'static str) -> Int {
     typed(Node::Helper(name))
 }

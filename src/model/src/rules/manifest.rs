@@ -9,7 +9,8 @@ use crate::fields::quantity::thousandths;
 
 const NAMES_FIT: &str = "names-fit";
 
-/// Replaces the findings about the release name with those about the field that overrides it.
+/// Replaces the findings about the release name with findings about `field`, such as
+/// `nameOverride`, when that field determines the object names.
 pub(crate) fn attribute_to_override(
     field: &str,
     findings: &mut Vec<Finding>,
@@ -28,7 +29,7 @@ pub(crate) fn attribute_to_override(
     }));
 }
 
-/// The violations of shared rules in manifest fields.
+/// Applies the rules that charts share to the fields that are not part of a chart's values struct.
 pub(crate) fn check(rules: &[RuleText], values: &Value, description: &Description) -> Vec<Finding> {
     let mut findings = super::containers::check(values, description);
     for field in description.fields() {

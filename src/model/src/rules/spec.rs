@@ -1,9 +1,11 @@
-//! A rule that is written once, and its conversion to a [`Rule`].
+//! A validation rule in declarative form, from which both the Rust check and the Helm template of a
+//! [`Rule`] are derived.
 
 use super::checks::Check;
 use super::{Example, Rule, Subject, Violation};
 
-/// The fields of a [`Rule`], with one check in place of the function and the template. Any chart that has its paths can use it.
+/// A declarative validation rule. It has the fields of a [`Rule`], but a single `check` replaces
+/// the Rust function and the Helm template. Any chart with the fields that it reads can use it.
 #[derive(Clone, Copy)]
 pub(crate) struct Spec {
     pub id: &'static str,

@@ -30,9 +30,10 @@ const CONSOLE_CHART: &str = "midships-console";
 pub struct ChartDelivery {
     /// The registry path or the directory that has each chart under its name.
     pub charts: String,
-    /// The flags that Helm needs to read a chart there.
+    /// The flags that Helm needs to read a chart from the location in `charts`.
     pub flags: Vec<OsString>,
-    /// The generated charts; none if the registry has the requested one.
+    /// The charts generated for this install. Empty if the registry already has the requested
+    /// chart.
     pub generated: Vec<Chart>,
     work: DeliveryAction,
 }
@@ -103,7 +104,8 @@ impl ChartDelivery {
             Err(why) if why.contains("not found") => {}
             Err(why) => printer.note(format_args!("Helm cannot read {chart}: {why}")),
         }
-        // Listing nodes needs cluster-wide access, which an install does not.
+        // Ignore a failure: listing nodes needs cluster-wide access, and an install must work
+        // without it.
         let nodes = Nodes::read(tools).ok();
         let wanted = nodes.as_ref().map(Nodes::architectures).unwrap_or_default();
         let (mut images, mut defaults) = (Vec::new(), Vec::new());
@@ -157,8 +159,9 @@ impl ChartDelivery {
                 .filter(|it| wanted.contains(it.architecture().name()))
                 .take(1)
             {
-                // A `localhost` name never resolves to a public registry, and `imageRegistry` does not apply. The digest identifies the
-                // build.
+                // Name the image `localhost/...`, so that it is never pulled from a public registry
+                // and `imageRegistry` is not prepended. The digest in the tag distinguishes builds
+                // of one version.
                 let digest = image
                     .artifact()
                     .manifest()
@@ -248,7 +251,8 @@ impl ChartDelivery {
     }
 }
 
-/// Pushes the images and the absent charts. A published chart stays as it is, but an image must be the one that new charts refer to.
+/// Pushes the images, and the charts that the registry lacks. Fails if an image tag already holds
+/// another build, because the new charts must refer to this build.
 async fn push_missing(
     registry: &Registry,
     images: &[Artifact],
@@ -278,7 +282,8 @@ fn programs(options: &InstallOptions) -> impl Iterator<Item = Program> {
     [Program::Hook].into_iter().chain(console)
 }
 
-/// The images of a program. At least one runs on the `wanted` architectures, if those are known.
+/// Builds the images of the hook or the console. If the node architectures (`wanted`) are known, at
+/// least one image must match them.
 fn build(
     program: Program,
     wanted: &BTreeSet<&str>,
@@ -311,7 +316,8 @@ fn build(
     Ok(images)
 }
 
-/// The offering's chart, or else every chart that works with these images, so that later `helm install` commands find them too.
+/// Generates the offering's chart if one is given. Otherwise generates all built-in charts that can
+/// use these images, so that later `helm install` commands find them too.
 fn generate(
     defaults: &[OwnImage],
     options: &InstallOptions,

@@ -77,7 +77,7 @@ impl ImageLoader {
         };
         printer.note(format_args!("  {}", shell_command_line(load.arg(archive))));
         run(&mut load)?;
-        // minikube exits with code 0 after a failed load.
+        // minikube exits with code 0 even after a failed load, so check that it lists the image.
         if let Self::Minikube(profile) = self {
             let mut list = minikube("ls", profile);
             if !try_output(&mut list)?.is_ok_and(|images| images.lines().any(|it| it == image)) {

@@ -1,6 +1,7 @@
 //! `midships install`: generates a chart, delivers it and its image to the cluster, and runs Helm.
 //!
-//! Helm stays the only writer of the release. Every refusal comes before the first push, load or Helm revision.
+//! Helm stays the only writer of the release. All checks that can reject the install run before the
+//! first push, load or Helm revision.
 
 mod delivery;
 mod loader;
@@ -91,7 +92,8 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Verdic
     Ok(Verdict::Done)
 }
 
-/// The options, with the name and version of the offering's chart if there is one.
+/// Returns a copy of the options. If they name an offering file, the chart name and version are
+/// taken from that file.
 fn with_chart(
     options: &InstallOptions,
     printer: &mut Printer<'_>,
@@ -174,7 +176,8 @@ impl InstallPlan<'_> {
             .helm(&["upgrade", release, chart, "--reset-then-reuse-values"])
     }
 
-    /// The release that Helm would create. This is where the chart's schema and rules refuse values.
+    /// Returns the release from a Helm dry run, in which the chart's schema and rules reject
+    /// invalid values.
     fn preview(&self, scratch: &Path) -> Result<Value, Error> {
         let (delivery, options) = (self.delivery, self.options);
         let mut helm = self.helm(&delivery.chart(options));
@@ -196,7 +199,8 @@ impl InstallPlan<'_> {
         })?)
     }
 
-    /// Whether Helm has anything to do. Refuses a change that the user has not asked for.
+    /// Whether Helm needs to run. Fails if the upgrade would make a change that the user has not
+    /// asked for.
     fn is_needed(&self, planned: &Value, printer: &mut Printer<'_>) -> Result<bool, Error> {
         let name = &self.options.release;
         let deployed = match self.existing {

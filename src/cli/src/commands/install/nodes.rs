@@ -30,7 +30,8 @@ impl Nodes {
         self.0.iter().map(architecture).collect()
     }
 
-    /// Recognizes a local cluster.
+    /// Detects a local cluster, such as kind or minikube, and returns the way to load images into
+    /// it.
     pub fn loader(&self, context: &str) -> Option<ImageLoader> {
         let machine = fs::read_to_string("/etc/machine-id").unwrap_or_default();
         let is_root = std::env::var("USER").is_ok_and(|user| user == "root");
@@ -57,7 +58,7 @@ impl Nodes {
 
     fn detect_loader(&self, machine: &str, is_root: bool) -> Option<ImageLoader> {
         let node = self.0.first()?;
-        // kind://RUNTIME/CLUSTER/NODE
+        // kind sets a node's provider ID to `kind://RUNTIME/CLUSTER/NODE`.
         if let Some(id) = text(node, "/spec/providerID").strip_prefix("kind://") {
             return Some(ImageLoader::Kind(id.split('/').nth(1)?.to_owned()));
         }
@@ -67,7 +68,8 @@ impl Nodes {
         if !text(node, "/status/nodeInfo/kubeletVersion").contains("+k3s") {
             return None;
         }
-        // k3d-CLUSTER-server-N. Nodes that were added later have other names.
+        // k3d names a server node `k3d-CLUSTER-server-N`. Nodes that were added later have other
+        // names.
         let k3d = self.0.iter().find_map(|node| {
             let name = text(node, "/metadata/name").strip_prefix("k3d-")?;
             Some(name.rsplit_once("-server-")?.0)
@@ -93,7 +95,8 @@ impl Nodes {
         }
     }
 
-    /// The names of the nodes that do not report an image. A kubelet reports only its largest images, so they may have it.
+    /// The names of the nodes whose status does not list the image. Such a node may still have the
+    /// image, because a kubelet lists only its largest images.
     pub fn without_image(&self, reference: &str) -> Vec<&str> {
         let has_it = |node: &Value| {
             let images = node["status"]["images"].as_array().into_iter().flatten();

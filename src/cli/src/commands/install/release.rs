@@ -14,12 +14,12 @@ use crate::arguments::InstallOptions;
 use crate::commands::Error;
 use crate::set_values::{self, ValueSyntax};
 
-/// Where the values of a chart name the image of the hook or the console.
+/// JSON pointers to the hook image and the console image in a chart's values.
 const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
 
 /// The state of the release, according to Helm's history.
 pub enum ReleaseState {
-    /// Nothing, or only the history of an uninstalled release.
+    /// The release does not exist. Helm may still have the history of an uninstalled one.
     None { has_history: bool },
     /// An install that has never succeeded.
     FailedInstall,
@@ -36,7 +36,7 @@ pub struct DeployedRevision {
     supplied: Value,
     /// The supplied values merged with the chart's defaults.
     computed: Value,
-    /// The supplied values of the newest revision, if that has failed.
+    /// The user-supplied values of the newest Helm revision, if that revision has failed.
     failed: Option<Value>,
 }
 
@@ -113,7 +113,8 @@ fn is_generated(
     if has_image || options.offering.is_none() {
         return Ok(has_image || options.chart == "nfs-storage");
     }
-    // An offering can lock the image, which removes it from the values.
+    // The values of an offering's chart may have no image field, so look for a midships label in
+    // the manifest instead.
     let manifest = output(&mut tools.helm(&["get", "manifest", &options.release]))?;
     Ok(manifest.contains("\n    midships/cluster: "))
 }
@@ -167,7 +168,9 @@ impl DeployedRevision {
         changes
     }
 
-    /// The paths that a failed upgrade changed and this upgrade would silently revert. The failed values may be live, as after a timeout.
+    /// The paths of the values that a failed upgrade changed and this upgrade would silently
+    /// revert. This matters because a failed upgrade may have been applied anyway, as after a
+    /// timeout.
     pub fn reverted(&self, planned: &Value, named: &[String]) -> Vec<String> {
         let Some(failed) = &self.failed else {
             return Vec::new();

@@ -11,7 +11,8 @@ use crate::commands::Error;
 const MINIKUBE_PROVISIONER: &str = "k8s.io/minikube-hostpath";
 const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
-/// Checks the release that Helm has planned. An account that may not list nodes or storage classes can still install.
+/// Fails if the planned release would use minikube's default provisioner on several nodes. The
+/// check is skipped if the account may not list nodes or storage classes.
 pub fn check(tools: &ClusterClients, planned: &Value) -> Result<(), Error> {
     let classes = tools.list(&["storageclasses"]).unwrap_or_default();
     let classes: Vec<&Value> = classes
@@ -43,7 +44,7 @@ pub fn check(tools: &ClusterClients, planned: &Value) -> Result<(), Error> {
     Ok(())
 }
 
-/// Whether the values leave the choice of a node to the scheduler.
+/// Whether the scheduler is free to choose the node for this workload's pods.
 fn may_move(workload: &Value) -> bool {
     let pod = &workload["spec"]["template"]["spec"];
     let selector = pod["nodeSelector"].as_object();

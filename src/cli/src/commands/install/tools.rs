@@ -18,7 +18,7 @@ const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 /// Builds Helm and kubectl commands for the cluster and namespace of an install.
 pub struct ClusterClients {
     kubeconfig: Option<PathBuf>,
-    /// `None` in a pod that uses its own token.
+    /// The kubeconfig context. `None` when running in a pod with its service account token.
     pub context: Option<String>,
     pub namespace: String,
 }
@@ -60,7 +60,8 @@ impl ClusterClients {
         Ok(tools)
     }
 
-    /// A hint for the case that Helm does not know kubectl's context; otherwise empty. The kubectl of k3s or `MicroK8s` has its own
+    /// Returns a hint if Helm's error says that it does not know kubectl's context, and otherwise
+    /// an empty string. This happens because the kubectl of k3s or `MicroK8s` has its own
     /// kubeconfig.
     pub fn kubeconfig_hint(&self, helm_error: &str) -> String {
         let is_unknown = helm_error.contains("context") && helm_error.contains("does not exist");

@@ -142,7 +142,8 @@ pub(super) const IMAGE_MATCHES_VERSION: Rule<Values> = Rule {
     check: |subject| {
         let (tag, version) = (&subject.values.server.image.tag, subject.values.version);
         let name = tag.strip_prefix('v').unwrap_or(tag);
-        // Other tags, such as build numbers, reveal nothing about the version.
+        // Check only tags in the style of the official image. Other tags, such as build numbers,
+        // reveal nothing about the version.
         let is_official = matches!(
             name.split(['.', '-', '@']).next(),
             Some("3" | "4" | "5" | "latest" | "alpine" | "management")

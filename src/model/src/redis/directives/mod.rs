@@ -1,6 +1,7 @@
 //! The `redis.conf` directives of each server version, and the values that they accept.
 //!
-//! `ci/redis-directives` records the table from real servers. A version without a column is validated against the neighboring columns.
+//! `ci/redis-directives` records the table from real servers. A version that the table lacks is
+//! validated against the nearest older and newer versions in it.
 
 mod syntax;
 
@@ -13,7 +14,8 @@ pub const DIRECTIVE_IS_KNOWN: &str = "directive-is-known";
 /// The ID of the rule about values that the server rejects.
 pub const DIRECTIVE_VALUE_PARSES: &str = "directive-value-parses";
 
-/// Security fixes add directives with this prefix to old series, so the recorded patch release may lack them.
+/// Security fixes add directives with this prefix to old Redis versions, so a server may accept
+/// them even if the directive table lacks them.
 const BACKPORTED: &str = "lua-enable-";
 const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 
@@ -34,7 +36,8 @@ fn lines() -> impl Iterator<Item = &'static str> {
     lines.filter(|line| !line.starts_with('#'))
 }
 
-/// The name, the marks and the kind of value of each row.
+/// The rows of the directive table: the directive's name, one byte per version (`y` if that version
+/// accepts it), and the kind of value.
 fn rows() -> impl Iterator<Item = (&'static str, &'static [u8], &'static str)> {
     lines().skip(1).filter_map(|line| {
         let (name, rest) = line.split_once(' ')?;
@@ -50,7 +53,8 @@ fn column(version: Version) -> Option<usize> {
     lines().next()?.split(' ').position(|name| name == title)
 }
 
-/// The columns at or before a version, and at or after it. Both are the same if the version has one.
+/// The directive table's columns for the nearest version at or before `version`, and at or after
+/// it. Both are the same if `version` has its own column.
 fn neighbors(version: Version) -> [Option<usize>; 2] {
     let all = Version::SUPPORTED.iter();
     let series = all.filter(|other| other.is_valkey() == version.is_valkey());

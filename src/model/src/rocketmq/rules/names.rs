@@ -1,4 +1,5 @@
-//! The length of object names. The rule is a hand-written pair, so that each side calls the code that names the objects.
+//! The rule that limits the length of object names. Its Rust check and its Helm template are
+//! written separately, so that each can call the code that builds the names.
 
 use crate::rocketmq::names::{Names, Role, full_name};
 use crate::rocketmq::{NameServerSource, Values};
