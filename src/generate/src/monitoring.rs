@@ -102,7 +102,7 @@ fn panels(catalog: &Catalog) -> Vec<Value> {
             }],
         })
     };
-    let mut grid = Grid::default();
+    let mut grid = PanelLayout::default();
     let stats = catalog.overview.iter();
     grid.add_line(
         4,
@@ -141,12 +141,12 @@ fn panels(catalog: &Catalog) -> Vec<Value> {
 
 /// Lays out panels from top to bottom.
 #[derive(Default)]
-struct Grid {
+struct PanelLayout {
     panels: Vec<Value>,
     bottom: usize,
 }
 
-impl Grid {
+impl PanelLayout {
     fn add_line(&mut self, height: usize, line: impl ExactSizeIterator<Item = Value>) {
         let width = COLUMNS / line.len().max(1);
         for (column, mut panel) in line.enumerate() {

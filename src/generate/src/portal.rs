@@ -60,15 +60,17 @@ impl PortalForm {
     /// The paths of the required fields that have no default and that the portal cannot draw. Its users must set them in YAML.
     #[must_use]
     pub fn missing_inputs(self, fields: &Description) -> Vec<&str> {
-        let form = self.dialect().map(|dialect| forms::portal::Form {
-            dialect,
-            language: Language::English,
-            fields,
-            is_short: false,
-            essentials: Vec::new(),
-            defaults: fields.defaults(),
-            omitted: &[],
-        });
+        let form = self
+            .dialect()
+            .map(|dialect| forms::portal::FormSchemaBuilder {
+                dialect,
+                language: Language::English,
+                fields,
+                is_short: false,
+                essentials: Vec::new(),
+                defaults: fields.defaults(),
+                omitted: &[],
+            });
         let is_drawn = |schema: &Value| match &form {
             Some(form) => form.input(schema).is_some(),
             None => forms::question_type(schema).is_some(),
@@ -82,11 +84,11 @@ impl PortalForm {
     }
 
     /// How the portal reads `values.schema.json`, or `None` if it reads `questions.yaml`.
-    fn dialect(self) -> Option<forms::portal::Dialect> {
+    fn dialect(self) -> Option<forms::portal::PortalDialect> {
         match self.portal {
-            Portal::OpenShift => Some(forms::portal::Dialect::OpenShift),
-            Portal::KubeSphere => Some(forms::portal::Dialect::KubeSphere),
-            Portal::KubeGems => Some(forms::portal::Dialect::KubeGems),
+            Portal::OpenShift => Some(forms::portal::PortalDialect::OpenShift),
+            Portal::KubeSphere => Some(forms::portal::PortalDialect::KubeSphere),
+            Portal::KubeGems => Some(forms::portal::PortalDialect::KubeGems),
             Portal::Rancher => None,
         }
     }
@@ -113,7 +115,7 @@ impl PortalForm {
             return;
         };
         let essentials = source.short.map(Description::fields).unwrap_or_default();
-        let form = forms::portal::Form {
+        let form = forms::portal::FormSchemaBuilder {
             dialect,
             language,
             fields: short.unwrap_or(source.full),

@@ -14,7 +14,7 @@ use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
 
 pub(crate) use fold::tidy;
-use helpers::{HelperCall, Helpers};
+use helpers::{HelperCall, HelperTemplates};
 
 /// The variables of a chart's template sources, converted once and shared by all sources.
 pub(crate) struct RenderContext(minijinja::Value);
@@ -29,7 +29,7 @@ impl RenderContext {
 /// Renders sources that may include and import each other by name.
 pub(crate) struct Renderer {
     environment: Environment<'static>,
-    helpers: Arc<Helpers>,
+    helpers: Arc<HelperTemplates>,
 }
 
 impl Renderer {
@@ -55,7 +55,7 @@ impl Renderer {
         );
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         environment.set_auto_escape_callback(|_| minijinja::AutoEscape::None);
-        let helpers = Arc::new(Helpers::default());
+        let helpers = Arc::new(HelperTemplates::default());
         let shared = Arc::clone(&helpers);
         let helper = move |block: &str, topic: &str, name: &str, comment: &str, given: Kwargs| {
             let mut arguments = Vec::new();

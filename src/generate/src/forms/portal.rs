@@ -24,15 +24,15 @@ const CONSTRAINTS: [&str; 6] = [
 
 /// A portal that draws its form from `values.schema.json`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Dialect {
+pub(crate) enum PortalDialect {
     OpenShift,
     KubeSphere,
     KubeGems,
 }
 
 /// The fields and options from which a portal's form schema is generated.
-pub(crate) struct Form<'a> {
-    pub dialect: Dialect,
+pub(crate) struct FormSchemaBuilder<'a> {
+    pub dialect: PortalDialect,
     pub language: Language,
     pub fields: &'a Description,
     /// Whether to leave out the help of groups and the notes about later changes.
@@ -44,7 +44,7 @@ pub(crate) struct Form<'a> {
     pub omitted: &'a [String],
 }
 
-impl Form<'_> {
+impl FormSchemaBuilder<'_> {
     /// Returns the schema of the form's root object.
     pub(crate) fn schema(&self) -> Value {
         self.group("", self.fields.schema())
@@ -69,7 +69,7 @@ impl Form<'_> {
             .collect();
         members.sort_by_key(|(rank, ..)| *rank);
         let mut group = json!({ "type": "object" });
-        if self.dialect == Dialect::OpenShift && members.len() > MOST_ORDERED {
+        if self.dialect == PortalDialect::OpenShift && members.len() > MOST_ORDERED {
             // Mark the essential fields as required, so that OpenShift shows them first. Skip those
             // with an empty default: OpenShift drops empty values, and validation would then report
             // them as missing.
@@ -140,7 +140,7 @@ impl Form<'_> {
             help = self.language.with_unmaintained(&help, schema);
             self.adapt_input(&mut member, &mut help);
         }
-        if self.dialect != Dialect::OpenShift {
+        if self.dialect != PortalDialect::OpenShift {
             member["form"] = json!(true);
         }
         member["title"] = json!(self.language.title(schema));
@@ -182,10 +182,10 @@ impl Form<'_> {
                     }
                 }
             }
-            "array" if self.dialect == Dialect::OpenShift && schema["x-widget"] != "yaml" => {
+            "array" if self.dialect == PortalDialect::OpenShift && schema["x-widget"] != "yaml" => {
                 input["items"] = self.input(&schema["items"])?;
             }
-            "object" if self.dialect == Dialect::OpenShift => {
+            "object" if self.dialect == PortalDialect::OpenShift => {
                 for (name, property) in schema["properties"].as_object()? {
                     let Some(mut inner) = self.input(property) else {
                         continue;
@@ -218,9 +218,9 @@ impl Form<'_> {
             .map(word)
             .collect();
         let is_listed = match self.dialect {
-            Dialect::OpenShift => true,
+            PortalDialect::OpenShift => true,
             // KubeSphere 3 renders these choices as a dropdown, and KubeSphere 4 as a text input.
-            Dialect::KubeSphere => {
+            PortalDialect::KubeSphere => {
                 if !choices.is_empty() && input["type"] == "string" {
                     input["render"] = json!("select");
                     input["options"] = choices
@@ -232,7 +232,7 @@ impl Form<'_> {
             }
             // KubeGems never lets a dropdown be empty. Any other input may be empty only if it has
             // a pattern or a minimum length of 0.
-            Dialect::KubeGems => {
+            PortalDialect::KubeGems => {
                 if choices.iter().any(String::is_empty) {
                     input
                         .as_object_mut()
@@ -264,14 +264,14 @@ impl Form<'_> {
     /// can express the whole condition.
     fn hide(&self, member: &mut Value, condition: &Condition) -> bool {
         match self.dialect {
-            Dialect::OpenShift => false,
-            Dialect::KubeGems => {
+            PortalDialect::OpenShift => false,
+            PortalDialect::KubeGems => {
                 member["hidden"] = schema::hidden_unless(condition);
                 true
             }
             // KubeSphere compares only one field with one value, so prefer the pair that hides the
             // field under the default values.
-            Dialect::KubeSphere => {
+            PortalDialect::KubeSphere => {
                 let pairs = |term: &Term| {
                     term.others
                         .iter()

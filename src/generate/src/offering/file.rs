@@ -20,7 +20,8 @@ pub(super) type PartialValues = Map<String, Value>;
 
 /// How to treat fields that the offering does not list.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub(super) enum Others {
+#[schemars(rename = "Others")]
+pub(super) enum UnlistedFieldPolicy {
     /// Hide them in forms, but allow them in values files.
     #[default]
     Hidden,
@@ -231,7 +232,7 @@ pub(super) struct File {
     pub sizes: Option<Sizes>,
     /// How to treat fields that this file does not list.
     #[serde(default)]
-    pub others: Others,
+    pub others: UnlistedFieldPolicy,
 }
 
 impl File {

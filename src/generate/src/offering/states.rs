@@ -9,7 +9,9 @@ use serde_json::{Map, Value, json};
 
 use super::completion::FieldSetting;
 use super::constraints::{self, given_bounds};
-use super::file::{Exposed, File, Others, PartialValues, Sizes, groups, satisfies_bounds};
+use super::file::{
+    Exposed, File, PartialValues, Sizes, UnlistedFieldPolicy, groups, satisfies_bounds,
+};
 use super::findings::Findings;
 use crate::validate::nearest;
 
@@ -106,7 +108,7 @@ impl<'a> FieldStates<'a> {
                         FieldState::Exposed(&file.exposed[at])
                     }
                     (_, Some(_)) => FieldState::Hidden,
-                    _ if file.others == Others::Hidden => FieldState::Hidden,
+                    _ if file.others == UnlistedFieldPolicy::Hidden => FieldState::Hidden,
                     _ if field.schema["x-recovery"] == true => FieldState::Hidden,
                     _ if SETTABLE_UNLESS_LOCKED
                         .iter()
@@ -348,7 +350,7 @@ impl<'a> FieldStates<'a> {
             let is_for_recovery = base
                 .schema_at(&term.path)
                 .is_some_and(|schema| schema["x-recovery"] == true)
-                && self.file.others == Others::Locked;
+                && self.file.others == UnlistedFieldPolicy::Locked;
             if matches!(self.of(&term.path), Some(FieldState::Hidden)) && !is_for_recovery {
                 findings.add(
                     &steps,

@@ -9,7 +9,7 @@ use super::actions::{self, Operand, TemplatePiece};
 
 /// The named templates of one chart.
 #[derive(Default)]
-pub(super) struct Helpers {
+pub(super) struct HelperTemplates {
     /// The text of each named template, by topic and name.
     defined: Mutex<BTreeMap<(String, String), String>>,
 }
@@ -28,7 +28,7 @@ pub(super) struct HelperCall<'a> {
     pub indent: Option<usize>,
 }
 
-impl Helpers {
+impl HelperTemplates {
     /// Records a block and returns the action that includes it. Variables that the block does not declare become arguments.
     ///
     /// # Errors

@@ -24,7 +24,7 @@ impl Input<'_> {
     /// The violations of a check in all sections.
     pub(crate) fn violations(&self, check: &Check, sections: &[&str]) -> Vec<Violation> {
         let in_section = |section| {
-            let scope = Scope {
+            let scope = EvaluationContext {
                 input: self,
                 indexes: &RefCell::default(),
                 section,
@@ -41,7 +41,7 @@ impl Input<'_> {
 }
 
 /// The input and the variables of the enclosing loops.
-struct Scope<'a> {
+struct EvaluationContext<'a> {
     input: &'a Input<'a>,
     indexes: &'a RefCell<BTreeMap<&'static str, BTreeSet<String>>>,
     section: &'a str,
@@ -53,7 +53,7 @@ struct Scope<'a> {
     entry: (&'a str, &'a Value),
 }
 
-impl Scope<'_> {
+impl EvaluationContext<'_> {
     /// Returns `None` if the check's conditions do not hold.
     fn run(&self, check: &Check) -> Option<Vec<Violation>> {
         if self.has_result(check.conditions, false)? {
@@ -81,7 +81,7 @@ impl Scope<'_> {
                 let mut seen = BTreeMap::new();
                 for (index, item) in self.field(list).as_array()?.iter().enumerate() {
                     let item_path = &format!("{}[{index}]", self.path(list));
-                    let mut scope = Scope {
+                    let mut scope = EvaluationContext {
                         item,
                         item_path,
                         ..*self
@@ -94,7 +94,7 @@ impl Scope<'_> {
             Action::EachEntry(map, check) => {
                 let map_path = &self.path(map);
                 for (key, value) in self.field(map).as_object()? {
-                    let scope = Scope {
+                    let scope = EvaluationContext {
                         map_path,
                         entry: (key, value),
                         ..*self
@@ -158,7 +158,7 @@ impl Scope<'_> {
     fn keys(&self, index: &Index) -> BTreeSet<String> {
         let list = self.field(index.list);
         let items = list.as_array().into_iter().flatten();
-        let key = |item| Scope { item, ..*self }.text(&index.key.0);
+        let key = |item| EvaluationContext { item, ..*self }.text(&index.key.0);
         items.filter_map(key).collect()
     }
 
