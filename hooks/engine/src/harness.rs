@@ -66,7 +66,7 @@ pub struct Scenario<'a, S, O> {
 
 /// The category of a test case, for coverage counts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub enum Kind {
+pub enum FaultCaseKind {
     /// The runner was killed before it recorded the step's start in the journal.
     CrashBeforeIntent,
     /// The runner was killed after it recorded the step's start in the journal, and before a
@@ -97,21 +97,24 @@ pub enum Kind {
     Failure,
 }
 
+/// The former name of [`FaultCaseKind`].
+pub use self::FaultCaseKind as Kind;
+
 /// The columns of the table of counts, in order, with their headings.
-const KINDS: [(Kind, &str); 13] = [
-    (Kind::CrashBeforeIntent, "before intent"),
-    (Kind::CrashAfterIntent, "after intent"),
-    (Kind::CrashAfterAct, "after act"),
-    (Kind::CrashAfterOutcome, "after outcome"),
-    (Kind::CrashElsewhere, "elsewhere"),
-    (Kind::Repeated, "repeated"),
-    (Kind::AnswerLost, "answer lost"),
-    (Kind::RequestLost, "request lost"),
-    (Kind::Conflict, "conflict"),
-    (Kind::Forbidden, "forbidden"),
-    (Kind::Stale, "stale"),
-    (Kind::Overtaken, "overtaken"),
-    (Kind::Failure, "failure"),
+const KINDS: [(FaultCaseKind, &str); 13] = [
+    (FaultCaseKind::CrashBeforeIntent, "before intent"),
+    (FaultCaseKind::CrashAfterIntent, "after intent"),
+    (FaultCaseKind::CrashAfterAct, "after act"),
+    (FaultCaseKind::CrashAfterOutcome, "after outcome"),
+    (FaultCaseKind::CrashElsewhere, "elsewhere"),
+    (FaultCaseKind::Repeated, "repeated"),
+    (FaultCaseKind::AnswerLost, "answer lost"),
+    (FaultCaseKind::RequestLost, "request lost"),
+    (FaultCaseKind::Conflict, "conflict"),
+    (FaultCaseKind::Forbidden, "forbidden"),
+    (FaultCaseKind::Stale, "stale"),
+    (FaultCaseKind::Overtaken, "overtaken"),
+    (FaultCaseKind::Failure, "failure"),
 ];
 
 /// The number of cases that ran, by step, direction and kind.
@@ -122,7 +125,7 @@ pub struct CaseCounts {
     /// The steps of the plan, in order.
     pub steps: Vec<String>,
     /// Case counts by step (`None` for the run as a whole), whether it was being undone, and kind.
-    pub cases: BTreeMap<(Option<usize>, bool, Kind), usize>,
+    pub cases: BTreeMap<(Option<usize>, bool, FaultCaseKind), usize>,
     /// The number of schedules run with two interleaved runners.
     pub interleaved: u64,
     /// The total number of engine runs.
@@ -141,12 +144,12 @@ impl CaseCounts {
 
     /// The number of cases of one kind for a step and direction.
     #[must_use]
-    pub fn of(&self, step: usize, direction: Direction, kind: Kind) -> usize {
+    pub fn of(&self, step: usize, direction: Direction, kind: FaultCaseKind) -> usize {
         let key = (Some(step), direction == Direction::Undoing, kind);
         self.cases.get(&key).copied().unwrap_or(0)
     }
 
-    fn count(&mut self, spot: Option<DirectedStep>, kind: Kind) {
+    fn count(&mut self, spot: Option<DirectedStep>, kind: FaultCaseKind) {
         let (step, undoing) = match spot {
             Some((direction, step)) => (Some(step), direction == Direction::Undoing),
             None => (None, false),
@@ -262,7 +265,7 @@ enum ExpectedOutcome {
 
 /// The faults to inject in one test case, and the expected result.
 #[derive(Clone, Debug)]
-struct Case {
+struct FaultCase {
     name: String,
     obstacles: Vec<(DirectedStep, PermanentFault)>,
     fault: Option<(usize, Fault)>,
@@ -317,7 +320,7 @@ struct Harness<'a, S, O> {
     requests: BTreeMap<usize, usize>,
     counts: CaseCounts,
     /// The number of cases encountered so far, including those that sampling skipped.
-    met: BTreeMap<(Option<DirectedStep>, Kind), u64>,
+    met: BTreeMap<(Option<DirectedStep>, FaultCaseKind), u64>,
     /// How many simulated milliseconds a run may take.
     budget: u64,
     /// The steps that performed a command, by direction.
@@ -555,7 +558,7 @@ where
         obstacles: Vec<(DirectedStep, PermanentFault)>,
         families: &mut Vec<RollbackRun>,
     ) -> Result<bool, Failure> {
-        let case = Case {
+        let case = FaultCase {
             name: name.clone(),
             obstacles: obstacles.clone(),
             fault: None,
@@ -569,7 +572,7 @@ where
         let failed = !matches!(played.first, Ok(Outcome::Done { .. }));
         if failed {
             self.counts
-                .count(Some((Direction::Doing, step)), Kind::Failure);
+                .count(Some((Direction::Doing, step)), FaultCaseKind::Failure);
         }
         if matches!(played.first, Ok(Outcome::Unwound(_))) {
             families.push(RollbackRun {
@@ -617,31 +620,31 @@ where
         expected: ExpectedOutcome,
     ) -> Result<(), Failure> {
         let touch = &interaction.touch;
-        let mut faults: Vec<(Kind, Fault)> = Vec::new();
+        let mut faults: Vec<(FaultCaseKind, Fault)> = Vec::new();
         match touch {
             // A stale response is a fault only if it differs from the current one.
             InteractionKind::Ask(differing) => {
                 faults.extend(
                     differing
                         .iter()
-                        .map(|query| (Kind::Stale, Fault::Stale(*query))),
+                        .map(|query| (FaultCaseKind::Stale, Fault::Stale(*query))),
                 );
             }
             InteractionKind::ReadJournal | InteractionKind::ReadLease => {
-                faults.push((Kind::Stale, Fault::Stale(0)))
+                faults.push((FaultCaseKind::Stale, Fault::Stale(0)))
             }
             write => {
                 let (before, after) = crash_kinds(write);
                 faults.extend([(before, Fault::CrashBefore), (after, Fault::CrashAfter)]);
                 if *write == InteractionKind::Perform {
-                    faults.push((Kind::Repeated, Fault::Repeated));
+                    faults.push((FaultCaseKind::Repeated, Fault::Repeated));
                 }
                 faults.extend([
-                    (Kind::AnswerLost, Fault::AnswerLost),
-                    (Kind::RequestLost, Fault::RequestLost),
-                    (Kind::Conflict, Fault::Conflict),
-                    (Kind::Forbidden, Fault::Forbidden),
-                    (Kind::Overtaken, Fault::Overtaken),
+                    (FaultCaseKind::AnswerLost, Fault::AnswerLost),
+                    (FaultCaseKind::RequestLost, Fault::RequestLost),
+                    (FaultCaseKind::Conflict, Fault::Conflict),
+                    (FaultCaseKind::Forbidden, Fault::Forbidden),
+                    (FaultCaseKind::Overtaken, Fault::Overtaken),
                 ]);
             }
         }
@@ -649,7 +652,7 @@ where
         for cut in 1..self.requests.get(&at).copied().unwrap_or(1) {
             faults.extend([
                 ((crash_kinds(touch).1, Fault::CrashAfter), Some(cut)),
-                ((Kind::AnswerLost, Fault::AnswerLost), Some(cut)),
+                ((FaultCaseKind::AnswerLost, Fault::AnswerLost), Some(cut)),
             ]);
         }
         if let Some(index) = self.single_fault {
@@ -661,14 +664,15 @@ where
             // If another runner rolled the plan back, or the crash came just after the rollback, a
             // new plan follows. The changes kept from the first plan may let the new plan succeed
             // despite the injected permanent fault.
-            let begins_anew = kind == Kind::Overtaken || *touch == InteractionKind::WriteClosed;
-            let expected = if kind == Kind::Stale || begins_anew {
+            let begins_anew =
+                kind == FaultCaseKind::Overtaken || *touch == InteractionKind::WriteClosed;
+            let expected = if kind == FaultCaseKind::Stale || begins_anew {
                 ExpectedOutcome::Settled
             } else {
                 expected
             };
             let refused = matches!(fault, Fault::Conflict | Fault::Forbidden);
-            let case = Case {
+            let case = FaultCase {
                 name,
                 obstacles: obstacles.to_vec(),
                 fault: Some((at, fault)),
@@ -700,7 +704,7 @@ where
     }
 
     /// Counts a case, and returns whether sampling and the name filter select it.
-    fn is_wanted(&mut self, spot: Option<DirectedStep>, kind: Kind, name: &str) -> bool {
+    fn is_wanted(&mut self, spot: Option<DirectedStep>, kind: FaultCaseKind, name: &str) -> bool {
         let met = self.met.entry((spot, kind)).or_default();
         *met += 1;
         let is_next = self.every || *met % SHARE == 1;
@@ -712,7 +716,7 @@ where
     }
 
     /// Runs a case to its outcome and verifies the result.
-    fn play(&mut self, case: &Case) -> Result<CaseResult, Failure> {
+    fn play(&mut self, case: &FaultCase) -> Result<CaseResult, Failure> {
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
         let operation = self.scenario.operation;
@@ -762,7 +766,7 @@ where
     /// permanent faults removed, as if an administrator had fixed the cause.
     fn finish(
         &mut self,
-        case: &Case,
+        case: &FaultCase,
         ground: &SharedStateHandle<S>,
         first: Result<Outcome, Interrupted>,
         reports: &mut Vec<Report>,
@@ -809,7 +813,7 @@ where
                 ] {
                     let mut obstacles = family.obstacles.clone();
                     obstacles.push((spot, obstacle));
-                    let case = Case {
+                    let case = FaultCase {
                         name: format!("{}:undo-{way}@{}", family.name, step + 1),
                         obstacles,
                         fault: None,
@@ -818,10 +822,10 @@ where
                         stops: false,
                         expected: ExpectedOutcome::Unwound,
                     };
-                    if self.is_wanted(Some(spot), Kind::Failure, &case.name) {
+                    if self.is_wanted(Some(spot), FaultCaseKind::Failure, &case.name) {
                         let played = self.play(&case)?;
                         if matches!(played.first, Ok(Outcome::Stuck(_))) {
-                            self.counts.count(Some(spot), Kind::Failure);
+                            self.counts.count(Some(spot), FaultCaseKind::Failure);
                         }
                     }
                 }
@@ -836,7 +840,7 @@ where
         if !self.is_named(&name) {
             return Ok(());
         }
-        let case = Case {
+        let case = FaultCase {
             name,
             obstacles: family
                 .map(|family| family.obstacles.clone())
@@ -965,18 +969,22 @@ where
     /// Checks that every step had a case of every kind that applies to it.
     fn check_coverage(&self) -> Result<(), Failure> {
         // `Stale` is not required, because some steps have no response that could differ.
-        const ALWAYS: [Kind; 7] = [
-            Kind::CrashBeforeIntent,
-            Kind::CrashAfterOutcome,
-            Kind::AnswerLost,
-            Kind::RequestLost,
-            Kind::Conflict,
-            Kind::Forbidden,
-            Kind::Overtaken,
+        const ALWAYS: [FaultCaseKind; 7] = [
+            FaultCaseKind::CrashBeforeIntent,
+            FaultCaseKind::CrashAfterOutcome,
+            FaultCaseKind::AnswerLost,
+            FaultCaseKind::RequestLost,
+            FaultCaseKind::Conflict,
+            FaultCaseKind::Forbidden,
+            FaultCaseKind::Overtaken,
         ];
-        const ACTING: [Kind; 3] = [Kind::CrashAfterIntent, Kind::CrashAfterAct, Kind::Repeated];
+        const ACTING: [FaultCaseKind; 3] = [
+            FaultCaseKind::CrashAfterIntent,
+            FaultCaseKind::CrashAfterAct,
+            FaultCaseKind::Repeated,
+        ];
         let mut missing = Vec::new();
-        let mut require = |step: usize, direction: Direction, kinds: &[Kind]| {
+        let mut require = |step: usize, direction: Direction, kinds: &[FaultCaseKind]| {
             for kind in kinds {
                 if self.counts.of(step, direction, *kind) == 0 {
                     let name = self.counts.steps.get(step).map_or("?", String::as_str);
@@ -990,7 +998,7 @@ where
             let acts = self.acting.contains(&(false, step));
             let unacts = self.acting.contains(&(true, step));
             require(step, Direction::Doing, &ALWAYS);
-            require(step, Direction::Doing, &[Kind::Failure]);
+            require(step, Direction::Doing, &[FaultCaseKind::Failure]);
             if self.scenario.cannot_act.contains(&title) {
                 if acts {
                     wrong.push(format!(
@@ -1009,7 +1017,7 @@ where
             } else {
                 require(step, Direction::Undoing, &ALWAYS);
                 require(step, Direction::Undoing, &ACTING);
-                require(step, Direction::Undoing, &[Kind::Failure]);
+                require(step, Direction::Undoing, &[FaultCaseKind::Failure]);
             }
         }
         for listed in self
@@ -1054,9 +1062,12 @@ fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
 }
 
 /// The kinds under which a crash before and a crash after this write are counted.
-fn crash_kinds(write: &InteractionKind) -> (Kind, Kind) {
+fn crash_kinds(write: &InteractionKind) -> (FaultCaseKind, FaultCaseKind) {
     match write {
-        InteractionKind::Perform => (Kind::CrashAfterIntent, Kind::CrashAfterAct),
+        InteractionKind::Perform => (
+            FaultCaseKind::CrashAfterIntent,
+            FaultCaseKind::CrashAfterAct,
+        ),
         InteractionKind::WriteEvents(events) => {
             let begins = matches!(
                 events.first(),
@@ -1069,13 +1080,22 @@ fn crash_kinds(write: &InteractionKind) -> (Kind, Kind) {
                 )
             });
             match (begins, ends) {
-                (true, true) => (Kind::CrashBeforeIntent, Kind::CrashAfterOutcome),
-                (true, false) => (Kind::CrashBeforeIntent, Kind::CrashAfterIntent),
-                (false, true) => (Kind::CrashAfterAct, Kind::CrashAfterOutcome),
-                (false, false) => (Kind::CrashElsewhere, Kind::CrashElsewhere),
+                (true, true) => (
+                    FaultCaseKind::CrashBeforeIntent,
+                    FaultCaseKind::CrashAfterOutcome,
+                ),
+                (true, false) => (
+                    FaultCaseKind::CrashBeforeIntent,
+                    FaultCaseKind::CrashAfterIntent,
+                ),
+                (false, true) => (
+                    FaultCaseKind::CrashAfterAct,
+                    FaultCaseKind::CrashAfterOutcome,
+                ),
+                (false, false) => (FaultCaseKind::CrashElsewhere, FaultCaseKind::CrashElsewhere),
             }
         }
-        _ => (Kind::CrashElsewhere, Kind::CrashElsewhere),
+        _ => (FaultCaseKind::CrashElsewhere, FaultCaseKind::CrashElsewhere),
     }
 }
 

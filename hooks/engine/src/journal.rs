@@ -40,7 +40,9 @@ pub use document::{FinishedPlan, Journal, OpenPlan, PlanOutcome, ProgressNote};
 pub use error::Error;
 pub use limits::{CAPACITY, FINISHED_KEPT, FORMAT, HANDOVERS_KEPT, worst_case};
 pub use plan::{Plan, PlannedStep};
-pub use record::Record;
+pub use record::TaskRecord;
+/// The former name of [`TaskRecord`].
+pub use record::TaskRecord as Record;
 pub use state::{Entry, Event, State};
 pub use text::{hash, hexadecimal};
 pub use transition::fold;

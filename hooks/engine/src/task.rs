@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 pub use self::control::Control;
-use crate::journal::Record;
+use crate::journal::TaskRecord;
 use crate::lease::{self, Acquisition, Lease, StopReason};
 use crate::report::{Outcome, Report};
 use crate::runner::{read_journal, tell_end, write_journal};
@@ -91,7 +91,7 @@ impl Task {
         let control = Control::new(self.name, journal.clone(), self.log);
         let mut commit = |world: &mut W, lease: &mut Lease, status: String| {
             let checkpoint = control.state().checkpoint.clone();
-            Record {
+            TaskRecord {
                 status,
                 moment: world.now(),
                 checkpoint,

@@ -36,5 +36,7 @@ pub use error::Error;
 pub use format::Format;
 pub use input::MAX_STRING;
 pub use payload::Payload;
-pub use reader::{Item, Key, Origin, Reader};
+/// The former name of [`FileMetadata`].
+pub use reader::FileMetadata as Origin;
+pub use reader::{FileMetadata, Item, Key, Reader};
 pub use value::{Value, allocation};

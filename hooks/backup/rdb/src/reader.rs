@@ -57,7 +57,7 @@ pub enum Item {
 /// The metadata that an RDB file records about its creation.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Origin {
+pub struct FileMetadata {
     /// When the snapshot started, in Unix seconds.
     pub created: Option<i64>,
     /// Whether it is the base of a multi-part AOF, whose later writes are in other files.
@@ -68,7 +68,7 @@ pub struct Origin {
     pub stream_database: Option<u64>,
 }
 
-impl Origin {
+impl FileMetadata {
     fn read_field(&mut self, input: &mut CopyingCursor) -> Result<()> {
         let (mut name, mut value) = (Vec::new(), Vec::new());
         input.string(&mut name)?;
@@ -100,7 +100,7 @@ pub struct Reader<'a> {
     /// The RDB type of the current key's value, until that value is consumed.
     pending: Option<u8>,
     checksum: Option<u64>,
-    origin: Origin,
+    origin: FileMetadata,
     templates: HashTemplates,
 }
 
@@ -119,7 +119,7 @@ impl<'a> Reader<'a> {
             name: Vec::new(),
             pending: None,
             checksum: None,
-            origin: Origin::default(),
+            origin: FileMetadata::default(),
             templates: HashTemplates::default(),
         })
     }
@@ -132,7 +132,7 @@ impl<'a> Reader<'a> {
 
     /// The file's metadata, as far as it has been read.
     #[must_use]
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> FileMetadata {
         self.origin
     }
 

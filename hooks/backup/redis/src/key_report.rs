@@ -36,9 +36,9 @@ pub struct Report {
     #[serde(flatten)]
     pub total: KeyTotals,
     /// The totals per type.
-    pub types: Vec<Group>,
+    pub types: Vec<KeyGroupTotals>,
     /// The totals per prefix and type.
-    pub prefixes: Vec<Group>,
+    pub prefixes: Vec<KeyGroupTotals>,
     /// The keys with the most memory.
     pub largest: Vec<LargeKey>,
 }
@@ -47,7 +47,7 @@ pub struct Report {
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Group {
+pub struct KeyGroupTotals {
     /// The prefix with its last separator; empty for names without a separator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
@@ -61,6 +61,9 @@ pub struct Group {
     pub uncounted_bytes: u64,
 }
 
+/// The former name of [`KeyGroupTotals`].
+pub use self::KeyGroupTotals as Group;
+
 /// One of the largest keys of a backup.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -72,7 +75,7 @@ pub struct LargeKey {
     pub key: String,
     /// Whether `key` is truncated.
     pub is_key_cut: bool,
-    /// Its type, as in [`Group`].
+    /// Its type, as in [`KeyGroupTotals`].
     #[serde(rename = "type")]
     pub kind: &'static str,
     /// The bytes of a string, or the elements of a collection.
@@ -130,7 +133,7 @@ impl Report {
             }
             check_count(object, tally.total.keys - before)?;
         }
-        let types = tally.types.into_iter().map(|(kind, sum)| Group {
+        let types = tally.types.into_iter().map(|(kind, sum)| KeyGroupTotals {
             prefix: None,
             kind,
             sum,
@@ -141,7 +144,7 @@ impl Report {
         let prefixes = tally
             .prefixes
             .heaviest(limit)
-            .map(|(name, (sum, uncounted_bytes))| Group {
+            .map(|(name, (sum, uncounted_bytes))| KeyGroupTotals {
                 prefix: Some(escaped(&name[1..])),
                 kind: TYPES[usize::from(name[0])],
                 sum,

@@ -29,9 +29,12 @@ pub use self::LiveSource as Live;
 ///
 /// Replication offsets are unsuitable, because pings and Sentinel messages also advance them.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Activity(BTreeMap<String, u64>);
+pub struct WriteCounters(BTreeMap<String, u64>);
 
-impl Activity {
+/// The former name of [`WriteCounters`].
+pub use self::WriteCounters as Activity;
+
+impl WriteCounters {
     /// Describes a restart, a failover or writes since the `earlier` observation. `None` if the source is unchanged.
     #[must_use]
     pub fn since(&self, earlier: &Self) -> Option<String> {
@@ -80,12 +83,12 @@ impl LiveSource {
     ///
     /// # Errors
     /// When a master is unavailable.
-    pub fn activity(&self, control: &Control) -> Result<Activity> {
+    pub fn activity(&self, control: &Control) -> Result<WriteCounters> {
         let shards = self.0.shards(control)?;
         let counters = shards
             .iter()
             .map(|Shard { head, .. }| Ok((head.text("run_id").to_owned(), self.writes(head)?)));
-        counters.collect::<Result<_>>().map(Activity)
+        counters.collect::<Result<_>>().map(WriteCounters)
     }
 
     fn writes(&self, master: &Server) -> Result<u64> {

@@ -64,7 +64,7 @@ impl Overwrite {
 /// The checkpoint from which an interrupted restore resumes. If one exists, the target may hold keys from that restore.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
-pub struct Position {
+pub struct RestoreCheckpoint {
     /// Whether the target was emptied, which must not be repeated.
     flushed: bool,
     /// A digest of the files.
@@ -81,7 +81,10 @@ pub struct Position {
     checksums: Vec<u64>,
 }
 
-impl Position {
+/// The former name of [`RestoreCheckpoint`].
+pub use self::RestoreCheckpoint as Position;
+
+impl RestoreCheckpoint {
     /// Resets the `maxmemory` limits that a killed restore left raised. A run that resumes the restore does this itself when it
     /// ends.
     ///
@@ -95,7 +98,7 @@ impl Position {
 /// Optional settings for a restore.
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
-pub struct Options<'a> {
+pub struct RestoreOptions<'a> {
     /// Write even if the source does not seem to fit.
     pub skip_memory_check: bool,
     /// Whether the files are newer snapshots of the same source as in an interrupted restore. If
@@ -107,6 +110,9 @@ pub struct Options<'a> {
     /// [`Overwrite::Never`] keeps the keys that exist.
     pub keys: &'a [String],
 }
+
+/// The former name of [`RestoreOptions`].
+pub use self::RestoreOptions as Options;
 
 /// The result of a restore.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -154,7 +160,7 @@ pub struct Restore<'a> {
     /// The policy for data that already exists in the target.
     pub overwrite: Overwrite,
     /// Stores a position durably. The first call precedes the first write.
-    pub save: &'a (dyn Fn(&Position) -> Result<()> + Sync),
+    pub save: &'a (dyn Fn(&RestoreCheckpoint) -> Result<()> + Sync),
 }
 
 impl Restore<'_> {
@@ -162,15 +168,19 @@ impl Restore<'_> {
     ///
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
-    pub fn run(&self, resumed: Option<Position>) -> Result<RestoreCounts> {
-        Ok(self.run_with(resumed, Options::default())?.restored)
+    pub fn run(&self, resumed: Option<RestoreCheckpoint>) -> Result<RestoreCounts> {
+        Ok(self.run_with(resumed, RestoreOptions::default())?.restored)
     }
 
     /// Like [`Restore::run`], with options.
     ///
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
-    pub fn run_with(&self, resumed: Option<Position>, options: Options) -> Result<Report> {
+    pub fn run_with(
+        &self,
+        resumed: Option<RestoreCheckpoint>,
+        options: RestoreOptions,
+    ) -> Result<Report> {
         self.source.require_product(&PRODUCTS)?;
         self.overwrite.check(options.keys)?;
         let (mut resumed, mut attempt) = (resumed, 1);
@@ -220,8 +230,8 @@ impl Restore<'_> {
     /// The first pass: validates the source against the target, without changing any data.
     fn check(
         &self,
-        resumed: Option<&Position>,
-        options: Options,
+        resumed: Option<&RestoreCheckpoint>,
+        options: RestoreOptions,
     ) -> Result<(Target<'_>, Inspection, MemoryBudget)> {
         let raised = resumed.map_or(&[][..], |position| &position.raised);
         let mut target = Target::observe(self.control, self.servers)?;
@@ -271,7 +281,7 @@ impl Restore<'_> {
         target: &Target,
         inspection: &Inspection,
         problem: &Problem,
-        position: &mut Position,
+        position: &mut RestoreCheckpoint,
     ) -> Result<()> {
         // Empty the target, so that the user can add shards to get more memory: keys cannot migrate
         // while the ACL keeps clients out. That loses nothing, because the target was empty before
@@ -296,7 +306,7 @@ impl Restore<'_> {
         target: &Target,
         inspection: &Inspection,
         budget: &MemoryBudget,
-        position: &Mutex<Position>,
+        position: &Mutex<RestoreCheckpoint>,
     ) -> Result<RestoreCounts> {
         let skipped = self.prepare(target, inspection, budget, &mut locked(position))?;
         self.control.begin(
@@ -341,7 +351,7 @@ impl Restore<'_> {
         target: &Target,
         inspection: &Inspection,
         budget: &MemoryBudget,
-        position: &mut Position,
+        position: &mut RestoreCheckpoint,
     ) -> Result<Vec<u64>> {
         let is_same_source =
             position.files == inspection.digest && position.keys.len() == inspection.files.len();

@@ -40,7 +40,9 @@ use midships_engine::step::Problem;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-pub use self::segment::{Buffer, Frame};
+/// The former name of [`SegmentBuffer`].
+pub use self::segment::SegmentBuffer as Buffer;
+pub use self::segment::{Frame, SegmentBuffer};
 pub use self::verified::{FramePlace, VerifiedSegment};
 use crate::Result;
 use crate::catalog::Catalog;

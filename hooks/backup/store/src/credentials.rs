@@ -116,7 +116,7 @@ struct TemporaryKeys {
 /// The response of STS to `AssumeRoleWithWebIdentity`.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Response {
+struct AssumeRoleResponse {
     assume_role_with_web_identity_result: AssumeRoleResult,
 }
 
@@ -186,7 +186,7 @@ impl TokenExchange {
             )
             .into());
         }
-        let response: Response = quick_xml::de::from_str(&text)?;
+        let response: AssumeRoleResponse = quick_xml::de::from_str(&text)?;
         let session = response.assume_role_with_web_identity_result.credentials;
         let now = Timestamp::now();
         let expires = session

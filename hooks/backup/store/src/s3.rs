@@ -50,14 +50,14 @@ pub fn aws_endpoint(service: &str, region: &str) -> String {
 /// `reqwest` counts its read timeout from the start of a request, which would cut off a long
 /// upload. Requests with a body therefore use a separate client.
 #[derive(Clone, Debug)]
-struct Connector {
+struct S3HttpConnector {
     reads: reqwest::Client,
     uploads: reqwest::Client,
     read_timeout: Duration,
 }
 
 #[async_trait::async_trait]
-impl HttpService for Connector {
+impl HttpService for S3HttpConnector {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let sending = Duration::from_secs(request.body().content_length() as u64 / SLOWEST_UPLOAD);
         if sending.is_zero() {
@@ -69,7 +69,7 @@ impl HttpService for Connector {
     }
 }
 
-impl HttpConnector for Connector {
+impl HttpConnector for S3HttpConnector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
         Ok(HttpClient::new(self.clone()))
     }
@@ -144,8 +144,8 @@ impl Bucket {
             .build()?)
     }
 
-    fn connector(&self, read_timeout: Duration) -> reqwest::Result<Connector> {
-        Ok(Connector {
+    fn connector(&self, read_timeout: Duration) -> reqwest::Result<S3HttpConnector> {
+        Ok(S3HttpConnector {
             reads: self.http_client(read_timeout)?,
             uploads: self.http_client(LONGEST_UPLOAD)?,
             read_timeout,

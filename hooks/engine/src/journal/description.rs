@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::document::{FinishedPlan, Journal, OpenPlan, PlanOutcome};
 use super::plan::Plan;
-use super::record::Record;
+use super::record::TaskRecord;
 use super::state::{Event, State};
 use crate::step::{Moment, Problem};
 use crate::world::StoredJournal;
@@ -44,7 +44,7 @@ impl Journal {
                 "last update {moment}: {doing}{step}: {why}{counted}"
             ));
         }
-        lines.extend(Record::all(self.stored()).map(|(task, record)| {
+        lines.extend(TaskRecord::all(self.stored()).map(|(task, record)| {
             format!(
                 "{task}: {} (as of {})",
                 record.status,

@@ -15,7 +15,7 @@ const PREFIX: &str = "task.";
 /// The latest state of a task.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
-pub struct Record {
+pub struct TaskRecord {
     /// Its progress or result, for display.
     pub status: String,
     /// When the record was last written to the journal.
@@ -24,7 +24,7 @@ pub struct Record {
     pub checkpoint: serde_json::Value,
 }
 
-impl Record {
+impl TaskRecord {
     /// All records, by task name.
     pub fn all(stored: &StoredJournal) -> impl Iterator<Item = (&str, Self)> {
         let entries = stored.data.iter();

@@ -7,12 +7,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::journal::Record;
+use crate::journal::TaskRecord;
 use crate::step::Problem;
 use crate::world::StoredJournal;
 
 #[derive(Debug, Default)]
-pub(super) struct State {
+pub(super) struct TaskState {
     activity: String,
     done: u64,
     total: u64,
@@ -35,7 +35,7 @@ pub(super) struct Watchdog {
     pub abandon: fn(&Problem),
 }
 
-impl State {
+impl TaskState {
     pub fn status(&self) -> String {
         let (activity, mebibytes) = (&self.activity, self.done >> 20);
         match self.done.saturating_mul(100).checked_div(self.total) {
@@ -52,7 +52,7 @@ impl State {
 /// A task's access to the engine: permits, checkpoints, progress and cancellation.
 #[derive(Debug)]
 pub struct Control {
-    state: Mutex<State>,
+    state: Mutex<TaskState>,
     changed: Condvar,
     journal: StoredJournal,
     log: fn(&str),
@@ -60,10 +60,10 @@ pub struct Control {
 
 impl Control {
     pub(super) fn new(name: &str, journal: StoredJournal, log: fn(&str)) -> Self {
-        let state = State {
+        let state = TaskState {
             activity: "starting".to_owned(),
-            checkpoint: Record::checkpoint(&journal, name).unwrap_or_default(),
-            ..State::default()
+            checkpoint: TaskRecord::checkpoint(&journal, name).unwrap_or_default(),
+            ..TaskState::default()
         };
         Self {
             state: Mutex::new(state),
@@ -73,18 +73,18 @@ impl Control {
         }
     }
 
-    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+    pub(super) fn state(&self) -> MutexGuard<'_, TaskState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    pub(super) fn update<T>(&self, change: impl FnOnce(&mut TaskState) -> T) -> T {
         let result = change(&mut self.state());
         self.changed.notify_all();
         result
     }
 
     /// Waits for a condition, a cancellation or the timeout.
-    pub(super) fn wait(&self, timeout: Duration, until: impl Fn(&State) -> bool) {
+    pub(super) fn wait(&self, timeout: Duration, until: impl Fn(&TaskState) -> bool) {
         drop(
             self.changed
                 .wait_timeout_while(self.state(), timeout, |state| {

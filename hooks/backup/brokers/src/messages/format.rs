@@ -33,7 +33,7 @@ pub(super) fn has_messages(ends: &QueueEnds) -> bool {
 /// How reliably a sample detects topics that were deleted and recreated since the previous sample.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum Coverage {
+pub(super) enum DeletionCoverage {
     /// The sample has the queue end offsets of every recreated topic, unless a recorded message
     /// already shows that its offsets restarted.
     Probed,
@@ -46,7 +46,7 @@ pub(super) enum Coverage {
     Unknown,
 }
 
-impl Coverage {
+impl DeletionCoverage {
     #[allow(
         clippy::trivially_copy_pass_by_ref,
         reason = "serde passes a reference"
@@ -81,8 +81,8 @@ pub(super) struct MasterSample {
     /// The queue ends of the topics that may have been deleted, or have lost a queue.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub probes: QueueEndsByTopic,
-    #[serde(skip_serializing_if = "Coverage::is_unknown")]
-    pub coverage: Coverage,
+    #[serde(skip_serializing_if = "DeletionCoverage::is_unknown")]
+    pub coverage: DeletionCoverage,
     /// The sample's position among the samples that a restore reads, starting at 1.
     #[serde(skip)]
     pub sequence: u64,

@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 
 use super::format::MasterSample;
 use super::numbering::QueueRenumbering;
-use super::scan::{GroupScan, damaged};
+use super::scan::{BrokerGroupScan, damaged};
 use super::survey::{BrokerStatus, hours};
 use super::tables::{
     ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION, SCHEDULING_SETTINGS, SETTINGS,
@@ -68,7 +68,7 @@ pub struct GroupPlan {
 }
 
 impl GroupPlan {
-    pub(super) fn of(mut scan: GroupScan) -> Result<Self> {
+    pub(super) fn of(mut scan: BrokerGroupScan) -> Result<Self> {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);
         if sample.file_size == 0 {
@@ -244,7 +244,7 @@ impl GroupPlan {
 /// and those that expired before the commit log offset `start`, because the source no longer had
 /// them.
 fn restored_queues(
-    scan: &GroupScan,
+    scan: &BrokerGroupScan,
     start: u64,
     topics: &mut RestoredTopics,
 ) -> Result<RestoredQueues> {
@@ -289,7 +289,7 @@ fn restored_queues(
 /// Returns the end offset of each queue, and the padding for queues that have no message from the
 /// commit log offset `start` on.
 fn queue_ends(
-    scan: &GroupScan,
+    scan: &BrokerGroupScan,
     start: u64,
     topics: &RestoredTopics,
     queues: &RestoredQueues,

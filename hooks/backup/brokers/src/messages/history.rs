@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use serde_json::Value;
 
-use super::format::{Coverage, MasterSample, QueueEnds, QueueEndsByTopic};
+use super::format::{DeletionCoverage, MasterSample, QueueEnds, QueueEndsByTopic};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::{TableVersion, TopicTable};
 
@@ -144,7 +144,7 @@ impl TopicHistory {
         self.note_probes(
             probes,
             sample.before,
-            sample.coverage == Coverage::Restarted,
+            sample.coverage == DeletionCoverage::Restarted,
         );
         self.last_before = sample.before;
         Ok(())
@@ -154,7 +154,7 @@ impl TopicHistory {
     /// tables, and adds the end offsets of all queues.
     pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
         // A base backup repeats the last sample, so no topic was deleted in between.
-        (sample.coverage, self.last_before) = (Coverage::Probed, sample.end);
+        (sample.coverage, self.last_before) = (DeletionCoverage::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);
         Ok(())
@@ -217,12 +217,12 @@ impl TopicHistory {
             });
         }
         if self.count > 1
-            && sample.coverage != Coverage::Restarted
+            && sample.coverage != DeletionCoverage::Restarted
             && earlier.is_none_or(|it| table.may_hide_deletion(it))
         {
             self.changes.push(TopicTableChange {
                 is_exact: earlier.is_some_and(|it| table.fits_one_recreation(it)),
-                suspects: (sample.coverage == Coverage::Probed)
+                suspects: (sample.coverage == DeletionCoverage::Probed)
                     .then(|| sample.probes.keys().cloned().collect()),
                 ..self.change(Some(version), sample)
             });
@@ -237,7 +237,7 @@ impl TopicHistory {
         if removed.is_empty() {
             return Ok(());
         }
-        let has_new_master = sample.coverage == Coverage::Restarted
+        let has_new_master = sample.coverage == DeletionCoverage::Restarted
             || (table.version.and(earlier.version).is_some()
                 && table.changes_since(earlier).is_none());
         let mut topics = self.last_topics.topics()?;

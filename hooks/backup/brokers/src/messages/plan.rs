@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::format::{BaseDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
 use super::group::GroupPlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
-use super::scan::{GroupScan, damaged};
+use super::scan::{BrokerGroupScan, damaged};
 use super::survey::Brokers;
 use super::tables::is_compacted;
 use crate::document;
@@ -238,7 +238,7 @@ pub(super) struct FrameDispatcher {
     /// When the base backup listed the broker groups. Only data recorded after this time can add a
     /// group.
     listed: i64,
-    scans: BTreeMap<u32, GroupScan>,
+    scans: BTreeMap<u32, BrokerGroupScan>,
     /// The chunks of the sample being reassembled. Chunks of different samples never interleave.
     pieces: Vec<u8>,
 }
@@ -249,7 +249,7 @@ impl FrameDispatcher {
             point,
             listed: origin.time,
             scans: (0..)
-                .zip(origin.groups.into_iter().map(GroupScan::of_base))
+                .zip(origin.groups.into_iter().map(BrokerGroupScan::of_base))
                 .collect(),
             pieces: Vec::new(),
         }
@@ -264,7 +264,7 @@ impl FrameDispatcher {
         if frame.time > self.listed {
             self.scans
                 .entry(group)
-                .or_insert_with(|| GroupScan::added(frame.time - 1));
+                .or_insert_with(|| BrokerGroupScan::added(frame.time - 1));
         }
         if frame.shard < SAMPLE {
             let limit = if is_end { i64::MAX } else { time / 1_000 };

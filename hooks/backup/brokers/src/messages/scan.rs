@@ -51,7 +51,7 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
 
 /// The state of one broker group, built up frame by frame until the restore point.
 #[derive(Debug, Default)]
-pub(super) struct GroupScan {
+pub(super) struct BrokerGroupScan {
     /// The broker group's state in the base backup. Its `sample` is updated with each later sample
     /// that is applied.
     pub origin: BaseGroupState,
@@ -76,7 +76,7 @@ pub(super) struct GroupScan {
     waiting: VecDeque<MasterSample>,
 }
 
-impl GroupScan {
+impl BrokerGroupScan {
     pub fn of_base(origin: BaseGroupState) -> Self {
         Self {
             end: origin.start,

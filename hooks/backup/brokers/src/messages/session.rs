@@ -13,7 +13,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::anchor::MessageAnchor;
-use super::format::{Coverage, MasterSample, QueueEndsByTopic, SKEW};
+use super::format::{DeletionCoverage, MasterSample, QueueEndsByTopic, SKEW};
 use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
 use super::tables::{TOPICS, Tables, is_compacted};
 use super::tap::{CommitLogTap, ReplicationSource};
@@ -437,7 +437,7 @@ impl RecorderSession<'_> {
         locked(&group.tap.watch).accept(findings);
         sample.deleted.clear();
         sample.probes.clear();
-        sample.coverage = Coverage::Unknown;
+        sample.coverage = DeletionCoverage::Unknown;
         *locked(&group.sampled) = Some(SampledMaster {
             address: master.address.clone(),
             boot: log.boot,

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::format::{MasterSample, has_messages};
 use super::history::{TopicDeletion, TopicEvidence};
 use super::runs::TopicRuns;
-use super::scan::GroupScan;
+use super::scan::BrokerGroupScan;
 
 /// The bit of a topic's permission that allows sends.
 const WRITE: u64 = 2;
@@ -26,7 +26,7 @@ pub(super) struct RestoredTopics {
 }
 
 impl RestoredTopics {
-    pub fn of(scan: &GroupScan, sample: &MasterSample) -> Result<Self> {
+    pub fn of(scan: &BrokerGroupScan, sample: &MasterSample) -> Result<Self> {
         let (history, untraced) = (&scan.history, TopicEvidence::default());
         let seen = history
             .traces
@@ -107,7 +107,7 @@ impl RestoredTopics {
 
     /// Restores the topics without recorded messages that disappeared from the topic table only
     /// because of a failover.
-    fn keep_forgotten(&mut self, scan: &GroupScan) {
+    fn keep_forgotten(&mut self, scan: &BrokerGroupScan) {
         let mut names = Vec::new();
         for (name, trace) in &scan.history.traces {
             let Some((since, settings)) = trace.forgotten.last() else {

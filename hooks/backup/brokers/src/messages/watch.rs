@@ -9,7 +9,7 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
-use super::format::{Coverage, MasterSample, QueueEnds, QueueEndsByTopic, has_messages};
+use super::format::{DeletionCoverage, MasterSample, QueueEnds, QueueEndsByTopic, has_messages};
 use super::tables::{TOPICS, Tables};
 use super::topic_table::TopicTable;
 
@@ -206,9 +206,9 @@ impl DeletionWatcher {
         let is_informed =
             !may_hide_deletion || (own.has_learned && interval != SampleInterval::Behind);
         sample.coverage = match interval {
-            SampleInterval::Restart => Coverage::Restarted,
-            _ if is_changed && is_informed && earlier.is_some() => Coverage::Probed,
-            _ => Coverage::Unknown,
+            SampleInterval::Restart => DeletionCoverage::Restarted,
+            _ if is_changed && is_informed && earlier.is_some() => DeletionCoverage::Probed,
+            _ => DeletionCoverage::Unknown,
         };
         for (name, ends) in &ends {
             let watched = own.topics.get(name);

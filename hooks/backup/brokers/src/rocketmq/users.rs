@@ -114,7 +114,7 @@ fn is_same(found: &Value, wanted: &Value) -> bool {
 }
 
 /// The declared users of one release.
-pub struct Declaration {
+pub struct DeclaredUsers {
     /// The ACL resource that marks a user as declared by this release.
     mark: String,
     users: Vec<User>,
@@ -122,7 +122,10 @@ pub struct Declaration {
     kept: Vec<String>,
 }
 
-impl Declaration {
+/// The former name of [`DeclaredUsers`].
+pub use self::DeclaredUsers as Declaration;
+
+impl DeclaredUsers {
     /// `owner` identifies the release, and consists of letters and digits.
     #[must_use]
     pub fn new(owner: &str, users: Vec<User>) -> Self {
@@ -303,16 +306,16 @@ fn user_request(user: &User, found: Option<&Value>) -> Option<AccountRequest> {
 mod tests {
     use super::*;
 
-    fn declaration(owner: &str, users: &[(&str, &str, &[&str])]) -> Declaration {
+    fn declaration(owner: &str, users: &[(&str, &str, &[&str])]) -> DeclaredUsers {
         let user = |(name, key, topics): &(&str, &str, &[&str])| {
             let declared = json!({"name": name, "secretName": "s", "publish": topics});
             User::new(&serde_json::from_value(declared).unwrap(), (*key).into())
         };
-        Declaration::new(owner, users.iter().map(user).collect())
+        DeclaredUsers::new(owner, users.iter().map(user).collect())
     }
 
     /// The accounts after a first declaration.
-    fn created(declaration: &Declaration) -> Accounts {
+    fn created(declaration: &DeclaredUsers) -> Accounts {
         let mut accounts = Accounts::default();
         for mut edit in declaration.edits(&Accounts::default(), "admin") {
             let table = if edit.code == CREATE_USER {
@@ -329,7 +332,7 @@ mod tests {
     fn only_differences_are_sent_and_only_own_users_are_deleted() {
         let mut accounts = created(&declaration("a", &[("shop", "1", &["orders", "bills"])]));
         accounts.users.insert("manual".to_owned(), json!({}));
-        let summaries = |declaration: Declaration, administrator| -> Vec<_> {
+        let summaries = |declaration: DeclaredUsers, administrator| -> Vec<_> {
             let edits = declaration.edits(&accounts, administrator);
             edits.into_iter().map(|it| it.summary).collect()
         };
@@ -381,7 +384,7 @@ mod tests {
     fn an_existing_subscriber_gets_the_right_to_read_offsets() {
         let declared = json!({"name": "shop", "secretName": "s", "publish": ["bills"], "subscribe": ["orders"], "groups": ["g"]});
         let user = User::new(&serde_json::from_value(declared).unwrap(), "1".into());
-        let declaration = Declaration::new("a", vec![user]);
+        let declaration = DeclaredUsers::new("a", vec![user]);
         let mut accounts = created(&declaration);
         let acl = accounts.acls.get_mut("User:shop").unwrap();
         let entries = &mut acl["policies"][0]["entries"];

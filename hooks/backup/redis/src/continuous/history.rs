@@ -9,7 +9,9 @@ use midships_engine::task::Control;
 
 use super::Recording;
 use super::commands::{self, CommandVisitor};
-pub use super::keys::Effect;
+pub use super::keys::KeyChangeKind;
+/// The former name of [`KeyChangeKind`].
+pub use super::keys::KeyChangeKind as Effect;
 use super::keys::{effect, flushes_slot};
 use super::parser::Command;
 use super::point::Point;
@@ -33,7 +35,7 @@ pub struct Event {
     /// The command's position in the log, which gives the event its ID and time.
     pub point: Point,
     /// Whether the command wrote, deleted or flushed data.
-    pub effect: Effect,
+    pub effect: KeyChangeKind,
     /// The name of the command, as the server replicated it.
     pub command: String,
     /// The selected database.
@@ -47,17 +49,20 @@ pub struct Event {
 /// The criteria of a history search.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Search<'a> {
+pub struct SearchCriteria<'a> {
     /// Events before this time are excluded.
     pub since: Option<Timestamp>,
     /// Events after this time are excluded.
     pub until: Option<Timestamp>,
-    pub(super) ignores: Option<Effect>,
+    pub(super) ignores: Option<KeyChangeKind>,
     keys: &'a [String],
     limit: usize,
 }
 
-impl<'a> Search<'a> {
+/// The former name of [`SearchCriteria`].
+pub use self::SearchCriteria as Search;
+
+impl<'a> SearchCriteria<'a> {
     /// Searches for the last `limit` events, among flushes and changes to keys that match one of the patterns in `keys`.
     #[must_use]
     pub fn new(keys: &'a [String], limit: usize) -> Self {
@@ -77,7 +82,7 @@ impl Recording {
     ///
     /// # Errors
     /// When a log is unreadable.
-    pub fn history(&self, control: &Control, search: &Search) -> Result<Vec<Event>> {
+    pub fn history(&self, control: &Control, search: &SearchCriteria) -> Result<Vec<Event>> {
         let since = search.since.map_or(i64::MIN, Timestamp::as_microsecond);
         let mut events = VecDeque::new();
         for (chain, _) in self.timeline.windows().rev() {
@@ -114,12 +119,12 @@ impl Recording {
 }
 
 struct EventFinder<'a> {
-    search: &'a Search<'a>,
+    search: &'a SearchCriteria<'a>,
     after: i64,
     limit: usize,
     events: VecDeque<Event>,
     /// For each shard, the last matching keys of its unfinished command.
-    changes: Vec<VecDeque<(Effect, Vec<u8>)>>,
+    changes: Vec<VecDeque<(KeyChangeKind, Vec<u8>)>>,
     /// The flushes that may reach further shards, with the time of their latest part.
     flushes: Vec<(Event, i64)>,
 }
@@ -137,7 +142,10 @@ impl EventFinder<'_> {
     }
 
     fn may_lack_start_of_flush(&self, base: i64) -> bool {
-        let mut flushes = self.events.iter().filter(|it| it.effect == Effect::Flushed);
+        let mut flushes = self
+            .events
+            .iter()
+            .filter(|it| it.effect == KeyChangeKind::Flushed);
         flushes.any(|flush| {
             flush.point.time <= base
                 || (self.is_partial(flush) && flush.point.time - base < NEXT_SHARD)
@@ -202,7 +210,7 @@ impl CommandVisitor for EventFinder<'_> {
             shards: vec![shard],
         };
         if matches!(command.name(), b"FLUSHALL" | b"FLUSHDB" | b"SWAPDB") || flushes_slot(command) {
-            self.add_flush(shard, event(Effect::Flushed, Vec::new()));
+            self.add_flush(shard, event(KeyChangeKind::Flushed, Vec::new()));
         }
         for (effect, key) in self.changes[shard].drain(..) {
             if end.time > self.after {

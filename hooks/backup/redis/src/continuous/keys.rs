@@ -5,7 +5,7 @@ use super::parser::Command;
 /// The kind of change that a command made.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Effect {
+pub enum KeyChangeKind {
     /// It created or changed a key. That includes removing its last element.
     Written,
     /// It deleted, renamed or moved a key. An expiry or an eviction looks the same.
@@ -16,11 +16,11 @@ pub enum Effect {
 
 /// The command's effect on the key in the argument that was just parsed. `None` if that argument is
 /// not a changed key.
-pub(super) fn effect(command: &Command) -> Option<Effect> {
+pub(super) fn effect(command: &Command) -> Option<KeyChangeKind> {
     let index = command.parsed.checked_sub(1).filter(|index| *index > 0)?;
     let is_written = match command.name() {
-        b"DEL" | b"UNLINK" => return Some(Effect::Deleted),
-        b"RENAME" | b"RENAMENX" | b"MOVE" if index == 1 => return Some(Effect::Deleted),
+        b"DEL" | b"UNLINK" => return Some(KeyChangeKind::Deleted),
+        b"RENAME" | b"RENAMENX" | b"MOVE" if index == 1 => return Some(KeyChangeKind::Deleted),
         b"SELECT" | b"PING" | b"REPLCONF" | b"PUBLISH" | b"SPUBLISH" | b"FUNCTION" | b"SCRIPT"
         | b"CLUSTER" | b"TRIMSLOTS" | b"FLUSHALL" | b"FLUSHDB" | b"SWAPDB" | b"MOVE" => false,
         b"MSET" | b"MSETNX" => index % 2 == 1,
@@ -35,7 +35,7 @@ pub(super) fn effect(command: &Command) -> Option<Effect> {
         }
         _ => index == 1,
     };
-    is_written.then_some(Effect::Written)
+    is_written.then_some(KeyChangeKind::Written)
 }
 
 /// Whether a complete command is Valkey's `CLUSTER FLUSHSLOT`.

@@ -20,14 +20,17 @@ pub use midships_backup::continuous::recorder::{Settings, Status};
 use midships_engine::task::Control;
 
 use self::session::ReplicationSession;
+pub use self::site::RecorderEnvironment;
+/// The former name of [`RecorderEnvironment`].
+pub use self::site::RecorderEnvironment as Site;
 use self::site::Reporter;
-pub use self::site::Site;
 use crate::threads;
 
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Records until [`Site::is_stopping`] returns true. Every failure is reported in the status and retried.
-pub fn run(control: &Control, site: &dyn Site) {
+/// Records until [`RecorderEnvironment::is_stopping`] returns true. Every failure is reported in
+/// the status and retried.
+pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
     let reporter = Reporter::new(site);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {

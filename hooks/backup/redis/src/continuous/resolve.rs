@@ -6,7 +6,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::Recording;
-use super::history::{Effect, Search};
+use super::history::{KeyChangeKind, SearchCriteria};
 use super::point::{Point, RecoveryTarget};
 
 impl Recording {
@@ -26,8 +26,8 @@ impl Recording {
             }
             RecoveryTarget::Before(point) => *point,
             RecoveryTarget::BeforeDeletion(keys) => {
-                let mut search = Search::new(keys, 1);
-                search.ignores = Some(Effect::Written);
+                let mut search = SearchCriteria::new(keys, 1);
+                search.ignores = Some(KeyChangeKind::Written);
                 let event = self.history(control, &search)?.pop().ok_or_else(|| {
                     let why = format!("no window has a deletion of {}", keys.join(" or "));
                     Problem::new(release, why, "see `backup history` for the last writes, and restore to one of them with --before")

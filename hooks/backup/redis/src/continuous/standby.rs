@@ -26,14 +26,20 @@ use midships_model::redis::cluster_standby::{Record, Status};
 
 use self::observation::{Observation, ObservedServer};
 use self::shared::{LinkInstructions, SharedState};
-pub use self::site::{Link, Member, Settings, Site};
+/// The former name of [`ReplicaConnection`].
+pub use self::site::ReplicaConnection as Link;
+/// The former name of [`StandbyEnvironment`].
+pub use self::site::StandbyEnvironment as Site;
+/// The former name of [`StandbyServer`].
+pub use self::site::StandbyServer as Member;
+pub use self::site::{ReplicaConnection, Settings, StandbyEnvironment, StandbyServer};
 use crate::threads::locked;
 
 const POLL: Duration = Duration::from_millis(50);
 
-/// Feeds the servers that connect to `listener`, until [`Site::is_stopping`] returns true. Every failure is reported in the status
-/// and retried.
-pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
+/// Feeds the servers that connect to `listener`, until [`StandbyEnvironment::is_stopping`] returns
+/// true. Every failure is reported in the status and retried.
+pub fn run(control: &Control, site: &dyn StandbyEnvironment, listener: &TcpListener) {
     let shared = &SharedState::new(site);
     thread::scope(|scope| {
         scope.spawn(|| source::watch(shared));
@@ -53,7 +59,7 @@ pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
             let mut pause = site.settings().tick;
             if let Some(record) = site.record() {
                 let coordinator =
-                    coordinator.get_or_insert_with(|| Coordinator::new(shared, &record));
+                    coordinator.get_or_insert_with(|| StandbyCoordinator::new(shared, &record));
                 coordinator.tick(&record);
                 if coordinator
                     .status
@@ -70,14 +76,14 @@ pub fn run(control: &Control, site: &dyn Site, listener: &TcpListener) {
     });
 }
 
-struct Coordinator<'a> {
+struct StandbyCoordinator<'a> {
     shared: &'a SharedState<'a>,
     status: Status,
     /// The ID of the current stop request, and when it was first seen.
     requested: Option<(u64, Instant)>,
 }
 
-impl<'a> Coordinator<'a> {
+impl<'a> StandbyCoordinator<'a> {
     /// Starts from the previous process's status, so that a promotion in progress keeps its stop time across a restart.
     fn new(shared: &'a SharedState<'a>, record: &Record) -> Self {
         Self {

@@ -35,7 +35,7 @@ pub(super) fn file(
         return control.advance(file.object.size_bytes);
     }
     let pipelines = (0..target.shards.len()).map(|master| Pipeline::open(control, target, master));
-    let mut replay = Replay {
+    let mut replay = RdbFileRestorer {
         target,
         file,
         pipelines: pipelines.collect::<Result<_>>()?,
@@ -93,14 +93,14 @@ pub(super) fn discard_pieces(
 }
 
 /// Writes the keys of one RDB file to the target's masters.
-struct Replay<'a> {
+struct RdbFileRestorer<'a> {
     target: &'a Target<'a>,
     file: &'a InspectedFile,
     pipelines: Vec<Pipeline<'a>>,
     value: Vec<u8>,
 }
 
-impl Replay<'_> {
+impl RdbFileRestorer<'_> {
     fn settle(&mut self) -> Result<()> {
         self.pipelines.iter_mut().try_for_each(Pipeline::settle)
     }

@@ -11,7 +11,7 @@ use std::ops::Range;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::segment::Buffer;
+use super::segment::SegmentBuffer;
 use super::{Chain, FORMAT, HEAD, Head, MAX_HEAD, WRITE_ONCE_FORMAT, numbered, read_json};
 use crate::Result;
 use crate::codec::{Encoding, damaged};
@@ -109,7 +109,7 @@ impl Chain {
         &self,
         control: &Control,
         encoding: &Encoding,
-        buffer: &Buffer,
+        buffer: &SegmentBuffer,
         head: &Head,
     ) -> Result<()> {
         let number = head.segments.checked_sub(1);

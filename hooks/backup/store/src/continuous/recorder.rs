@@ -3,7 +3,7 @@
 //!
 //! A [`Writer`] appends to one chain. Frames collect in the open segment of its [`Queue`]. At each
 //! *tick*, the writer checks the log against the servers, and may *seal* the segment, which queues
-//! it for upload. The [`Reporter`] passes the resulting [`Status`] to the [`Host`] process.
+//! it for upload. The [`Reporter`] passes the resulting [`Status`] to the [`RecorderHost`] process.
 
 mod pacing;
 mod queue;
@@ -13,6 +13,14 @@ mod uploads;
 mod writer;
 
 pub use self::pacing::{FullCopyBackoff, FullCopyBackoff as Pacing, microseconds};
-pub use self::queue::{Queue, State};
-pub use self::reporter::{Handover, Host, MAX_TEST_BYTES, RESTORED, Reporter, Settings, Status};
+/// The former name of [`QueueState`].
+pub use self::queue::QueueState as State;
+pub use self::queue::{Queue, QueueState};
+/// The former name of [`RecorderHost`].
+pub use self::reporter::RecorderHost as Host;
+/// The former name of [`RoleChangeProgress`].
+pub use self::reporter::RoleChangeProgress as Handover;
+pub use self::reporter::{
+    MAX_TEST_BYTES, RESTORED, RecorderHost, Reporter, RoleChangeProgress, Settings, Status,
+};
 pub use self::writer::{RetentionSchedule, RetentionSchedule as Trimming, Writer};

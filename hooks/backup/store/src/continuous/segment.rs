@@ -46,12 +46,12 @@ impl Frame<'_> {
 
 /// A segment on local disk. The file has no name, so a killed process leaves nothing behind.
 #[derive(Debug)]
-pub struct Buffer {
+pub struct SegmentBuffer {
     file: BufWriter<File>,
     bytes: u64,
 }
 
-impl Buffer {
+impl SegmentBuffer {
     /// Starts an empty segment.
     ///
     /// # Errors
@@ -126,7 +126,7 @@ impl Chain {
         control: &Control,
         encoding: &Encoding,
         number: u64,
-        buffer: &Buffer,
+        buffer: &SegmentBuffer,
     ) -> Result<()> {
         self.write_segment_after(&[], control, encoding, number, buffer)
     }
@@ -138,7 +138,7 @@ impl Chain {
         control: &Control,
         encoding: &Encoding,
         number: u64,
-        buffer: &Buffer,
+        buffer: &SegmentBuffer,
     ) -> Result<()> {
         let file = file(number);
         let write = || {
@@ -272,7 +272,7 @@ mod tests {
     #[test]
     fn the_checksum_covers_every_part_of_a_long_segment() {
         let lengths = [0, 1, Frame::MAX_BYTES, 70_000, Frame::MAX_BYTES - 1].repeat(HASHED_BEHIND);
-        let mut buffer = Buffer::new(&std::env::temp_dir()).unwrap();
+        let mut buffer = SegmentBuffer::new(&std::env::temp_dir()).unwrap();
         for (time, length) in (0..).zip(&lengths) {
             let bytes = &vec![7; *length];
             buffer

@@ -8,7 +8,7 @@ use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::json;
 
 use super::super::format::{
-    BaseDocument, BaseGroupState, Coverage, MasterSample, QueueEndsByTopic,
+    BaseDocument, BaseGroupState, DeletionCoverage, MasterSample, QueueEndsByTopic,
 };
 use super::super::tables::{OFFSETS, TOPICS, Tables};
 use super::super::watch::{DeletionWatcher, SampleInterval};
@@ -110,7 +110,7 @@ impl Source {
         ));
         locked(&self.watch).accept(findings.unwrap());
         if self.is_old {
-            (sample.probes, sample.coverage) = (BTreeMap::new(), Coverage::Unknown);
+            (sample.probes, sample.coverage) = (BTreeMap::new(), DeletionCoverage::Unknown);
         }
         let second = self.time / 1_000;
         self.broker

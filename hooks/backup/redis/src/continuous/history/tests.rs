@@ -5,7 +5,7 @@ use crate::continuous::parser::tests::encoded;
 const SECOND: i64 = 1_000_000;
 
 /// Searches a log of three shards. Each entry has its second, its shard and its command. Returns each event's second and shards.
-fn events(search: &Search, log: &[(i64, usize, &str)]) -> Vec<(i64, Vec<usize>)> {
+fn events(search: &SearchCriteria, log: &[(i64, usize, &str)]) -> Vec<(i64, Vec<usize>)> {
     let mut finder = EventFinder {
         search,
         after: 0,
@@ -36,8 +36,8 @@ fn events(search: &Search, log: &[(i64, usize, &str)]) -> Vec<(i64, Vec<usize>)>
 
 fn last_deletion(pattern: &str, log: &[(i64, usize, &str)]) -> Option<i64> {
     let keys = [pattern.to_owned()];
-    let mut search = Search::new(&keys, 1);
-    search.ignores = Some(Effect::Written);
+    let mut search = SearchCriteria::new(&keys, 1);
+    search.ignores = Some(KeyChangeKind::Written);
     events(&search, log).pop().map(|(second, _)| second)
 }
 
@@ -50,14 +50,20 @@ fn a_slow_flush_is_one_event() {
         (300, 0, "FLUSHALL"),
         (700, 1, "flushall"),
     ];
-    assert_eq!(events(&Search::new(&[], 9), &slow), [(1, vec![0, 1, 2])]);
+    assert_eq!(
+        events(&SearchCriteria::new(&[], 9), &slow),
+        [(1, vec![0, 1, 2])]
+    );
     assert_eq!(last_deletion("*", &slow), Some(1));
     let slots = [
         (1, 0, "CLUSTER FLUSHSLOT 1"),
         (2, 1, "CLUSTER FLUSHSLOT 9000"),
         (50, 0, "CLUSTER FLUSHSLOT 2"),
     ];
-    assert_eq!(events(&Search::new(&[], 9), &slots), [(1, vec![0, 1])]);
+    assert_eq!(
+        events(&SearchCriteria::new(&[], 9), &slots),
+        [(1, vec![0, 1])]
+    );
 }
 
 #[test]
@@ -65,7 +71,7 @@ fn separate_flushes_stay_separate() {
     let log =
         [1, 2, 3, 4, 5, 6].map(|second: u8| (second.into(), usize::from(second % 3), "FLUSHALL"));
     assert_eq!(
-        events(&Search::new(&[], 9), &log),
+        events(&SearchCriteria::new(&[], 9), &log),
         [(1, vec![0, 1, 2]), (4, vec![0, 1, 2])]
     );
     let apart = [
@@ -73,7 +79,7 @@ fn separate_flushes_stay_separate() {
         (100, 0, "FLUSHALL"),
         (900, 1, "FLUSHALL"),
     ];
-    assert_eq!(events(&Search::new(&[], 9), &apart).len(), 3);
+    assert_eq!(events(&SearchCriteria::new(&[], 9), &apart).len(), 3);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use midships_model::redis::cluster_standby::Record;
 use crate::Servers;
 
 /// The recorder's environment. Its methods are called repeatedly, so that rotated credentials and new servers take effect.
-pub trait Site: Sync {
+pub trait RecorderEnvironment: Sync {
     /// The recorder's configuration and limits.
     fn settings(&self) -> &Settings;
 
@@ -49,9 +49,9 @@ pub trait Site: Sync {
     fn report(&self, status: &Status);
 }
 
-struct HostAdapter<'a>(&'a dyn Site);
+struct RedisRecorderHost<'a>(&'a dyn RecorderEnvironment);
 
-impl Host for HostAdapter<'_> {
+impl Host for RedisRecorderHost<'_> {
     fn settings(&self) -> &Settings {
         self.0.settings()
     }
@@ -71,15 +71,15 @@ impl Host for HostAdapter<'_> {
 
 /// Wraps the product-independent status reporter, and adds access to the Redis servers.
 pub(super) struct Reporter<'a> {
-    pub site: &'a dyn Site,
+    pub site: &'a dyn RecorderEnvironment,
     shared: recorder::Reporter<'a>,
 }
 
 impl<'a> Reporter<'a> {
-    pub fn new(site: &'a dyn Site) -> Self {
+    pub fn new(site: &'a dyn RecorderEnvironment) -> Self {
         Self {
             site,
-            shared: recorder::Reporter::new(HostAdapter(site)),
+            shared: recorder::Reporter::new(RedisRecorderHost(site)),
         }
     }
 }

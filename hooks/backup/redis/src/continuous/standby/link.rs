@@ -15,7 +15,7 @@ use midships_model::redis::cluster_standby::Stream;
 use secrecy::ExposeSecret;
 
 use super::shared::{AppliedPosition, LinkInstructions, LinkProgress, SharedState, offset_in};
-use super::site::{Link, Member};
+use super::site::{ReplicaConnection, StandbyServer};
 use crate::connection::Connection;
 use crate::continuous::feeder::{Feeder, REPLICA};
 use crate::continuous::parser::Parser;
@@ -54,10 +54,10 @@ pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) 
 struct LinkSession<'a> {
     control: &'a Control,
     shared: &'a SharedState<'a>,
-    feeder: Feeder<'a, Box<dyn Link>>,
+    feeder: Feeder<'a, Box<dyn ReplicaConnection>>,
     socket: Arc<TcpStream>,
     index: usize,
-    member: &'a Member,
+    member: &'a StandbyServer,
 }
 
 /// The position in the recorded log up to which one standby server has been sent data.

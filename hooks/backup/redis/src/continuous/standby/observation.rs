@@ -9,7 +9,7 @@ use midships_client_redis::{Client, Information};
 use midships_model::redis::cluster_standby::{Record, Status, Stream};
 
 use super::shared::{AppliedPosition, LinkProgress, RecordingState, SharedState};
-use super::site::{Member, Settings, Site};
+use super::site::{Settings, StandbyEnvironment, StandbyServer};
 use crate::connection::Connection;
 use crate::threads::{self, locked};
 use crate::topology::PROBES;
@@ -31,7 +31,7 @@ pub(super) struct DatasetState {
 }
 
 pub(super) struct ObservedServer<'a> {
-    pub member: &'a Member,
+    pub member: &'a StandbyServer,
     /// The server's data; `None` while the server is down, is loading, or runs in cluster mode.
     pub data: Option<DatasetState>,
     pub link: LinkProgress,
@@ -41,7 +41,7 @@ impl<'a> ObservedServer<'a> {
     /// Queries all servers, and forces those that have lost their link to reconnect.
     pub fn observe_all(shared: &SharedState<'a>) -> Vec<Self> {
         let (settings, client) = (shared.site.settings(), shared.site.client().ok());
-        let observe = |index: usize, member: &'a Member| {
+        let observe = |index: usize, member: &'a StandbyServer| {
             let data = client
                 .as_ref()
                 .and_then(|client| query(shared, client, index).ok().flatten());
@@ -116,7 +116,7 @@ fn query(shared: &SharedState, client: &Client, index: usize) -> Result<Option<D
 }
 
 pub(super) struct Observation<'a> {
-    pub site: &'a dyn Site,
+    pub site: &'a dyn StandbyEnvironment,
     pub now: i64,
     pub recording: &'a RecordingState,
     pub servers: &'a [ObservedServer<'a>],

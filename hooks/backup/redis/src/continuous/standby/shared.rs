@@ -12,7 +12,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::other_site::Presence;
 
 use super::log::SegmentCache;
-use super::site::Site;
+use super::site::StandbyEnvironment;
 use crate::threads::locked;
 use crate::usage::detail;
 
@@ -95,7 +95,7 @@ pub(super) struct LinkProgress {
 }
 
 pub(super) struct SharedState<'a> {
-    pub site: &'a dyn Site,
+    pub site: &'a dyn StandbyEnvironment,
     pub log: SegmentCache,
     /// The primary's recording; `None` until the first attempt to read it has ended.
     pub recording: Mutex<Option<Arc<RecordingState>>>,
@@ -106,7 +106,7 @@ pub(super) struct SharedState<'a> {
 }
 
 impl<'a> SharedState<'a> {
-    pub fn new(site: &'a dyn Site) -> Self {
+    pub fn new(site: &'a dyn StandbyEnvironment) -> Self {
         let settings = site.settings();
         Self {
             site,

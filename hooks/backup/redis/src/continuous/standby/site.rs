@@ -15,7 +15,7 @@ use midships_model::redis::cluster_standby::{Record, Status};
 /// One server of the standby.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Member {
+pub struct StandbyServer {
     /// The pod name, which the server announces to the feeder as its `replica-announce-ip`.
     pub pod: String,
     /// The host and port at which the feeder queries the server.
@@ -24,7 +24,7 @@ pub struct Member {
     pub shard: usize,
 }
 
-impl Member {
+impl StandbyServer {
     /// Describes the server in `pod`, which replicates the shard with index `shard`.
     #[must_use]
     pub fn new(pod: String, address: String, shard: usize) -> Self {
@@ -41,7 +41,7 @@ impl Member {
 #[non_exhaustive]
 pub struct Settings {
     /// All servers of the standby.
-    pub members: Vec<Member>,
+    pub members: Vec<StandbyServer>,
     /// The host and port at which the servers reach the feeder, the process that acts as their
     /// master.
     pub feeder: (String, u16),
@@ -63,7 +63,7 @@ impl Settings {
     /// Settings without a delay.
     #[must_use]
     pub fn new(
-        members: Vec<Member>,
+        members: Vec<StandbyServer>,
         feeder: (String, u16),
         directory: PathBuf,
         log: fn(&str),
@@ -90,12 +90,12 @@ impl Settings {
 }
 
 /// A replication connection from a server, with or without TLS.
-pub trait Link: Read + Write {}
-impl<T: Read + Write> Link for T {}
+pub trait ReplicaConnection: Read + Write {}
+impl<T: Read + Write> ReplicaConnection for T {}
 
 /// The environment of the feeder, which acts as the master of the standby's servers. Its methods
 /// are called repeatedly, so that rotated credentials take effect.
-pub trait Site: Sync {
+pub trait StandbyEnvironment: Sync {
     /// The standby's servers, the feeder's address and the replication timing.
     fn settings(&self) -> &Settings;
 
@@ -115,7 +115,7 @@ pub trait Site: Sync {
     ///
     /// # Errors
     /// When the certificate is unreadable.
-    fn secure(&self, socket: TcpStream) -> Result<Box<dyn Link>>;
+    fn secure(&self, socket: TcpStream) -> Result<Box<dyn ReplicaConnection>>;
 
     /// Returns the reason why a server cannot load RDB files of this product and version, or `None` if it can.
     fn incompatibility(&self, server: &Information, product: &str, version: &str)

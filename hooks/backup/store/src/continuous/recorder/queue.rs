@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use super::reporter::Settings;
 use super::schedule::UploadSchedule;
-use crate::continuous::{Buffer, Frame, Head, now};
+use crate::continuous::{Frame, Head, SegmentBuffer, now};
 use crate::waiting::locked;
 
 /// While uploads lag, a segment grows to this size before it is sealed. That limits the number of
@@ -17,7 +17,7 @@ const MAX_LATE_PERIODS: usize = 200;
 
 /// The state that the threads of a recorder share.
 #[derive(Debug)]
-pub struct State {
+pub struct QueueState {
     /// The recording's state, as it will be stored with the open segment. Its segment count does
     /// not include that segment yet.
     pub head: Head,
@@ -30,15 +30,15 @@ pub struct State {
     /// The bytes appended since the caller last reset this counter for a new base backup.
     pub bytes_since_base: u64,
     /// The completed segments that await upload, each with the recording's state to store with it.
-    pub(super) sealed: VecDeque<(Buffer, Head)>,
+    pub(super) sealed: VecDeque<(SegmentBuffer, Head)>,
     /// The size of the open segment and of those that are not stored yet.
     pub(super) buffered: u64,
     pub(super) schedule: UploadSchedule,
     /// The segment that receives frames, or `None` once the queue is closed.
-    open: Option<Buffer>,
+    open: Option<SegmentBuffer>,
 }
 
-impl State {
+impl QueueState {
     /// Whether frames can still be appended: the queue is open, and the chain has not ended.
     #[must_use]
     pub fn is_recording(&self) -> bool {
@@ -107,7 +107,7 @@ impl State {
         }
     }
 
-    fn replace_open(&mut self, next: Option<Buffer>) {
+    fn replace_open(&mut self, next: Option<SegmentBuffer>) {
         if let Some(buffer) = std::mem::replace(&mut self.open, next) {
             self.head.segments += 1;
             self.schedule
@@ -124,12 +124,12 @@ impl State {
 #[derive(Debug)]
 pub struct Queue {
     settings: Settings,
-    state: Mutex<State>,
+    state: Mutex<QueueState>,
 }
 
 impl Queue {
     pub(super) fn new(settings: &Settings, head: Head, ready: Option<i64>) -> io::Result<Self> {
-        let state = State {
+        let state = QueueState {
             is_late: head.segments > 0,
             head,
             ready,
@@ -138,7 +138,7 @@ impl Queue {
             sealed: VecDeque::new(),
             buffered: 0,
             schedule: UploadSchedule::new(settings),
-            open: Some(Buffer::new(&settings.directory)?),
+            open: Some(SegmentBuffer::new(&settings.directory)?),
         };
         Ok(Self {
             settings: settings.clone(),
@@ -147,24 +147,24 @@ impl Queue {
     }
 
     /// Locks the state.
-    pub fn state(&self) -> MutexGuard<'_, State> {
+    pub fn state(&self) -> MutexGuard<'_, QueueState> {
         locked(&self.state)
     }
 
     /// Appends the next bytes of a shard's stream. If the buffer is full, it drops them and ends
     /// the chain, because a log with a hole cannot be replayed.
     pub fn append(&self, shard: usize, bytes: &[u8]) {
-        self.append_with(State::push, shard, bytes);
+        self.append_with(QueueState::push, shard, bytes);
     }
 
     /// Like [`Self::append`], for bytes that change no data.
     pub fn append_keepalive(&self, shard: usize, bytes: &[u8]) {
-        self.append_with(State::push_keepalive, shard, bytes);
+        self.append_with(QueueState::push_keepalive, shard, bytes);
     }
 
     fn append_with(
         &self,
-        push: impl Fn(&mut State, u32, u64, &[u8]) -> Option<i64>,
+        push: impl Fn(&mut QueueState, u32, u64, &[u8]) -> Option<i64>,
         shard: usize,
         bytes: &[u8],
     ) {
@@ -187,9 +187,9 @@ impl Queue {
     /// waiting.
     pub fn seal(&self) {
         let state = &mut *self.state();
-        let bytes = state.open.as_ref().map_or(0, Buffer::bytes);
+        let bytes = state.open.as_ref().map_or(0, SegmentBuffer::bytes);
         if state.is_recording() && (state.sealed.is_empty() || bytes >= FULL_SEGMENT) {
-            match Buffer::new(&self.settings.directory) {
+            match SegmentBuffer::new(&self.settings.directory) {
                 Ok(next) => state.replace_open(Some(next)),
                 Err(error) => state.end(&format!("the recorder's disk failed: {error}")),
             }

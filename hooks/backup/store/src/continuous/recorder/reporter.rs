@@ -86,13 +86,13 @@ pub struct Status {
     pub gap: Option<Gap>,
     /// The current problems, by the activity that is failing.
     pub problems: BTreeMap<&'static str, String>,
-    pub(super) handover: Handover,
+    pub(super) handover: RoleChangeProgress,
 }
 
 /// The progress of a Redis Cluster's role change.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Handover {
+pub struct RoleChangeProgress {
     /// See [`Status::drained`].
     pub drained: Option<(u64, String)>,
     /// See [`Status::sealed`].
@@ -103,7 +103,7 @@ pub struct Handover {
 
 impl Status {
     /// Mutable access to the progress of a role change.
-    pub fn handover_mut(&mut self) -> &mut Handover {
+    pub fn handover_mut(&mut self) -> &mut RoleChangeProgress {
         &mut self.handover
     }
 
@@ -133,7 +133,7 @@ impl Status {
 
 /// The process that hosts a recorder. The recorder calls it repeatedly, and so picks up new
 /// credentials.
-pub trait Host: Sync + Send {
+pub trait RecorderHost: Sync + Send {
     /// The recorder's limits and intervals.
     fn settings(&self) -> &Settings;
 
@@ -152,25 +152,25 @@ pub trait Host: Sync + Send {
 
 /// Holds the status that a recorder's threads share, and reports each change to the host.
 pub struct Reporter<'a> {
-    host: Box<dyn Host + 'a>,
+    host: Box<dyn RecorderHost + 'a>,
     status: Mutex<Status>,
 }
 
 impl<'a> Reporter<'a> {
     /// Starts with an empty status.
-    pub fn new(host: impl Host + 'a) -> Self {
+    pub fn new(host: impl RecorderHost + 'a) -> Self {
         Self {
             host: Box::new(host),
             status: Mutex::default(),
         }
     }
 
-    /// See [`Host::settings`].
+    /// See [`RecorderHost::settings`].
     pub fn settings(&self) -> &Settings {
         self.host.settings()
     }
 
-    /// See [`Host::is_stopping`].
+    /// See [`RecorderHost::is_stopping`].
     pub fn is_stopping(&self) -> bool {
         self.host.is_stopping()
     }

@@ -7,7 +7,7 @@ use midships_engine::task::Control;
 
 use super::writer::Writer;
 use crate::Result;
-use crate::continuous::{Archive, Buffer, Head};
+use crate::continuous::{Archive, Head, SegmentBuffer};
 use crate::draft::Destination;
 
 const POLL: Duration = Duration::from_millis(20);
@@ -63,7 +63,7 @@ impl Writer<'_> {
         &self,
         control: &Control,
         kept: &mut Option<Destination>,
-        buffer: &Buffer,
+        buffer: &SegmentBuffer,
         head: &Head,
     ) -> Result<bool> {
         // A failure leaves `kept` empty, so the next attempt reopens the store with current
