@@ -178,7 +178,7 @@ const MONITOR: Table = &[
     ),
 ];
 
-/// The section that describes the server pods.
+/// The mapping table for the section of a Bitnami chart's values that describes the server pods.
 const WORKLOAD: Table = &[
     (".", Group(pod::POD, ".")),
     ("extraEnvVarsCM", With(environment_source, "configMapRef")),
@@ -225,8 +225,9 @@ pub(crate) struct Release<'a> {
 }
 
 impl<'a> Release<'a> {
-    /// Also sets the draft's `version`. If the input states none, the fallback is `assumed`, which
-    /// callers pass when the keys reveal an old chart, or else the chart's last series.
+    /// Describes a release of a Bitnami chart, and sets the server `version` in the generated
+    /// values. If the input states no version, the fallback is `assumed`, which callers pass when
+    /// the keys reveal an old chart, or else the last version that the chart shipped.
     pub fn new(
         draft: &mut Draft,
         context: &'a Context<'a>,
@@ -246,7 +247,8 @@ impl<'a> Release<'a> {
             .unwrap_or_default();
         let tag = root.at("image.tag");
         let (key, stated) = match product.series(&numbers(&tag.text())) {
-            // Bitnami's last charts use the tag `latest`, so they imply no series.
+            // Bitnami's last charts use the image tag `latest`, so their chart version implies no
+            // server version.
             None if tag.is_empty()
                 && !context.chart_version.is_empty()
                 && !follows_latest(chart, chart_version[0]) =>
@@ -275,8 +277,8 @@ impl<'a> Release<'a> {
         }
     }
 
-    /// Like `new`, for a chart that is not Bitnami's. `assumed` is the server series to use if the
-    /// image tag states none.
+    /// Like `new`, for a chart that is not Bitnami's. `assumed` is the major and minor server
+    /// version to use if the image tag states none.
     pub fn other(
         draft: &mut Draft,
         context: &'a Context<'a>,
@@ -340,7 +342,7 @@ impl<'a> Release<'a> {
         }
     }
 
-    /// Maps the section that describes the server pods.
+    /// Maps the section of the input values that describes the server pods.
     pub fn workload(&self, draft: &mut Draft, section: &Key) {
         let default = match self.chart {
             _ if !self.has_presets => "none",
@@ -352,7 +354,8 @@ impl<'a> Release<'a> {
         apply(draft, section, WORKLOAD, "server");
     }
 
-    /// Refers to the user's Secret, or to a copy of the one that Bitnami's chart created.
+    /// Points `authentication.secretName` at the user's existing Secret, or else at a copy of the
+    /// Secret that Bitnami's chart created.
     pub fn password(
         &self,
         draft: &mut Draft,
@@ -380,7 +383,8 @@ impl<'a> Release<'a> {
         }
     }
 
-    /// Maps the top-level keys that all charts have. Call it after the chart's own tables.
+    /// Maps the top-level keys that all Bitnami charts have. Call it after applying the mapping
+    /// tables of the specific chart.
     pub fn common(&self, draft: &mut Draft) {
         self.network_policy(draft, &self.context.root().child("networkPolicy"));
         apply(draft, self.context.root(), ROOT, "");

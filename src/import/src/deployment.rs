@@ -1,4 +1,5 @@
-//! A deployment that was found in the input, and the context that is available to map it.
+//! A Helm release or custom resource that was found in the input files, and the other input that is
+//! needed to import it.
 
 use snafu::ensure;
 
@@ -20,11 +21,13 @@ pub(crate) struct Deployment {
     /// The name of the chart, or its alias in an umbrella chart.
     pub alias: String,
     pub chart_version: Key,
-    /// Whether another chart has all the keys that identified the source.
+    /// Whether the detected chart is uncertain, because another chart also has all the keys that
+    /// identified it.
     pub is_ambiguous: bool,
     /// Whether only keys such as `primary` suggest Valkey rather than Redis.
     pub is_product_assumed: bool,
-    /// Whether a parent chart, whose defaults are unknown, includes it.
+    /// Whether this release is a subchart. Its parent chart may then set defaults that the input
+    /// does not show.
     pub is_subchart: bool,
 }
 
@@ -33,7 +36,8 @@ impl Deployment {
         self.root.at("enabled install deploy").boolean() == Some(false)
     }
 
-    /// Next steps that ask the user to confirm what detection had to guess.
+    /// Entries for the import report that ask the user to confirm what was guessed about the input,
+    /// such as its chart.
     pub fn confirmation_steps(&self) -> Vec<String> {
         let name = self.source.name();
         let other = self.source.bitnami_chart().filter(|_| self.is_ambiguous);
@@ -72,11 +76,12 @@ pub(crate) fn resolve(objects: &[Key], kind: &str, name: &str, namespace: &str) 
     closest.cloned().unwrap_or_default()
 }
 
-/// Marks a note about a reference to something missing from the input. `protection` searches for
-/// this phrase, so every such note must contain it.
+/// The phrase that every report note must contain if it is about a referenced object that the input
+/// lacks. The `protection` module searches for it, because the missing object could set a password.
 pub(crate) const NOT_IN_INPUT: &str = "not in the input";
 
-/// The selected deployment with the other objects of the input and the options.
+/// Everything that an import reads: the selected release or resource, the other objects in the
+/// input files, and the options.
 pub(crate) struct Context<'a> {
     pub deployment: &'a Deployment,
     pub objects: &'a [Key],
@@ -184,7 +189,8 @@ impl<'a> Context<'a> {
             .collect()
     }
 
-    /// The data of the ConfigMap that a key names. If the input lacks it, the key is unsupported.
+    /// The data of the ConfigMap that an input key names. If the input lacks that ConfigMap, the
+    /// key is reported as unsupported.
     pub fn config_map(&self, name: &Key) -> Key {
         let namespace = &self.deployment.namespace;
         let found = resolve(self.objects, "ConfigMap", &name.text(), namespace);
@@ -202,7 +208,8 @@ impl<'a> Context<'a> {
         kubectl(&self.deployment.namespace)
     }
 
-    /// Asks the user to copy a Secret that is deleted with the source. Returns the name of the copy.
+    /// Adds a step to the report that asks the user to copy a Secret, because uninstalling the old
+    /// deployment deletes it. Returns the name of the copy.
     pub fn copy_secret(&self, draft: &mut Draft, secret: &str) -> String {
         let copy = format!("{}-imported", secret.trim_start_matches("RELEASE-"));
         let command = self.copy_command(&self.deployment.namespace, secret, &copy);
@@ -232,7 +239,9 @@ impl<'a> Context<'a> {
         )
     }
 
-    /// Sets `version` from `--source-version`, or else from the series that `key` states, or else to `assumed`. Returns the source's series.
+    /// Sets `version` in the generated values. The imported server's version comes from
+    /// `--source-version`, or else from `stated`, which was read from `key`, or else is `assumed`.
+    /// Returns that major and minor version.
     pub fn set_version(
         &self,
         draft: &mut Draft,

@@ -6,7 +6,7 @@ use crate::key::Key;
 #[derive(Clone)]
 pub(crate) struct Directive {
     pub name: String,
-    /// Holds the value as text.
+    /// The directive as an input key, whose value is the directive's text.
     pub key: Key,
     /// The line has a Helm template action, or is inside one.
     pub is_templated: bool,

@@ -1,4 +1,5 @@
-//! The values under construction: a list of assignments, each linked to its input key.
+//! The chart values that an import is generating: a list of assignments, each linked to the input
+//! key that it came from.
 
 use std::collections::HashSet;
 
@@ -19,7 +20,8 @@ pub(crate) struct Assignment {
     pub value: Value,
     pub key: Key,
     pub note: String,
-    /// The value conflicts with the running source, so it is written as a comment.
+    /// Whether the value would conflict with the old deployment while that still runs. Such a value
+    /// is written as a comment, to be enabled at cutover.
     pub is_deferred: bool,
 }
 
@@ -66,9 +68,11 @@ pub(crate) struct Draft {
     /// The name of the source's release or resource, or else of the chart.
     pub name: String,
     pub assignments: Vec<Assignment>,
-    /// Defaults of the source that could not be imported. They are reported like input keys.
+    /// Default settings of the imported chart or operator that have no equivalent here. They are
+    /// reported like input keys.
     pub lost: Vec<KeyEntry>,
-    /// The reason why the servers need a password even if the source's password setting is off.
+    /// The reason why the new servers need a password, even if the imported deployment has its
+    /// password setting turned off.
     pub protection: Option<&'static str>,
     description: Description,
     steps: Vec<String>,
@@ -93,22 +97,25 @@ impl Draft {
         })
     }
 
-    /// Assigns a value that means the same as the key.
+    /// Sets a field of the generated values to the equivalent of the input `key`.
     pub fn set(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
         self.push(field, value.into(), key, "", false);
     }
 
-    /// Assigns a value that differs from the key as the note explains. Without a note, it is the same as `set`.
+    /// Sets a field to a value that is not exactly equivalent to the input `key`. `note` explains
+    /// the difference in the report. With an empty note, this is the same as `set`.
     pub fn change(&mut self, field: &str, value: impl Into<Value>, key: &Key, note: &str) {
         self.push(field, value.into(), key, note, false);
     }
 
-    /// Assigns a value that has no input key. A default of the source needs no note.
+    /// Sets a field to a value that comes from no input key. `note` gives the reason, and is empty
+    /// if the value is a default of the imported chart or operator.
     pub fn assume(&mut self, field: &str, value: impl Into<Value>, note: &str) {
         self.push(field, value.into(), &Key::default(), note, false);
     }
 
-    /// Assigns a value that can only be applied at cutover.
+    /// Assigns a value that can only be applied at cutover, when the new release replaces the old
+    /// deployment.
     pub fn defer(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
         self.push(
             field,
@@ -210,7 +217,7 @@ impl Draft {
     }
 
     /// Reports a setting that cannot be imported, whether the input sets it in `key` or it is a
-    /// default of the source.
+    /// default of the imported chart or operator.
     pub fn report_lost(&mut self, key: &Key, path: &str, note: &str) {
         let path = format!("{path} (default)");
         key.unsupported(note);
@@ -300,7 +307,8 @@ impl Draft {
     pub fn next_steps(&self) -> Vec<String> {
         let family = self.chart.split('-').next().unwrap_or_default();
         let mut steps = self.steps.clone();
-        // Validation may have removed every value that refers to a Secret.
+        // Drop the steps that ask the user to create a Secret if no value refers to it anymore.
+        // Validation may have removed those values.
         steps.retain(|step| {
             let secret = step
                 .strip_prefix("Create the Secret ")

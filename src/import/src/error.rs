@@ -17,12 +17,12 @@ pub enum Error {
         /// The problem and its fix.
         cause: String,
     },
-    /// No source matches the input.
+    /// The input matches no supported chart, operator or file format.
     #[snafu(display(
         "cannot tell which chart or operator the input is for; name it with --from, and give the path in an umbrella chart with --key"
     ))]
     Undetected,
-    /// The options select none of the deployments.
+    /// The command-line options match none of the releases or resources in the input.
     #[snafu(display("nothing in the input matches --from or --key; found {found}"))]
     NoMatch {
         /// A list of the deployments that the input does contain.
@@ -50,7 +50,7 @@ pub enum Error {
         /// The validator's error.
         source: midships_generate::ValidateError,
     },
-    /// The values turn the subchart off.
+    /// The input values disable the subchart that was to be imported.
     #[snafu(display(
         "{key} is disabled in the input, so the source runs no server; pass the file that enables it too, or import it anyway with --key {key}"
     ))]

@@ -1,5 +1,5 @@
-//! The input as a tree of keys. Each leaf gets one verdict: its status, field and note in the
-//! report.
+//! The input as a tree of keys. Each leaf records one verdict for the import report: a status, the
+//! target field and a note.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -34,7 +34,8 @@ impl Key {
         Self::new(Some(file.into()), String::new(), value)
     }
 
-    /// A default of the source, which the input does not contain and the report does not list.
+    /// Creates a key for a default value of the imported chart or operator. The input does not
+    /// contain it, and the report does not list it.
     pub fn implied(value: impl Into<Value>) -> Self {
         Self::new(None, String::new(), value.into())
     }
@@ -163,7 +164,7 @@ impl Key {
             .unwrap_or_default()
     }
 
-    /// This key, or the source's default if the input does not have it.
+    /// This key, or the imported chart's or operator's default if the input does not set the key.
     pub fn or(&self, default: impl Into<Value>) -> Self {
         if self.is_given() || !self.value().is_null() {
             self.clone()
@@ -268,7 +269,7 @@ impl Key {
         }
     }
 
-    /// Whether the key has a value that still lacks a verdict.
+    /// Whether the key has a value for which no import status has been recorded yet.
     pub fn is_open(&self) -> bool {
         self.leaves()
             .iter()
@@ -297,8 +298,8 @@ impl Key {
         children.iter().flat_map(|child| child.1.leaves()).collect()
     }
 
-    /// Gives a verdict to each leaf that has none yet, so the first verdict wins. An empty value is
-    /// never marked unsupported.
+    /// Records the import status, target field and note for each leaf below this key. Leaves that
+    /// already have a status keep it. An empty value is never marked unsupported.
     pub fn mark(&self, status: Status, field: &str, note: &str) {
         for leaf in self.leaves() {
             if status != Status::Unsupported || !leaf.is_empty() {
@@ -330,7 +331,8 @@ impl Key {
         self.mark(Status::Unsupported, "", note);
     }
 
-    /// Corrects the verdict after the value for a field was adjusted or removed.
+    /// Corrects the key's entry in the import report after the value that it was mapped to was
+    /// adjusted or removed.
     pub fn revise(&self, status: Status, field: &str, note: &str) {
         for leaf in self.leaves() {
             if let Some(verdict) = leaf.0.verdict.borrow_mut().as_mut()
@@ -362,8 +364,8 @@ impl Key {
         })
     }
 
-    /// The report entries, one per leaf. A list or list item whose leaves share a verdict is
-    /// collapsed into one.
+    /// The report entries, one per leaf. A list or list item whose leaves have the same status,
+    /// field and note is collapsed into one.
     pub fn entries(&self) -> Vec<KeyEntry> {
         let children = self.children();
         if !self.path().is_empty()

@@ -1,4 +1,5 @@
-//! Ensures that the values require a credential whenever the source does, or might.
+//! Ensures that the generated values require authentication whenever the imported deployment does,
+//! or might.
 //!
 //! The tables map a source's own password setting. This module covers other ways to protect a
 //! server, input that could not be read, and values that validation removes.
@@ -39,7 +40,8 @@ fn protects(key: &Key, note: &str) -> bool {
         || (note == UNKNOWN && path.contains("password"))
 }
 
-/// Reports the passwords and ACL in a section that is not imported, so that `inspect` finds them.
+/// Marks the passwords and ACL settings in a section that is not imported as unsupported. `inspect`
+/// later finds them, and so knows that the servers need a password.
 pub(crate) fn point_out(section: &Key, note: &str) {
     for key in section.leaves().iter().filter(|key| protects(key, "")) {
         // Comments in configuration text do not count.
@@ -61,8 +63,8 @@ fn hides_settings(key: &Key, note: &str) -> bool {
         || is_one_of(&path, "*extravalkeyconfigs* *extrasecretvalkeyconfigs")
 }
 
-/// Looks for signs that a source is protected although no password was mapped. Call it before the
-/// keys of other deployments get their verdicts.
+/// Looks for signs that the imported deployment requires authentication although no password was
+/// mapped. Call it before the keys of other deployments in the input get their report status.
 pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, input: &Input) {
     let open = draft.assigned(SOURCE).filter(|one| one.value == "None");
     let Some(switch) = open.map(|one| one.key.clone()) else {
@@ -85,7 +87,8 @@ pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, input: &Input)
     draft.protection.get_or_insert(reason);
 }
 
-/// The authentication settings that the tables chose, recorded before validation can remove them.
+/// The authentication settings that the mapping tables generated, recorded before validation can
+/// remove them.
 pub(crate) struct IntendedAuthentication {
     has_secret: bool,
     has_access_control: bool,
@@ -99,8 +102,9 @@ impl IntendedAuthentication {
         }
     }
 
-    /// Requires a password in a validated draft if the source is protected, and adds next steps for
-    /// the credentials that clients need. Fails if validation removed the source's ACL.
+    /// Makes the validated values require a password if the imported deployment was protected, and
+    /// adds report steps about the credentials that clients need. Fails if validation removed the
+    /// imported ACL.
     pub fn keep(&self, draft: &mut Draft) -> Result<(), Error> {
         ensure!(
             !self.has_access_control || draft.get("accessControl.enforced") == true,

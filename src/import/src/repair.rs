@@ -1,5 +1,5 @@
-//! Adjusts a draft until the chart's own validation passes, so that the mapping tables need not
-//! repeat the chart's limits.
+//! Adjusts the generated values until the chart's own validation passes, so that the mapping tables
+//! need not repeat the chart's limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,8 @@ use crate::units::{mebibytes, quantity};
 /// The number of rounds that may adjust values. Later rounds only remove assignments, which
 /// guarantees termination.
 const ADJUSTING_ROUNDS: usize = 24;
-/// Rules that are only warnings in `check`, but that fail an install.
+/// The validation rules that the `check` command reports only as warnings, but whose violation
+/// fails an install.
 const ADVISORIES: &str =
     "configuration-key-is-known configuration-value-parses image-matches-version values-fit-helm";
 
@@ -27,7 +28,8 @@ const ADVISORIES: &str =
 pub(crate) fn remove_unsafe_values(draft: &mut Draft, passwords: &Passwords) {
     let mut steps = Vec::new();
     draft.assignments.retain(|assignment| {
-        // RabbitMQ expands these itself in LDAP patterns.
+        // Do not treat these variables as unresolved placeholders: RabbitMQ expands them itself in
+        // LDAP patterns.
         let text = assignment
             .value
             .to_string()
@@ -62,7 +64,8 @@ pub(crate) fn remove_unsafe_values(draft: &mut Draft, passwords: &Passwords) {
     }
 }
 
-/// Adjusts or removes assignments until validation passes, and corrects the verdicts of their keys.
+/// Adjusts or removes assignments until validation passes, and corrects the report entries of their
+/// input keys.
 pub(crate) fn until_valid(draft: &mut Draft) -> Result<(), Error> {
     for round in 0.. {
         let mut values = json!({});
@@ -125,7 +128,8 @@ pub(crate) fn until_valid(draft: &mut Draft) -> Result<(), Error> {
     Ok(())
 }
 
-/// Moves a size one step toward what a rule demands.
+/// Changes a size, such as a memory limit or a volume size, by one step toward satisfying the
+/// validation rule that failed.
 fn adjust(draft: &mut Draft, finding: &Finding) -> Option<()> {
     let size = |field: &str| mebibytes(draft.get(field));
     let raised = |field: &str, step: u64| {
@@ -235,7 +239,8 @@ fn remove(
         };
         for index in indexes.into_iter().filter(|index| removed.insert(*index)) {
             let assignment = &draft.assignments[index];
-            // `found` and `hint` can quote the input, so they are not used.
+            // The report omits the validation finding's `found` and `hint` texts, because they can
+            // quote input values such as passwords.
             let (status, note) = match finding.rule.as_str() {
                 "no-effect" => (
                     Status::NotNeeded,

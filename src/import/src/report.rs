@@ -10,17 +10,18 @@ use serde_json::Value;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Status {
-    /// The values have the same setting.
+    /// The generated values have the same setting as the input key.
     Mapped,
-    /// The values achieve the same purpose with another value or in another way.
+    /// The generated values achieve the input key's purpose with another value or in another way.
     Changed,
-    /// The key has no effect in the source, or the chart takes care of it.
+    /// The key has no effect in the imported deployment, or the midships chart handles it
+    /// automatically.
     NotNeeded,
     /// The setting could not be imported.
     Unsupported,
 }
 
-/// The verdict on one input key.
+/// The report entry for one input key: whether it was imported, and to which field.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct KeyEntry {
@@ -36,7 +37,8 @@ pub struct KeyEntry {
     pub note: String,
 }
 
-/// A value that does not come from an input key, usually a default of the source.
+/// A generated value that does not come from an input key. It is usually a default of the imported
+/// chart or operator.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct DefaultEntry {
@@ -44,7 +46,7 @@ pub struct DefaultEntry {
     pub field: String,
     /// The value that the import assigned.
     pub value: Value,
-    /// The reason, or empty for a default of the source.
+    /// Why the value was assigned. Empty if it is a default of the imported chart or operator.
     pub note: String,
 }
 
@@ -52,7 +54,7 @@ pub struct DefaultEntry {
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// The name of the source.
+    /// The name of the chart, operator or file format that was imported.
     pub source: &'static str,
     /// The chart that the values are for.
     pub chart: &'static str,

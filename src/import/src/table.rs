@@ -3,8 +3,8 @@
 use crate::draft::Draft;
 use crate::key::{Key, UNKNOWN};
 
-/// A mapping table: rows of source paths and the rule for them. The first row that gives a key a
-/// verdict wins, and empty values are skipped.
+/// A mapping table: each row has paths of input keys, and the rule that imports them. The first row
+/// that handles a key wins, and empty values are skipped.
 ///
 /// Paths are separated by spaces, and `.` is the key that the table is applied to. A path segment
 /// may begin or end with `*`. A field that begins with `.` is relative to the `group` argument of
@@ -20,11 +20,14 @@ pub(crate) enum Rule {
     Choice(&'static str, &'static [(&'static str, &'static str)]),
     /// Call a function with the key and a field.
     With(fn(&mut Draft, &Key, &str), &'static str),
-    /// Apply a nested table, with the given field as its group.
+    /// Apply a nested mapping table, whose relative fields are below the given path in the chart's
+    /// values.
     Group(Table, &'static str),
-    /// The block has no effect unless its `enabled` key is true. Later rows handle an enabled block.
+    /// The input section has no effect unless its `enabled` key is true. Later rows of the table
+    /// map an enabled section.
     Optional,
-    /// The listed values are not needed. Others are unsupported, for the given reason.
+    /// If the key has one of the listed values, it is reported as not needed. Any other value is
+    /// reported as unsupported, with the given reason.
     Only(&'static str, &'static str),
     Changed(&'static str),
     NotNeeded(&'static str),
@@ -73,8 +76,8 @@ pub(crate) fn apply_named(draft: &mut Draft, name: &str, key: &Key, table: Table
     row.inspect(|row| row.1.apply(draft, key, "")).is_some()
 }
 
-/// Gives a verdict to the keys that no row matched: not needed if empty or in a disabled block, and
-/// unsupported otherwise.
+/// Sets the report status of the input keys that no mapping table handled: not needed if empty or
+/// in a disabled section, and unsupported otherwise.
 pub(crate) fn finish(root: &Key) {
     for (_, key) in root.fields() {
         if key.child("enabled").boolean() == Some(false) {

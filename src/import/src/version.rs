@@ -28,7 +28,8 @@ pub(crate) fn split_image(image: &str) -> (&str, &str) {
     }
 }
 
-/// The first chart version of each server series, from the history of `Chart.yaml` in github.com/bitnami/charts.
+/// The first chart version of each minor server version, from the history of `Chart.yaml` in
+/// github.com/bitnami/charts.
 pub(crate) fn bitnami_history(chart: &str) -> &'static [(&'static [u32], Series)] {
     match chart {
         "redis" => &[
@@ -87,7 +88,8 @@ impl Product {
         }
     }
 
-    /// The series that the midships charts support, oldest first, each with its `version` value.
+    /// The minor versions of the product that the midships charts support, oldest first, each with
+    /// its `version` value.
     pub fn offered(self) -> Vec<(Series, &'static str)> {
         use midships_model::{rabbitmq, redis};
         let mut offered: Vec<_> = if self == Self::Rabbitmq {
@@ -108,7 +110,8 @@ impl Product {
         offered
     }
 
-    /// The series of a version, unless the product has no such major version. A bare major version means its newest series.
+    /// The major and minor part of a version, unless the product has no such major version. A bare
+    /// major version means its newest minor version.
     pub fn series(self, version: &[u32]) -> Option<Series> {
         let offered = self.offered();
         let oldest = if self == Self::Valkey { 7 } else { 3 };

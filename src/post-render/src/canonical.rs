@@ -207,7 +207,8 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
         if merges.is_empty() {
             return Ok(entries);
         }
-        // For each key: its index in `entries`, and the rank that a merged value must reach to replace it.
+        // For each key: its index in `entries`, and the precedence of its current value. A value
+        // from a `<<` merge replaces it only if its own precedence is at least as high.
         let mut winners = BTreeMap::new();
         for (index, &(position, (key, _))) in own.iter().enumerate() {
             let position = match self.precedence {

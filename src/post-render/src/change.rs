@@ -15,8 +15,8 @@ const KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");
 /// The rule name in a violation for an image without a digest.
 const DIGEST_RULE: &str = "images.digests";
 
-/// Records the policy's edits of an object. Returns a fault for each image that must be pinned but
-/// has no digest.
+/// Records the policy's edits of an object. Returns a rule failure for each image that must be
+/// pinned but has no digest.
 pub(crate) fn change(
     policy: &Policy,
     lock: Option<&Lock>,

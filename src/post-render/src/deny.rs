@@ -187,7 +187,7 @@ fn check_fields(
     }
 }
 
-/// The path and the value, if any, of each place that a check applies to.
+/// The path and the value, if any, of each field in the object that a deny rule's check applies to.
 pub(crate) fn places(
     check: &Check,
     document: &Document<'_>,

@@ -82,12 +82,14 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
                 _ => {}
             }
         }
-        // In `url: a]#b` the mask cut a plain scalar short; the `#` starts no comment there.
+        // In `url: a]#b`, masking the `#` ended the plain scalar early. The `#` is part of the
+        // scalar, so it is not a Helm-only comment.
         if style == ScalarStyle::Plain && end > start {
             candidates.remove(&end);
         }
     }
-    // The remaining candidates are outside scalars. Only a line's first `#` starts a comment.
+    // The remaining candidates for Helm-only syntax are outside scalars. Only a line's first `#`
+    // starts a comment.
     let mut line_end = 0;
     for (position, (offset, quirk)) in candidates {
         if quirk == HelmOnlySyntax::Comment && position >= line_end {
@@ -113,8 +115,9 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
     })
 }
 
-/// Neutralizes every possible quirk. Returns the masked text, and a map from offsets in it to each
-/// quirk's kind and original offset.
+/// Replaces everything that might be Helm-only syntax with text that the YAML 1.2 parser accepts.
+/// Returns the masked text, and a map from offsets in it to the original offset and the kind of
+/// syntax.
 fn mask(text: &str) -> (String, BTreeMap<usize, (usize, HelmOnlySyntax)>) {
     let mut masked = String::with_capacity(text.len());
     let mut candidates = BTreeMap::new();
@@ -157,7 +160,8 @@ pub(crate) fn hidden_line_break(text: &str) -> Option<(usize, char)> {
     (parser_events(text) != parser_events(&text.replace(LEGACY_BREAKS, "\n"))).then_some(found)
 }
 
-/// The parser events, with the text of plain scalars only.
+/// The YAML parser's events for a text, for comparing two readings of it. Only plain scalars keep
+/// their text.
 fn parser_events(text: &str) -> Vec<(std::mem::Discriminant<Event<'_>>, Option<String>)> {
     let events = parser(text).map_while(Result::ok).map(|(event, _)| {
         let plain = event

@@ -199,8 +199,9 @@ impl<'t> Document<'t> {
         Some(())
     }
 
-    /// Describes every node, for comparing the two readers. It omits offsets that do not matter:
-    /// those of literal scalars, and the ends of block collections, which may end in one.
+    /// Describes every node, so that tests can compare the fast reader's tree with the full
+    /// parser's. It omits offsets that do not matter: those of literal scalars, and the ends of
+    /// block collections, which may end in one.
     #[cfg(test)]
     pub(crate) fn shape(&self) -> Vec<String> {
         let shape = |node: &Node<'_>| {
@@ -399,8 +400,9 @@ impl<'t> Reader<'t> {
                 Event::DocumentEnd => return Ok(Some(document)),
                 Event::StreamEnd => return Ok(None),
                 Event::SequenceEnd | Event::MappingEnd => self.close(&mut document, &span),
-                // Reject the next two cases. Helm tokenizes them differently, so it would see
-                // fields that the policy does not.
+                // Reject anchor names with `:` or `?`, and plain scalars that start with `?` in a
+                // flow collection. Helm tokenizes both differently, so it would see fields that the
+                // policy does not.
                 Event::Anchor { .. }
                     if span
                         .slice(self.text)
@@ -541,7 +543,7 @@ impl<'t> Reader<'t> {
         if !rest.starts_with('-') || first <= node.start {
             let before = before.trim_end_matches([' ', '\t', '\n', '\r']);
             // After a comment, the dash cannot be located. Point to the end of the text, which the
-            // editor rejects as an odd layout.
+            // editor rejects as a layout that it cannot edit in place.
             node.start = before.strip_suffix('-').map_or(self.text.len(), str::len);
         }
     }

@@ -88,7 +88,7 @@ impl Reference {
         has_version && self.has_name_of(&pattern)
     }
 
-    /// Whether a pinned image also carries the name and tag of a pattern.
+    /// Whether an image that is pinned by digest also has a name and tag that match the pattern.
     pub(crate) fn names_tag_of(&self, pattern: &str) -> bool {
         let resolved = Self::read(pattern);
         !pattern.starts_with('*')

@@ -125,7 +125,8 @@ fn follow<T: DeserializeOwned>(parts: &[PathSegment]) -> Option<PathMismatch> {
     T::deserialize(PathProbe(parts)).err()?.0
 }
 
-/// The error that ends a probe. It holds `None` if the whole path exists.
+/// The error with which the path-checking deserializer always stops. It holds `None` if the whole
+/// field path exists in the type.
 #[derive(Debug)]
 struct ProbeEnd(Option<PathMismatch>);
 
@@ -143,7 +144,8 @@ impl de::Error for ProbeEnd {
     }
 }
 
-/// A deserializer for a value that contains only the remaining path.
+/// A deserializer that checks a field path against a Kubernetes type, by presenting a value that
+/// contains only the remaining path segments.
 #[derive(Clone, Copy)]
 struct PathProbe<'a>(&'a [PathSegment]);
 
@@ -184,7 +186,7 @@ impl<'de> Deserializer<'de> for PathProbe<'_> {
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
-        // A name after a list applies to each item.
+        // A field name that follows a list in the path applies to each item of the list.
         let item = match self.0 {
             [PathSegment::Item(_) | PathSegment::EveryItem, rest @ ..] => PathProbe(rest),
             _ => self,

@@ -307,7 +307,8 @@ impl Policy {
         let mirrors = &self.images.mirrors;
         for (number, mirror) in mirrors.iter().enumerate() {
             for prefix in [&mirror.from, &mirror.to] {
-                // Check the syntax first, so that the fix that the second error suggests is valid.
+                // Check the prefix's syntax before its registry host. The error for a missing host
+                // suggests a corrected prefix, which must itself be valid.
                 ensure!(is_prefix(prefix), PrefixSnafu { prefix });
                 ensure!(has_registry(prefix), NoRegistrySnafu { prefix });
             }

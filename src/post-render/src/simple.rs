@@ -63,7 +63,7 @@ struct OpenCollection {
     id: NodeId,
     column: usize,
     sequence: bool,
-    /// Whether its last key or dash has no value yet.
+    /// Whether the collection's last key or list dash has no value yet.
     pending: bool,
     last: Option<NodeId>,
 }
@@ -80,8 +80,8 @@ impl<'t> FastReader<'_, 't> {
         let mut begun = false;
         while let Some(line) = self.lines.peek() {
             self.lines.advance_past(line);
-            // This count misses the lines of literal blocks. That is harmless, because it is only
-            // used for the document's first line.
+            // This line count misses the lines of literal blocks. That is harmless, because it is
+            // only used to find the document's first line.
             number += 1;
             let content = line.text.trim_end_matches(' ');
             let bare = content.trim_start_matches(' ');

@@ -246,8 +246,9 @@ impl PostRenderer {
             place.fault(document, format!("cannot expand the document: {error}"))
         })?;
         let (mut own, faults) = self.evaluate_expanded(place, document, &anew)?;
-        // The output may be applied by a tool with the other merge precedence. If that reading would escape the policy,
-        // emit the expanded form, which every tool reads the same way.
+        // Tools disagree on whether a `<<` merge overrides a key that the mapping sets earlier. If
+        // the other interpretation would bypass the policy, emit the expanded form, which every
+        // tool reads the same way.
         let is_unambiguous = || {
             canonical::write(document, MergePrecedence::Specification).is_ok_and(|other| {
                 other == anew
@@ -286,7 +287,7 @@ impl PostRenderer {
         Ok((edits, faults))
     }
 
-    /// Computes a document's edits, and the faults for images that cannot be pinned.
+    /// Computes a document's edits, and the rule failures for images that cannot be pinned.
     fn compute_edits(
         &self,
         text: &str,

@@ -18,7 +18,8 @@ pub(crate) fn of<'a>(
 ) -> Vec<String> {
     let checks_images = policy.deny.iter().any(Deny::checks_images);
     let requires = policy.deny.iter().any(|rule| !rule.required.is_empty());
-    // Rendering parses every document again, so skip those that cannot have such a value.
+    // This check parses documents in addition to the rendering pass. To save time, skip those that
+    // can have neither an empty required field nor an image in a custom resource.
     let candidates = chunks.filter(|chunk| {
         (requires
             && ["{}", "[]", "\"\"", "''"]

@@ -162,7 +162,7 @@ fn image_correction(pattern: &str) -> Option<String> {
     (fixed != pattern).then_some(fixed)
 }
 
-/// Each selector with the name of its entry.
+/// Each selector in the policy, with the name of the policy entry that it belongs to.
 fn selectors(policy: &Policy) -> Vec<(String, &Selector)> {
     fn named<'a, T>(
         key: &str,

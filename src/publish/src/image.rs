@@ -258,7 +258,8 @@ impl Image {
         ]
         .map(|(key, value)| (format!("org.opencontainers.image.{key}"), value))
         .into();
-        // Only development builds exceed the limit, and the best level takes half a minute for each.
+        // Compress faster if the image exceeds the default size limit. Only development builds do,
+        // and the best compression level takes half a minute for each of them.
         let level = if unpacked_bytes > program.largest() {
             Compression::fast()
         } else {

@@ -121,7 +121,8 @@ impl BaseAddress {
     pub fn parse(text: &str) -> Result<Self, Error> {
         let problem = |problem| BaseSnafu { text, problem };
         let url = Url::parse(text).ok().context(BaseSnafu {
-            // Unparsable text may contain anything, but the user typed it and needs to see it.
+            // Quote the unparsable URL in the error. It could contain anything, but the user typed
+            // it and needs to see it.
             text,
             problem: "it is not a valid URL",
         })?;
@@ -261,7 +262,7 @@ impl Index {
             index.charts.entry(name).or_default().push(entry);
         }
         let mut changes = Vec::new();
-        // The versions that already have their `created` time from an earlier index.
+        // The chart versions whose `created` time was already copied from an earlier index.
         let mut dated = BTreeSet::new();
         for (name, old) in earlier.iter().flat_map(Self::entries) {
             match index.find(name, &old.version) {

@@ -93,7 +93,8 @@ impl Registry {
     ) -> Result<PushResult, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
-            // A blocked tag may have been overwritten since this manifest was pushed.
+            // If a registry policy blocks reading the tag, it may have been overwritten since this
+            // manifest was pushed, so push again.
             (TagState::Same, OverwritePolicy::Replace)
                 if session.look_up(&session.reference).await?.is_none() =>
             {
@@ -230,8 +231,9 @@ impl Session<'_> {
         if let Some(standing) = self.look_up(&self.reference).await? {
             return Ok(standing);
         }
-        // The tag is blocked. A manifest contains its version, so if ours exists and is blocked
-        // too, it was pushed with this tag.
+        // A registry policy blocks reading the tag, so look up our manifest by digest. If that
+        // exists and is blocked too, it was pushed with this tag, because a manifest contains its
+        // version.
         let digest = self.artifact.manifest().digest().to_owned();
         let ours = self.reference.clone_with_digest(digest);
         Ok(match self.look_up(&ours).await? {

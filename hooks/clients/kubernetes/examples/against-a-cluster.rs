@@ -9,7 +9,7 @@ use std::io::Write;
 use midships_client_kubernetes::{Answer, Client, Command, DataVolume, Pod, Query, Reason, Store};
 use midships_engine::world::{CommandFault, LeaseRecord, StoreFault};
 
-/// The full name of the cluster that the objects belong to.
+/// The full name of the Helm release that the test objects belong to.
 const CLUSTER: &str = "tried";
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;

@@ -1,4 +1,4 @@
-//! Kubernetes with the permissions of a user of the CLI or the console.
+//! Access to the Kubernetes API with the RBAC permissions of a user of the CLI or the console.
 
 use futures::future::BoxFuture;
 use http::Request;
@@ -20,13 +20,14 @@ pub trait Api: Sync {
         request: Request<Vec<u8>>,
     ) -> impl Future<Output = Result<T>> + Send;
 
-    /// A client with the same permissions, for port-forwarding and for commands in pods. Without
-    /// one, servers can only be reached directly.
+    /// A client with the caller's RBAC permissions, for port-forwarding and for commands in pods.
+    /// Without one, servers can only be reached directly.
     fn client(&self, _namespace: &str) -> Option<Client> {
         None
     }
 
-    /// Whether this process runs in the cluster, so that pod IPs cannot belong to unrelated hosts.
+    /// Whether this process runs inside the Kubernetes cluster. If so, a pod IP is certain to reach
+    /// that pod, and not an unrelated host.
     fn is_in_cluster(&self) -> bool {
         true
     }
@@ -41,7 +42,8 @@ pub trait Api: Sync {
         false
     }
 
-    /// The cluster's name, if it is one of several. Printed commands use it as the kubeconfig context.
+    /// The name of the Kubernetes cluster, if the caller works with several. Commands that are
+    /// printed for the user pass it as the kubeconfig context.
     fn context(&self) -> Option<&str> {
         None
     }

@@ -20,8 +20,8 @@ use crate::objects::{CLUSTER_LABEL, ConfigMap};
 use crate::resources::{Resources, Transport, read};
 use crate::{login, transport};
 
-/// The timeout of a request, including the connection. The engine assumes that a command takes
-/// effect within this time or not at all, as far as a client can ensure that.
+/// The timeout of a request, including the connection. The engine that runs operations assumes that
+/// a write takes effect within this time or not at all, as far as a client can ensure that.
 pub const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The field manager name under which the API server records the hook's writes.
@@ -30,7 +30,8 @@ pub const FIELD_MANAGER: &str = "midships-hook";
 /// The label that names the Helm release of an object.
 pub const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
 
-/// Objects per request. Only one page is in memory in its full form.
+/// The number of objects per page of a list request. Paging limits how many complete objects are in
+/// memory at once.
 const PAGE: u32 = 32;
 
 /// A namespaced Kubernetes resource type.
@@ -261,7 +262,8 @@ impl Client {
             .await
     }
 
-    /// Like [`Self::config_maps_of_release`], by the cluster's full name.
+    /// Like [`Self::config_maps_of_release`], but selects by the release's full name, which is the
+    /// prefix of its objects' names.
     ///
     /// # Errors
     /// When the API server does not respond.

@@ -1,4 +1,5 @@
-//! Responds to the queries of operations, and performs their commands.
+//! Sends the read requests ([`Query`]) and write requests ([`Command`]) of operations to the
+//! Kubernetes API.
 
 use std::collections::BTreeMap;
 
@@ -67,8 +68,8 @@ impl Client {
                 key,
                 value,
             } => Box::pin(async move {
-                // Both requests share one timeout, because the engine's permit covers the whole
-                // command.
+                // Setting a key takes two requests. They share one timeout, because the engine
+                // allows that much time for the command as a whole.
                 let set = self.set_key(name, version, key, value.as_deref());
                 let late = |_| Error::Late {
                     object: format!("ConfigMap {name}"),
@@ -200,8 +201,10 @@ impl Client {
         }
     }
 
-    /// Replaces the keys that an earlier call set, and leaves those of Helm alone. A missing ConfigMap is created; unlike a plain
-    /// create, a Role can limit that to one name. With `owners`, it is deleted after the last of those PVCs.
+    /// Writes `data` to a ConfigMap with server-side apply. This replaces the keys that an earlier
+    /// call set, and leaves Helm's keys alone. A missing ConfigMap is created; unlike with a plain
+    /// create, a Role can limit that to one name. With `owners`, Kubernetes deletes the ConfigMap
+    /// after the last of those PVCs.
     ///
     /// # Errors
     /// When the request fails.

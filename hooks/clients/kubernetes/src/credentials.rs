@@ -28,7 +28,9 @@ struct ExecStatus {
     expiration_timestamp: Option<String>,
 }
 
-/// Replaces the user's exec plugin with its result, and returns when that expires. kube would run the plugin three times.
+/// Runs the kubeconfig user's exec plugin once, replaces the plugin with the credentials that it
+/// returned, and returns their expiry time. If this were left to the `kube` library, it would run
+/// the plugin three times.
 pub(crate) async fn run_plugin(user: &mut AuthInfo) -> Result<Option<Timestamp>, String> {
     let has_credentials = user.token.is_some()
         || user.token_file.is_some()

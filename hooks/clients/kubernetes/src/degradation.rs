@@ -6,15 +6,17 @@ use serde_json::{Value, json};
 use crate::client::Client;
 use crate::error::Result;
 
-/// The ConfigMap key with the reason.
+/// The ConfigMap key that holds the reason why the release is degraded.
 pub const KEY: &str = "degraded";
-/// The annotation that repeats the reason, because release lists read only metadata.
+/// The annotation that repeats why the release is degraded. It is needed because listing releases
+/// reads only object metadata.
 pub const ANNOTATION: &str = "midships/degraded";
 
 /// The prefix of the ConfigMap keys that describe the last data loss of a pod.
 pub const LOSS_PREFIX: &str = "loss-";
 
-/// The lease key with a hash of the last `desired.json` whose post-upgrade Job succeeded.
+/// A key in the ConfigMap that holds the release's lease. Its value is a hash of the last desired
+/// state (`desired.json`) for which the post-upgrade Job succeeded.
 pub const RECONCILED: &str = "reconciled";
 
 impl Client {
@@ -29,7 +31,8 @@ impl Client {
             .await
     }
 
-    /// Sets or clears the reason in a ConfigMap, together with other keys.
+    /// Sets or clears the reason why a release is degraded, and writes `entries` to the same
+    /// ConfigMap in the same patch.
     ///
     /// # Errors
     /// When the request fails.

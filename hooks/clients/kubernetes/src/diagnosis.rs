@@ -53,7 +53,7 @@ impl Finding {
         self.message.contains("were unschedulable")
     }
 
-    /// Whether it is about the container with this name.
+    /// Whether the finding is about the container with this name.
     #[must_use]
     pub fn is_about_container(&self, name: &str) -> bool {
         let rest = self.message.strip_prefix(&container_subject(name));
@@ -78,7 +78,7 @@ impl Finding {
         self.message.ends_with(ORDERED_RESTART)
     }
 
-    /// The usual fix for this reason.
+    /// The usual fix for the problem that this finding reports, as advice for the user.
     #[must_use]
     pub fn remedy(&self) -> &'static str {
         match self.reason.as_str() {
@@ -138,7 +138,7 @@ struct SuspectObject<'a> {
 }
 
 impl SuspectObject<'_> {
-    /// The newest relevant Event among the object's own.
+    /// Builds a finding from the newest relevant Event of this object.
     fn finding(&self, events: &[core::Event]) -> Option<Finding> {
         let relevant = events.iter().filter(|event| {
             event
@@ -146,7 +146,8 @@ impl SuspectObject<'_> {
                 .as_deref()
                 .is_some_and(|reason| self.reasons.contains(&reason))
         });
-        // A provisioner's error says more than the periodic notice that it is being waited for.
+        // Prefer a volume provisioner's error to the periodic Event that only says that the PVC is
+        // waiting for the provisioner.
         let event = relevant.max_by_key(|event| {
             let time = event.last_timestamp.as_ref().map(|time| time.0);
             (event.type_.as_deref() == Some("Warning"), time)
@@ -318,7 +319,8 @@ fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> 
     ))
 }
 
-/// Adds a finding unless its reason is already reported.
+/// Adds a finding, unless the list already has one with the same Kubernetes reason, such as
+/// `Unschedulable`.
 fn add(findings: &mut Vec<Finding>, finding: Option<Finding>) {
     if let Some(finding) = finding
         && findings.len() < MAX_FINDINGS
@@ -364,7 +366,8 @@ impl Client {
             add(findings, pod_finding(pod));
         }
         for suspect in workloads.suspects() {
-            // By UID: Events outlive an object, and its replacement has the same name.
+            // Select Events by UID, not by name. Events outlive an object, and its replacement has
+            // the same name.
             let uid = suspect.metadata.uid.as_deref().unwrap_or_default();
             if let Ok(events) = self.events(uid).await {
                 add(findings, suspect.finding(&events));

@@ -7,7 +7,7 @@ use crate::client::{Client, FIELD_MANAGER};
 use crate::error::Result;
 use crate::resources::{Apply, Resources};
 
-/// A namespaced kind.
+/// A kind of namespaced Kubernetes object, such as Pod or Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Kind {
     api: &'static str,

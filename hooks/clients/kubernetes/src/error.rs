@@ -1,4 +1,5 @@
-//! The errors of Kubernetes API calls, and their conversion to the engine's faults.
+//! The errors of Kubernetes API calls, and their conversion to the error types of the engine that
+//! runs operations.
 
 use midships_engine::step::Unanswered;
 use midships_engine::world::{CommandFault, StoreFault};
@@ -80,7 +81,7 @@ impl Error {
                     .map(|cause| cause.reason.clone())
                     .collect(),
             },
-            // The library drops the response's message.
+            // The `kube` library drops the server's error message when a WebSocket upgrade fails.
             kube::Error::UpgradeConnection(
                 kube::client::UpgradeConnectionError::ProtocolSwitch(
                     status @ http::StatusCode::FORBIDDEN,
@@ -110,7 +111,7 @@ impl Error {
         }
     }
 
-    /// Converts the error of a query to the engine's type.
+    /// Converts the error of a read request to the error type of the engine that runs operations.
     #[must_use]
     pub fn unanswered(&self) -> Unanswered {
         let why = match self {
@@ -131,8 +132,8 @@ impl Error {
         }
     }
 
-    /// Converts the error of a command to the engine's type. It is `Declined` only if it is certain
-    /// that nothing was changed.
+    /// Converts the error of a write request to the error type of the engine that runs operations.
+    /// The result is `Declined` only if it is certain that nothing was changed.
     #[must_use]
     pub fn command_fault(&self) -> CommandFault {
         match self {
@@ -152,8 +153,9 @@ impl Error {
         }
     }
 
-    /// Converts the error of a journal or lease access to the engine's type. A permanent rejection,
-    /// such as 422, stops the runner like a missing permission does.
+    /// Converts an error from accessing the journal's or the lease's ConfigMap to the engine's
+    /// error type. A permanent rejection, such as 422, stops the operation in the same way as a
+    /// missing RBAC permission.
     #[must_use]
     pub fn store_fault(&self) -> StoreFault {
         match self {

@@ -15,7 +15,7 @@ const LONGEST: usize = 1_000;
 /// The reason of an Event, as `kubectl get events` shows it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd, Hash)]
 pub enum Reason {
-    /// A plan was created or resumed.
+    /// The plan of an operation was created, or an interrupted operation was resumed.
     OperationStarted,
     /// The desired state was reached.
     OperationDone,
@@ -25,11 +25,11 @@ pub enum Reason {
     OperationStuck,
     /// An operation was rolled back.
     OperationUnwound,
-    /// Another run took over.
+    /// Another run of the hook took over the operation.
     OperationSuperseded,
     /// An operation waits for a pod that cannot start.
     OperationWaiting,
-    /// An existing release has a configuration that a new one would be refused for.
+    /// An existing release has a configuration that would be rejected in a new installation.
     ConfigurationWarning,
 }
 
@@ -64,7 +64,8 @@ impl Reason {
 }
 
 impl Store {
-    /// Creates an Event on the journal's ConfigMap. It needs only the permission to create Events.
+    /// Creates an Event on the ConfigMap that holds the release's operation journal. It needs only
+    /// the permission to create Events.
     ///
     /// # Errors
     /// When the request fails. Events are informational, so the caller may continue.
@@ -73,7 +74,7 @@ impl Store {
             .await
     }
 
-    /// Writes a warning Event with its own reason.
+    /// Creates a `Warning` Event whose reason is free text instead of a [`Reason`].
     ///
     /// # Errors
     /// As [`Self::create_event`].
@@ -91,7 +92,7 @@ impl Store {
         .await
     }
 
-    /// Writes a normal Event with its own reason.
+    /// Creates a `Normal` Event whose reason is free text instead of a [`Reason`].
     ///
     /// # Errors
     /// As [`Self::create_event`].

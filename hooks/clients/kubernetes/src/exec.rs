@@ -13,11 +13,13 @@ use crate::error::{Error, Result};
 
 /// How many bytes of each output stream are kept.
 const OUTPUT_LIMIT: usize = 8 << 20;
-/// The size of the buffers of a pipe.
+/// The buffer size for streaming one pod's output into another pod.
 const PIPE_BUFFER: usize = 256 << 10;
-/// The marker that the sender of a pipe writes to its standard error after its output.
+/// When one pod's output is streamed into another pod, the sending command writes this marker to
+/// its standard error once its output is complete.
 const OUTPUT_ENDED: &str = "midships-output-ended";
-/// How long a pipe may be idle, and how long its receiver may take to exit.
+/// How long a stream from one pod to another may be idle, and how long the receiving program may
+/// take to exit.
 const PIPE_STALL: Duration = Duration::from_mins(5);
 
 /// The result of a program that has exited.
@@ -65,7 +67,8 @@ impl Client {
             .map_err(|_| timeout_error(pod, timeout))?
     }
 
-    /// Like [`Self::exec`], with `input` on the program's standard input. That stays open, so the program must know its length.
+    /// Like [`Self::exec`], with `input` on the program's standard input. The input stream stays
+    /// open, so the program must know its length.
     ///
     /// # Errors
     /// As [`Self::exec`].
@@ -205,7 +208,8 @@ fn timeout_error(pod: &str, limit: Duration) -> Error {
     }
 }
 
-/// Collects the streams that have not been taken, and the exit status.
+/// Waits for a process in a pod to exit. Collects its exit status, and the output streams that the
+/// caller is not reading itself.
 async fn finish(pod: &str, mut process: AttachedProcess) -> Result<Output> {
     let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
     let status = {
@@ -215,7 +219,8 @@ async fn finish(pod: &str, mut process: AttachedProcess) -> Result<Output> {
         );
         let mut reading = pin!(async { tokio::join!(streams.0, streams.1) });
         let mut status = pin!(async { process.take_status()?.await });
-        // The streams may stay open after the exit status, which follows all output.
+        // Do not wait for the streams to close: they may stay open after the exit status, which
+        // arrives after all output.
         tokio::select! {
             _ = &mut reading => status.await,
             status = &mut status => {
@@ -267,7 +272,8 @@ async fn read(stream: Option<impl AsyncRead + Unpin>, output: &mut Vec<u8>) {
     let Some(mut stream) = stream else {
         return;
     };
-    // A broken stream also lacks the exit status, which the caller reports.
+    // Ignore read errors. A broken connection also delivers no exit status, and the caller reports
+    // that.
     while let Ok(1..) = stream.read_buf(output).await {
         output.truncate(OUTPUT_LIMIT);
     }

@@ -31,7 +31,8 @@ pub fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
 /// The container that runs a pod's server or hook. A service mesh may have put its proxy first.
 #[must_use]
 pub fn main_container(pod: &PodSpec) -> Option<&Container> {
-    // A sidecar may be called `proxy` too, so that name comes last.
+    // The container names in order of preference. `proxy` comes last, because an injected sidecar
+    // may have that name too.
     let names = [
         "rabbitmq",
         "broker",

@@ -69,7 +69,8 @@ impl Client {
                 while relays.try_join_next().is_some() {}
                 let (client, pod, last) = (client.clone(), pod.clone(), Arc::clone(&last));
                 relays.spawn(async move {
-                    // The reason is stored before `local` is dropped, so the client finds it when it sees the end.
+                    // Store the failure before `local` is dropped, so that it is available by the
+                    // time the client sees its connection close.
                     let failure = client.relay(&pod, port, &mut local).await;
                     *last.lock().unwrap_or_else(PoisonError::into_inner) = failure;
                 });
@@ -105,7 +106,8 @@ impl Client {
             _ = tokio::io::copy_bidirectional(local, &mut remote) => None,
         };
         forwarder.abort();
-        // The container runtime's message is a chain of its own layers.
+        // Replace the container runtime's message for a refused connection, which buries the cause
+        // under a prefix for each of the runtime's layers.
         failure.map(|why| {
             if why.contains("connection refused") {
                 format!("nothing listens on port {port}")

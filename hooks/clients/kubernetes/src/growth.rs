@@ -129,7 +129,7 @@ impl OrphanPermit {
         &self.stateful_set
     }
 
-    /// The command that deletes it and leaves its pods.
+    /// The command that deletes the StatefulSet and leaves its pods running.
     #[must_use]
     pub fn command(&self) -> Command {
         Command::OrphanPods {
@@ -226,15 +226,18 @@ impl ResizedStatefulSet<'_> {
     }
 }
 
-/// Whether a smaller size is accepted, leaving the PVCs as they are. Under Argo CD and Flux a rollback is a Git revert, which has no
-/// lower revision, so the applied `ConfigMap` records that such a tool manages the release.
+/// Whether a smaller volume size is accepted, leaving the PVCs as they are. It is accepted in a
+/// Helm rollback. It is also accepted if the `applied` ConfigMap records that Argo CD or Flux
+/// manages the release: there, a rollback is a Git revert, which cannot be recognized by a lower
+/// revision number.
 #[must_use]
 pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
     let rendering = Rendering::read(|key| applied?.data.get(key).cloned());
     rendering.is_ok_and(|rendering| rendering.git_ops) || is_rollback(wanted, applied)
 }
 
-/// Whether the revision `wanted` is older than the one in the applied ConfigMap, `stands`.
+/// Whether the Helm revision `wanted` is older than the deployed one, which the ConfigMap `stands`
+/// records.
 #[must_use]
 pub fn is_rollback(wanted: Option<u64>, stands: Option<&ConfigMap>) -> bool {
     let stands = input::revision(&|key| stands?.data.get(key).cloned());

@@ -1,4 +1,5 @@
-//! A release's StatefulSets, pods and PVCs together, with the evidence that recovery needs: whether a member ever served.
+//! A snapshot of a release's StatefulSets, pods and PVCs. Recovery from a failed install or upgrade
+//! uses it to tell whether a pod has ever served clients, and so may hold data.
 //!
 //! A pod that is down cannot report whether it holds data, so timestamps decide instead: a volume
 //! is unused if the first pod that mounted it still exists and has never been ready.
@@ -26,16 +27,20 @@ use crate::resources::preconditions;
 pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
 /// A node label that no node has. It distinguishes the hook's node affinity from a user's.
 const PIN_MARKER: &str = "midships/host-path-pin";
-/// The StatefulSet annotation with the value `GENERATION REVISION`. At that generation, the pod
-/// template differs from that revision only in the hook's node pinning.
+/// The StatefulSet annotation that lets running pods count as up to date after the hook pins them
+/// to their nodes. Its value is `GENERATION REVISION`: at that generation, the pod template differs
+/// from that revision only in the node pinning.
 const EQUIVALENT_ANNOTATION: &str = "midships/revision-before-pin";
-/// The last time at which a PVC was known to be unused, in milliseconds since the Unix epoch.
+/// The PVC annotation with the last time at which the PVC was known to be unused, in milliseconds
+/// since the Unix epoch.
 const UNUSED_ANNOTATION: &str = "midships/unused-at";
 /// Objects created within this many milliseconds were created together: no server starts, stores data and is replaced so quickly.
 pub const CREATED_TOGETHER: Moment = 10_000;
-/// A pod created within this many milliseconds of the unused annotation comes from the upgrade that wrote the annotation.
+/// If a pod was created within this many milliseconds after its PVC was annotated as unused, it is
+/// taken to come from the same Helm upgrade that wrote the annotation.
 const SAME_UPGRADE: Moment = 120_000;
-/// For this many milliseconds, a missing pod counts as one that was never created. Later, it may have served and been evicted.
+/// For this many milliseconds after a volume was known to be unused, its missing pod counts as
+/// never created. After that, the pod may have served clients and been evicted.
 const RECENT: Moment = 3_600_000;
 
 /// The objects of one release.
@@ -51,7 +56,7 @@ pub struct Inventory {
     pub observed: Moment,
 }
 
-/// A StatefulSet with its history and placement.
+/// A StatefulSet with its creation time, generation and node affinity.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Workload {
     /// The StatefulSet's spec and status.
@@ -68,7 +73,8 @@ pub struct Workload {
     pub deletes_claims: bool,
     /// The required node affinity of its pod template.
     pub affinity: Affinity,
-    /// An earlier revision that differs from the current one only in the hook's node pinning.
+    /// An earlier StatefulSet revision that differs from the current one only in the settings with
+    /// which the hook pins pods to nodes.
     pub revision_before_pin: Option<String>,
 }
 
@@ -84,7 +90,7 @@ pub enum Affinity {
     Custom,
 }
 
-/// A pod with its history.
+/// A pod with its creation time, and whether it has ever been ready.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Member {
     /// The pod's spec and status.
@@ -95,7 +101,7 @@ pub struct Member {
     pub was_ready: bool,
 }
 
-/// A PVC with its history.
+/// A PVC with its creation time, and the evidence of whether it holds data.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Volume {
     /// The PVC's identity and size.
@@ -104,7 +110,7 @@ pub struct Volume {
     pub created: Moment,
     /// Whether it refers to no volume and no data source, so that deleting it loses nothing.
     pub is_blank: bool,
-    /// When a hook last found it unused.
+    /// When a hook Job last found that no server had used the PVC.
     pub unused_at: Option<Moment>,
 }
 
@@ -120,18 +126,19 @@ pub enum Change {
     DeleteClaim(Claim),
     /// Records when a PVC was found unused, or removes that record.
     SetUnused(Claim, Option<Moment>),
-    /// Writes the data nodes and the node affinity into a pod template.
+    /// Pins pods to nodes: writes into the pod template which node holds each pod's `hostPath`
+    /// data, and a matching node affinity.
     Pin {
         /// The StatefulSet as it was observed.
         workload: Workload,
         /// The new value of [`DATA_NODES_VARIABLE`].
         record: String,
-        /// The new affinity. A custom one is left as it is.
+        /// The new node affinity. An affinity that the user configured is left as it is.
         affinity: Affinity,
     },
     /// Labels a pod with this revision of its StatefulSet.
     Relabel(Pod, String),
-    /// Evicts a pod that refuses to start on its node.
+    /// Evicts a pod that refuses to start because its `hostPath` data is on another node.
     Evict(Pod),
 }
 
@@ -200,7 +207,9 @@ impl Inventory {
             return member.created <= created + CREATED_TOGETHER
                 || unused_at.is_some_and(|at| member.created <= at + SAME_UPGRADE);
         }
-        // A quota or an admission policy rejects the pod. That is weaker evidence, so it counts only if the volume is retained.
+        // The pod does not exist, for example because a quota or an admission policy rejects it.
+        // That is weaker evidence of an unused volume, so it counts only if deleting the
+        // StatefulSet would keep the PVC.
         let is_new = workload.generation == 1 && workload.created <= created + CREATED_TOGETHER;
         let since = unused_at.or(is_new.then_some(created));
         since.is_some_and(|since| self.observed <= since + RECENT) && !workload.deletes_claims

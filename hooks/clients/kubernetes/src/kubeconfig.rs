@@ -24,12 +24,13 @@ pub struct Selection {
 static CURRENT: OnceLock<Selection> = OnceLock::new();
 
 impl Selection {
-    /// Applies to every later [`Client::connect`](crate::Client::connect) of this process. Only the first call counts.
+    /// Makes every later [`Client::connect`](crate::Client::connect) of this process use this
+    /// kubeconfig and context. Only the first call has an effect.
     pub fn make_current(self) {
         let _ = CURRENT.set(self);
     }
 
-    /// The selection of this process.
+    /// The kubeconfig and context that were selected for this process.
     #[must_use]
     pub fn current() -> Self {
         CURRENT.get().cloned().unwrap_or_default()
@@ -83,7 +84,8 @@ impl Selection {
         Ok(merged)
     }
 
-    /// The files to merge. Only the one that the flag names must exist.
+    /// The kubeconfig files to merge. Missing files are allowed, except for one that `--kubeconfig`
+    /// names.
     fn files(&self) -> Vec<PathBuf> {
         match &self.kubeconfig {
             Some(path) => vec![path.clone()],
@@ -177,7 +179,8 @@ fn select(server: &Uri, proxy: &str, no_proxy: &str) -> Option<String> {
     if is_loopback || no_proxy.trim() == "*" {
         return None;
     }
-    // The matcher knows neither ports nor the `*.` prefix.
+    // The library that matches NO_PROXY entries supports neither ports nor the `*.` prefix, so
+    // handle both here.
     let port = format!(":{}", server.port_u16().unwrap_or(443));
     let entries = no_proxy
         .split(',')

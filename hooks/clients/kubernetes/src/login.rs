@@ -31,7 +31,8 @@ pub(crate) async fn connect(selection: &Selection, timeout: Duration) -> Result<
     let service = tower::service_fn(move |request| {
         let (current, selection) = (Arc::clone(&current), selection.clone());
         async move {
-            // A task of its own, so that a renewal that prompts the user outlives the timeout of the request that started it.
+            // Run in a separate task. Renewing the credentials may prompt the user, and must not be
+            // canceled when the request that triggered it times out.
             let api = tokio::spawn(async move {
                 let mut login = current.lock().await;
                 if is_due(login.expiry) {

@@ -25,7 +25,8 @@ pub struct StrandedPod {
     pub node: String,
     /// Whether that node is deleted or out of service.
     pub is_fenced: bool,
-    /// Whether no such Node exists. It may still be about to register, under a name that the volume does not show.
+    /// Whether no Node object matches the volume. The node may still be about to register, under a
+    /// name that differs from the one in the volume's node affinity.
     pub is_absent: bool,
 }
 
@@ -45,7 +46,9 @@ impl StrandedPod {
         }
     }
 
-    /// A pod whose volume can be used only on `holders`, unless one of them is ready. `label` is the volume's name for them.
+    /// Reports a pod as stranded, unless one of `holders` is ready. `holders` are the nodes that
+    /// can mount the pod's volume. `label` is the node label value in the volume's affinity, which
+    /// serves as the node's name if no such node exists.
     fn unless_node_ready(pod: &str, claim: &str, label: &str, holders: &[Node]) -> Option<Self> {
         let node = holders
             .first()
@@ -115,7 +118,8 @@ pub fn data_claim<'a>(
     })
 }
 
-/// The node label and value to which a volume is bound, if that is one node. The disks of a zone return with the zone.
+/// The node label and value that bind a volume to a single node. Returns `None` for a volume that
+/// is bound to a zone, because its disk becomes available again when the zone recovers.
 fn node_label(volume: &PersistentVolume) -> Option<(&str, &str)> {
     let terms = &volume
         .spec
@@ -143,7 +147,8 @@ fn node_label(volume: &PersistentVolume) -> Option<(&str, &str)> {
 }
 
 impl Client {
-    /// The stranded pods among `pods`. It reads PVs and Nodes only for pods that are unschedulable.
+    /// Finds the pods whose local volume is on a node that is not ready or does not exist. It reads
+    /// PVs and Nodes only for pods that are unschedulable.
     ///
     /// # Errors
     /// When a request fails, for example without cluster-wide permissions.
@@ -171,7 +176,8 @@ impl Client {
             let nodes = || Resources::<Node>::of(self, None).about("Nodes");
             let mut holders = nodes().list(&format!("{key}={value}")).await?;
             if holders.is_empty() {
-                // A node that has registered again gets its topology labels later.
+                // Fall back to matching by name, because a node that has just registered again may
+                // not have its topology labels yet.
                 holders = nodes().list("").await?;
                 holders.retain(|node| is_named(node, value));
             }

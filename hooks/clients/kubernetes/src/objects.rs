@@ -87,7 +87,8 @@ pub struct Pod {
     pub revision: Option<String>,
     /// The image of its main container, as written in the spec.
     pub image: String,
-    /// Whether a container of it runs or has run. A start script that refused the volume does not count.
+    /// Whether one of the pod's containers runs or has run. A container does not count if its start
+    /// script exited because the server version cannot use the data on the volume.
     pub has_run: bool,
     /// The environment variables with literal values, from all containers, because the first one
     /// may be an injected sidecar.

@@ -12,18 +12,20 @@ use serde::{Deserialize, Serialize};
 use crate::inventory::{Affinity, Change, DATA_NODES_VARIABLE, Inventory, Workload};
 use crate::objects::{DataVolume, Pod};
 
-/// How one StatefulSet is pinned.
+/// The settings for keeping one StatefulSet's pods on the nodes that hold their `hostPath` data.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Policy {
     /// The name of the StatefulSet.
     pub set: String,
     /// The desired number of pods.
     pub replicas: i64,
-    /// Nodes whose data the user has given up.
+    /// Nodes that the user has declared lost. Pods are no longer tied to the data on them.
     pub lost_nodes: Vec<String>,
-    /// Whether the values set a required node affinity. Helm then owns that field, and only the start script protects the data.
+    /// Whether the chart values set a required node affinity. Helm then owns that field, so the
+    /// hook cannot pin pods with it. Only the start script's node check then keeps a server from
+    /// starting without its data.
     pub custom_affinity: bool,
-    /// The policy for a pod that runs on the wrong node.
+    /// What to do with a pod that is scheduled on another node than the one with its data.
     pub relocation: Relocation,
 }
 
@@ -59,7 +61,8 @@ pub fn absent_from(pod: &Pod) -> Option<&str> {
     recorded(&pod.environment, &pod.name).filter(|node| pod.node.as_deref() != Some(node))
 }
 
-/// The node of each pod's data, as far as it is known and not given up.
+/// The node that holds each pod's data, by pod name. Omits pods whose node is unknown or was
+/// declared lost by the user.
 fn data_nodes<'a>(
     policy: &Policy,
     workload: &'a Workload,
@@ -71,7 +74,8 @@ fn data_nodes<'a>(
             .filter(|member| member.was_ready)
             .and_then(|member| member.pod.node.as_deref())
             .or_else(|| recorded(&workload.set.environment, &name))
-            // A recreated StatefulSet has no record, but its pods do.
+            // A recreated StatefulSet has lost the variable that lists each pod's data node, but
+            // its running pods still have it.
             .or_else(|| recorded(&member?.pod.environment, &name))?;
         policy
             .lost_nodes
@@ -90,7 +94,9 @@ fn wait(why: String) -> Verdict<Change> {
     }
 }
 
-/// Labels the pods that differ from the current revision only in the pin, and already satisfy it.
+/// Labels pods with the current StatefulSet revision, so that they are not restarted. This applies
+/// to pods whose revision differs only in the node pinning, and that already run on the node with
+/// their data.
 fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Vec<Change> {
     let Some(before) = workload
         .revision_before_pin
@@ -109,7 +115,8 @@ fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Ve
     .collect()
 }
 
-/// The next change that pins a StatefulSet; `Done` if it is pinned as far as its pods' nodes are known.
+/// The next change that ties a StatefulSet's pods to the nodes with their data. Returns `Done` once
+/// that holds for every pod whose node is known.
 #[must_use]
 pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
     let name = &policy.set;
@@ -148,7 +155,8 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
     };
     if steers && affinity != workload.affinity {
         let is_moving = |pod: &Pod| {
-            // After a swap, anti-affinity can keep this pod Pending until its sibling has moved too.
+            // If two pods have landed on each other's nodes, anti-affinity can keep this one
+            // Pending until the other has moved too.
             pod.terminating
                 || (pod.node.is_none()
                     && pod.revision.as_ref() == Some(revision)

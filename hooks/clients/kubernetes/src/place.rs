@@ -11,9 +11,11 @@ use crate::resources::Resources;
 
 /// The label selector of the hook's Jobs and `ConfigMap`s.
 pub const OF_HOOKS: &str = "midships/component=hook";
-/// The name suffixes of the `ConfigMap`s that describe an applied release.
+/// The name suffixes of the `ConfigMap`s that hold the desired state of a release's deployed
+/// revision.
 pub const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
-/// The suffix for a chart that has no operations, and therefore no journal.
+/// The name suffix of the desired-state ConfigMap in a chart that runs no operations, and therefore
+/// has no operation journal.
 pub const WITHOUT_OPERATIONS: &str = "-desired";
 
 /// The namespace and full name that identify a release.
@@ -63,7 +65,8 @@ impl ReleaseRef {
     #[must_use]
     pub fn pod_name(&self, name: &str) -> String {
         let prefix = format!("{}-", self.full_name);
-        // A release named `server` has the pod `server-server-0`.
+        // The prefix alone does not show that a pod name is complete: a release named `server` has
+        // the pod `server-server-0`, whose short name is `server-0`.
         let is_whole = name
             .strip_prefix(&prefix)
             .is_some_and(|rest| !rest.starts_with(|first: char| first.is_ascii_digit()));
@@ -74,12 +77,13 @@ impl ReleaseRef {
         }
     }
 
-    /// The revision that is applied.
+    /// Reads the hook's input, including the desired state, for the release's deployed revision.
     pub async fn applied(&self, api: &dyn DynApi) -> Result<Input> {
         input_of(self.applied_map(&self.hook_objects(api).await?)?)
     }
 
-    /// The `ConfigMap` of the applied revision, among those of the hook.
+    /// Finds the `ConfigMap` that describes the deployed revision among `maps`, the release's hook
+    /// `ConfigMap`s.
     ///
     /// # Errors
     /// When there is none.

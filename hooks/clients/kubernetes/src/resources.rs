@@ -107,7 +107,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         self
     }
 
-    /// The same objects as another type.
+    /// The same Kubernetes objects, deserialized as another Rust type.
     #[must_use]
     pub fn cast<T>(self) -> Resources<'a, T, E> {
         Resources {

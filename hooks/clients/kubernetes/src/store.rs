@@ -1,4 +1,5 @@
-//! The journal and the lease of a release, stored in two ConfigMaps.
+//! Stores a release's journal, which records the progress of its operations, and its lease, which
+//! lets only one operation run at a time. Each is a ConfigMap.
 //!
 //! Helm creates both empty, under fixed names. Every write is conditional on the last observed
 //! `resourceVersion`.
@@ -18,7 +19,7 @@ use crate::error::{Error, Result};
 
 /// The ConfigMap keys of the lease. The values are plain text, so that users can read them.
 mod key {
-    /// The current holder. Absent if the lease is free.
+    /// The identity of the process that holds the lease. Absent if the lease is free.
     pub(super) const HOLDER: &str = "holder";
     /// The number of times that the lease has been acquired.
     pub(super) const EPOCH: &str = "epoch";
@@ -41,9 +42,10 @@ pub struct Store {
     client: Client,
     journal: CachedConfigMap,
     lease: CachedConfigMap,
-    /// Extra keys that every write of the lease sets.
+    /// Extra ConfigMap keys and values that are written along with every update of the lease.
     marks: ConfigMapData,
-    /// The prefix of the journal's keys; empty for the main journal.
+    /// The prefix of this journal's keys in a ConfigMap that several journals share. Empty for the
+    /// main journal.
     section: &'static str,
 }
 
@@ -147,8 +149,9 @@ impl Store {
         }
     }
 
-    /// Uses a second journal in the same ConfigMap, under keys with this prefix. Its plans neither block nor are blocked by those of the
-    /// main journal, and hooks that do not know it preserve it.
+    /// Selects a second operation journal, which is stored in the same ConfigMap under keys with
+    /// this prefix. Operations in the two journals do not block each other. Hook versions that do
+    /// not know the prefix preserve its keys.
     #[must_use]
     pub fn section(mut self, prefix: &'static str) -> Self {
         self.section = prefix;
@@ -207,7 +210,8 @@ impl Store {
         record(&self.lease.name, &stored).map_err(|error| error.store_fault())
     }
 
-    /// Replaces the lease if it still has the given version, marks a renewal, and returns what is stored.
+    /// Replaces the lease if it still has the given version, updates its renewal time, and returns
+    /// what is stored.
     ///
     /// # Errors
     /// [`StoreFault::Conflict`] if the version has changed. Other faults depend on the API's
@@ -224,13 +228,15 @@ impl Store {
         record(&self.lease.name, &written).map_err(|error| error.store_fault())
     }
 
-    /// Sets an extra key with every later write of the lease. Other writers preserve such keys.
+    /// Adds a key and value that every later update of the lease also writes to the lease's
+    /// ConfigMap. Other writers preserve such keys.
     pub fn mark_lease(&mut self, key: &str, value: String) {
         self.marks.insert(key.to_owned(), value);
     }
 
-    /// Sets an extra key of the lease now, and returns whether it has that value. A held lease is left alone, because its holder
-    /// would lose it.
+    /// Writes an extra key to the lease's ConfigMap now, and returns whether the key has that value
+    /// afterwards. Nothing is written while a process holds the lease, because the new
+    /// `resourceVersion` would make that process lose it.
     ///
     /// # Errors
     /// As [`Store::write_lease`].
@@ -250,7 +256,7 @@ impl Store {
         Ok(self.lease_mark(key) == Some(value))
     }
 
-    /// The value of an extra key in the lease as last read or written.
+    /// The value of an extra key in the lease's ConfigMap, as last read or written.
     #[must_use]
     pub fn lease_mark(&self, key: &str) -> Option<&str> {
         let data = self.lease.seen.as_ref()?.data.as_ref()?;

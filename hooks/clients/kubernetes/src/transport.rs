@@ -1,4 +1,5 @@
-//! Builds the HTTP client for a configuration whose credentials are final.
+//! Builds the HTTP client for the Kubernetes API, from a configuration whose credentials are
+//! already resolved.
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -19,8 +20,9 @@ pub(crate) fn open(mut configuration: Config, connect_timeout: Duration) -> Resu
     configuration.connect_timeout = Some(connect_timeout);
     configuration.read_timeout = None;
     configuration.write_timeout = None;
-    // Only the engine may retry, because it observes first. An eviction that kube retried on 429
-    // could outlive the permit that it was sent under.
+    // Disable kube's retries. The engine that runs operations checks the cluster's state before
+    // each retry, and allows each write only a limited time. An eviction that kube retried on 429
+    // could take effect after that time.
     configuration.default_retry = false;
     use_module_address(&mut configuration);
     PrivateKeyLoader::install();
@@ -42,7 +44,8 @@ pub(crate) fn open(mut configuration: Config, connect_timeout: Duration) -> Resu
     })
 }
 
-/// Connects by address if only a name service module knows the API server. The certificate is still verified for the name.
+/// Replaces the API server's hostname with its IP address, if only a name service (NSS) module of
+/// the system can resolve it. The certificate is still verified for the hostname.
 fn use_module_address(configuration: &mut Config) -> Option<()> {
     let url = &configuration.cluster_url;
     let host = url.host().filter(|_| configuration.proxy_url.is_none())?;
@@ -62,7 +65,8 @@ thread_local! {
     static SKIPS_COMPARISON: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Loads private keys for the process's default provider, which is the only part of its TLS setup that kube lets a caller replace.
+/// A custom private key loader for rustls. It is installed in the process's default crypto
+/// provider, which is the only part of the TLS setup that kube lets a caller replace.
 #[derive(Debug)]
 struct PrivateKeyLoader;
 
@@ -74,7 +78,8 @@ impl PrivateKeyLoader {
                 key_provider: &Self,
                 ..ring::default_provider()
             };
-            // With an earlier provider, only version 1 certificates are refused.
+            // This fails if the process already has a crypto provider. The only consequence is that
+            // X.509 v1 client certificates are rejected.
             let _present = provider.install_default();
         });
     }
@@ -94,7 +99,8 @@ impl KeyProvider for PrivateKeyLoader {
     }
 }
 
-/// A key that does not reveal its public half, so rustls has nothing to compare.
+/// A signing key that does not reveal its public key. With it, rustls skips comparing the key with
+/// the client certificate, which it cannot parse if that is X.509 v1.
 #[derive(Debug)]
 struct OpaqueSigningKey(Arc<dyn SigningKey>);
 

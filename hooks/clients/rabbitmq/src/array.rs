@@ -4,7 +4,8 @@ use serde_json::{Deserializer, Value};
 
 use crate::Error;
 
-/// Holds the incomplete entry at the end of the last chunk.
+/// An incremental parser for a JSON array. Between chunks of input, it buffers the entry that is
+/// still incomplete.
 #[derive(Default)]
 pub(crate) struct ArrayReader {
     rest: Vec<u8>,

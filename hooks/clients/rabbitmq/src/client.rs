@@ -142,7 +142,8 @@ impl Client {
 }
 
 fn url(scheme: &str, address: &str, path: &[&str]) -> Result<Url, Error> {
-    // URL normalization drops such a segment, so the request would reach another object.
+    // Reject names that are `.` or `..`. URL normalization drops such a path segment, so the
+    // request would reach another object.
     if let Some(name) = path.iter().find(|name| matches!(**name, "." | "..")) {
         return Err(Error::Invalid {
             why: format!("the management API cannot address the name `{name}`"),
@@ -158,7 +159,8 @@ fn url(scheme: &str, address: &str, path: &[&str]) -> Result<Url, Error> {
     Ok(url)
 }
 
-/// Reads a body of bounded size. A shared console calls pods that it cannot trust.
+/// Reads a response body up to a size limit. The limit protects a web console that serves many
+/// users, because it calls pods that it cannot trust.
 async fn read(mut response: Response) -> Result<Vec<u8>, Error> {
     const LIMIT_MEBIBYTES: usize = 32;
     let mut body = Vec::new();
@@ -192,7 +194,7 @@ pub(crate) async fn execute(request: RequestBuilder) -> Result<Response, Error> 
     let Some(target) = location.and_then(|value| root.url().join(value.to_str().ok()?).ok()) else {
         return Ok(response);
     };
-    // Only the path is used, so that credentials never go to another host.
+    // Take only the path from the redirect, so that credentials never go to another host.
     let path = format!(
         "{}{}",
         target.path().trim_end_matches('/'),

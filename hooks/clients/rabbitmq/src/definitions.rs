@@ -13,7 +13,8 @@ use crate::{Client, Error, INTERNAL_USER};
 const UPSTREAM: &str = "federation-upstream";
 const SHOVEL: &str = "shovel";
 
-/// The name prefix of the shovels and exchanges that a migration creates.
+/// The name prefix of the shovels and exchanges that midships creates to migrate messages from
+/// another RabbitMQ cluster.
 pub const MIGRATION_PREFIX: &str = "midships-migration-";
 
 /// Identifies a definition. In variants with several strings, the first is the virtual host. Each
@@ -181,7 +182,8 @@ pub fn index(mut export: Value) -> Definitions {
     definitions
 }
 
-/// Removes the entries that would lock the hook out of the importing cluster or give it the identity of the exporting one.
+/// Removes the entries of a definitions export that must not reach another cluster: those that
+/// would lock the hook's own user out of it, or give it the identity of the exporting cluster.
 pub fn remove_internal(export: &mut Value) {
     for (section, entries) in export.as_object_mut().into_iter().flatten() {
         let Some(entries) = entries.as_array_mut() else {
@@ -189,7 +191,9 @@ pub fn remove_internal(export: &mut Value) {
         };
         entries.retain(|fields| match Id::of(section, fields) {
             Some(Id::User(name)) => name != INTERNAL_USER,
-            // A backup taken during a migration must not hold the source's password, or drain it when restored.
+            // Drop the shovels and exchanges of a running migration. Otherwise a backup would
+            // contain the source cluster's password, and restoring it would drain that cluster's
+            // queues.
             Some(Id::Shovel(_, name) | Id::Exchange(_, name)) => {
                 !name.starts_with(MIGRATION_PREFIX)
             }
@@ -211,7 +215,8 @@ impl Client {
     pub async fn definitions(&self, address: &str) -> Result<Definitions, Error> {
         let mut export: serde_json::Map<String, Value> =
             self.get(address, &["definitions"], &[]).await?;
-        // Newer servers export exchanges without their `internal` property.
+        // List the exchanges separately, because newer servers export them without their `internal`
+        // property.
         let query = [("disable_stats", "true")];
         let exchanges: Value = self.get(address, &["exchanges"], &query).await?;
         export.insert("exchanges".to_owned(), exchanges);

@@ -33,7 +33,8 @@ impl Client {
             .map(drop)
     }
 
-    /// Gives the internal user access to a virtual host. It has none to one that was created after the last upgrade.
+    /// Gives midships' own RabbitMQ user access to a virtual host. It has none to one that was
+    /// created after the last upgrade.
     ///
     /// # Errors
     /// When the request fails.

@@ -26,7 +26,8 @@ fn entries<'a>(
     list.into_iter().flatten().filter(|entry| entry.is_object())
 }
 
-/// Adds `vhosts` to a file without it, such as the export of one virtual host. Other files are returned unchanged.
+/// Adds a `vhosts` section to a definitions file that lacks one, such as the export of a single
+/// virtual host. Other files are returned unchanged.
 #[must_use]
 pub fn with_vhosts(json: &[u8]) -> Cow<'_, [u8]> {
     let sections = serde_json::from_slice::<BTreeMap<String, &RawValue>>(json);
@@ -103,7 +104,8 @@ pub(crate) fn permits_deprecated(version: &str) -> bool {
         .any(|series| version.starts_with(series))
 }
 
-/// Removes the policy keys that a version rejects, and describes them.
+/// Removes the policy keys that this RabbitMQ version rejects, and returns a description of each
+/// removal.
 pub fn remove_obsolete_keys(sections: &mut Value, version: &str) -> Vec<String> {
     remove_policy_keys(sections, |key| {
         (key.starts_with("ha-") && !version.starts_with("3."))
@@ -180,7 +182,9 @@ fn remove_keys(policy: &mut Value, matches: impl Fn(&str) -> bool) -> String {
         .cloned()
         .collect();
     definition.retain(|key, _| !matches(key));
-    // The server applied a policy with these keys only to classic queues. Keep that scope.
+    // RabbitMQ applied a policy with mirroring or `queue-master-locator` keys only to classic
+    // queues. Restrict `apply-to`, so that removing those keys does not extend the policy to other
+    // queue types.
     let was_classic = removed
         .iter()
         .any(|key| key.starts_with("ha-") || key == "queue-master-locator");

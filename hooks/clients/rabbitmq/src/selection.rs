@@ -80,7 +80,8 @@ impl Client {
         Ok(found)
     }
 
-    /// Reads the virtual hosts, the internal user's permissions and the global parameters of midships.
+    /// Reads the virtual hosts, the permissions of midships' own RabbitMQ user, and the global
+    /// parameters of midships.
     ///
     /// # Errors
     /// When a request fails.

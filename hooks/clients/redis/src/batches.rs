@@ -25,7 +25,7 @@ pub(crate) struct Key {
 /// The adaptive batch limit for one source and one target.
 #[derive(Debug)]
 pub(crate) struct BatchLimit {
-    /// The current limit on the weight of a batch, in bytes.
+    /// The current size limit of a batch in bytes, which includes a fixed cost for each key.
     most: u64,
     /// The duration of the fastest batch. It approximates the round trip to the target, which
     /// smaller batches cannot shorten.
@@ -53,8 +53,8 @@ impl BatchLimit {
         keys.split_at(fitting.count())
     }
 
-    /// Whether a batch is a single key above the limit. The source should get to serve its clients
-    /// before such a batch.
+    /// Whether a batch is a single key that exceeds the size limit. Such a batch blocks the source
+    /// master for long, so the master should get time to serve its clients first.
     pub(crate) fn is_heavy(&self, batch: &[Key]) -> bool {
         weight(batch) > self.most
     }

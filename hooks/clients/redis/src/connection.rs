@@ -122,7 +122,7 @@ impl CallError {
     }
 }
 
-/// Whether an error quotes a server that rejects the credentials.
+/// Whether an error message contains a Redis reply that rejects the credentials.
 #[must_use]
 pub fn is_about_credentials(error: &str) -> bool {
     ["NOAUTH", "WRONGPASS", "invalid password"]

@@ -14,7 +14,8 @@ const KEYS_AT_ONCE: usize = 10;
 const SAME_TIME: i64 = 1_000;
 /// The response to `PTTL` for a key that does not exist.
 const NO_KEY: i64 = -2;
-/// The text between the key name and the checksum in the name of a preserved copy.
+/// The separator in the name under which a conflicting key is preserved during a slot migration:
+/// `KEY:former-copy:CHECKSUM`.
 const FORMER: &str = ":former-copy:";
 
 /// One server's copy of a key.
@@ -80,7 +81,8 @@ pub(crate) async fn preserve(
         // For `RESTORE`, 0 means no expiry.
         let time = if copy.time < 0 { 0 } else { copy.time.max(1) };
         let command = commands.cmd("RESTORE").arg(other).arg(time);
-        // An earlier attempt may have preserved the same copy.
+        // Use `REPLACE`, because an earlier attempt may already have restored this copy under the
+        // same name.
         command.arg(copy.dump).arg("REPLACE");
     }
     server.send_all(&commands).await?;

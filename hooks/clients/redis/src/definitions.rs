@@ -10,7 +10,8 @@ use sha2::{Digest, Sha256};
 use crate::connection::{CallError, Connection, Refusal};
 use crate::replies::bytes;
 
-/// A password hash that no password has. The chart's `users.sh` gives it to every user from `authentication.users`.
+/// A password hash that matches no password. The chart's `users.sh` adds it to every user from
+/// `authentication.users`, which distinguishes those users from manually created ones.
 const DECLARED: &[u8; 65] = b"#0000000000000000000000000000000000000000000000000000000000000000";
 
 /// The names of a server's ACL users except `default`: those declared in the values, and the others.
@@ -50,7 +51,8 @@ pub(crate) async fn copy_users(
         }
     }
     for (name, answer) in users.keys().zip(target.send(&commands).await?) {
-        // The server's own message quotes the rule, which may be a password hash.
+        // Replace the server's error message, because it quotes the rejected ACL rule, which may be
+        // a password hash.
         answer.map_err(|Refusal { code, .. }| {
             let text = format!("ACL SETUSER failed for user {name:?}");
             target.refused(Refusal { code, text })
@@ -87,7 +89,8 @@ async fn users(server: &mut Connection) -> Result<BTreeMap<String, Vec<Vec<u8>>>
     Ok(users)
 }
 
-/// Parses `user NAME RULE...`. The server joins the words of a selector again.
+/// Parses an `ACL LIST` line, `user NAME RULE...`, into the arguments of `ACL SETUSER`. Splitting a
+/// parenthesized selector at its spaces is safe, because the server joins the parts again.
 fn user(line: Value) -> Option<(String, Vec<Vec<u8>>)> {
     let line = bytes(line)?;
     let mut words = line
@@ -128,7 +131,8 @@ fn library(entry: &Value) -> Option<(String, Vec<u8>)> {
     ))
 }
 
-/// An array response, which is empty on versions without the command.
+/// Runs a command that returns an array. Returns an empty list if the server's version lacks the
+/// command.
 async fn list(server: &mut Connection, command: &[&str]) -> Result<Vec<Value>, CallError> {
     match server.ask(command).await {
         Ok(Value::Array(values)) => Ok(values),

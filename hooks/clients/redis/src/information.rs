@@ -42,8 +42,9 @@ impl Information {
             .map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    /// The addresses of the master that the server replicates from, or of its replicas if it is a master. Standbys and backups announce
-    /// no usable port, and are left out.
+    /// The addresses of the master that the server replicates from, or of its replicas if it is a
+    /// master. Standby releases and backup processes also connect as replicas, but announce no
+    /// usable port, and are left out.
     #[must_use]
     pub fn replication_peers(&self) -> Vec<String> {
         let address = |host: &str, port: &str| {

@@ -25,13 +25,15 @@ use crate::information::Information;
 use crate::nodes::NodeId;
 use crate::slots::{Slot, Slots};
 
-/// The bounds on the number of slots in a group, which starts at the lower one. Since Valkey 8.0, a
-/// server waits for its replicas to acknowledge each slot change.
+/// The bounds on the number of slots that are migrated together as one group. The first group uses
+/// the lower bound. Since Valkey 8.0, a server waits for its replicas to acknowledge each slot
+/// change.
 const FIRST_SLOTS: usize = 64;
 const MOST_SLOTS: usize = 256;
-/// The initial limit on the number of keys in a group of open slots.
+/// The initial limit on the total number of keys in the slots that are migrating at the same time.
 const FIRST_OPEN_KEYS: u64 = 2_000;
-/// The time for which a group of slots should stay open.
+/// The target duration for migrating one group of slots. Clients of those slots are redirected
+/// during that time.
 const OPEN: Duration = Duration::from_millis(100);
 /// The number of key names to list at a time. The source blocks while it lists them.
 const KEYS_AT_ONCE: u64 = 1_000;
@@ -63,7 +65,7 @@ pub struct MigrationPeer {
     pub port: u16,
 }
 
-// Keeps the released name available.
+// The former name of [`MigrationPeer`].
 pub use self::MigrationPeer as Party;
 
 /// A set of slots to migrate from one master to another.
@@ -94,7 +96,7 @@ pub struct MigrationProgress {
     pub bytes: u64,
 }
 
-// Keeps the released name available.
+// The former name of [`MigrationProgress`].
 pub use self::MigrationProgress as Moved;
 
 impl MigrationProgress {
@@ -210,8 +212,9 @@ async fn migrate_task(
 ) -> Result<MigrationProgress, MoveError> {
     let mut migrator = SlotMigrator::new(client, task, tally).await?;
     let new = task.slots.without(&task.under_way);
-    // Include slots that are already migrating: a source that was killed restarts from its disk,
-    // and may then have older copies of keys that it had already sent.
+    // Find the slots in which the target already has keys, because those keys may conflict with the
+    // source's. Include slots that are already migrating: a source that was killed restarts from
+    // its disk, and may then have older copies of keys that it had already sent.
     let kept = slots_with_keys(&mut migrator.to, &task.slots).await?;
     // Finish half-migrated slots first.
     let mut left = VecDeque::new();
@@ -284,7 +287,8 @@ async fn announce_owner(
     Ok(())
 }
 
-/// Runs one task: holds its connections and the limits that adapt to its keys.
+/// Migrates a set of slots from one master to another. It holds the connections to both, and size
+/// limits that adapt to how fast the keys move.
 struct SlotMigrator<'a> {
     task: &'a Task,
     credentials: Option<&'a Credentials>,
@@ -319,16 +323,18 @@ impl<'a> SlotMigrator<'a> {
         })
     }
 
-    /// Compares all keys that the target already has in `kept` before those slots are opened.
-    /// Fails, so that they stay closed, if a differing copy cannot be preserved. Keys that exist
-    /// only on the target are served as soon as their slot is open.
+    /// Compares the keys that the target already has in the slots `kept` with the source's, before
+    /// those slots start migrating. Fails if a differing copy cannot be preserved, so that the
+    /// migration of those slots does not start. Keys that exist only on the target become visible
+    /// to clients as soon as their slot is migrating.
     async fn compare(&mut self, kept: &Slots) -> Result<(), MoveError> {
         if kept.is_empty() {
             return Ok(());
         }
-        // The target redirects queries unless the slot is importing. Marking it so redirects no
-        // clients to the target. Slots that it already imports keep their recorded source: if this
-        // run is interrupted, that shows that they have not been compared.
+        // Mark the slots as importing, because the target otherwise redirects queries for their
+        // keys. This alone sends no clients to the target. Slots that it already imports keep their
+        // recorded source node: if this run is interrupted, that shows the next run that their keys
+        // have not been compared.
         let unexpected = kept.without(&self.task.expected);
         let importing = set(&unexpected, &["IMPORTING", self.task.from.id.as_str()]);
         self.to.send_all(&importing).await?;
@@ -364,9 +370,9 @@ impl<'a> SlotMigrator<'a> {
         .fail()
     }
 
-    /// Migrates one group of slots, all open at the same time. Keys in `half_moved` slots are
-    /// compared just before they are sent: comparing every key on the target in each attempt would
-    /// leave no time to migrate a large slot.
+    /// Migrates one group of slots, which are all marked as migrating at the same time. Keys in
+    /// `half_moved` slots are compared just before they are sent: comparing every key on the target
+    /// in each attempt would leave no time to migrate a large slot.
     async fn migrate_group(
         &mut self,
         slots: &Slots,
@@ -374,7 +380,8 @@ impl<'a> SlotMigrator<'a> {
     ) -> Result<MigrationProgress, MoveError> {
         let (from, to) = (self.task.from.id.as_str(), self.task.to.id.as_str());
         let begun = Instant::now();
-        // Open the target first, or it would reject the clients that the source redirects to it.
+        // Mark the slots as importing on the target first, or it would reject the clients that the
+        // source redirects to it.
         self.to.send_all(&set(slots, &["IMPORTING", from])).await?;
         self.from.send_all(&set(slots, &["MIGRATING", to])).await?;
         let (mut keys, mut bytes) = (0, 0);
@@ -397,10 +404,11 @@ impl<'a> SlotMigrator<'a> {
                 }
             }
         }
-        // Close on the target first: if it fails before any other node is notified, the source
-        // still owns the slots.
+        // Assign the slots on the target first: if it fails before any other node is notified, the
+        // source still owns the slots.
         self.to.send_all(&assign_commands(slots, to)).await?;
-        // Exclude the wait for gossip, which a smaller group would not shorten.
+        // Measure the group's duration before waiting for gossip. The duration sets the size of the
+        // next group, and a smaller group would not shorten that wait.
         let took = begun.elapsed();
         if self.has_to_hear {
             self.wait_for_gossip(slots).await?;
@@ -414,7 +422,8 @@ impl<'a> SlotMigrator<'a> {
             self.open_keys = (self.open_keys / 2).max(1);
         } else if took < OPEN / 2 {
             self.slots = (self.slots * 2).min(MOST_SLOTS);
-            // A fast group with few keys is no evidence that more keys would be fast.
+            // Raise the key limit only if this group came near it. A fast group with few keys is no
+            // evidence that more keys would be fast.
             if keys > self.open_keys / 2 {
                 self.open_keys *= 2;
             }
@@ -518,7 +527,8 @@ impl<'a> SlotMigrator<'a> {
                 Err(error) => return Err(self.with_target_address(error)),
             }
             self.tally.has_moved.store(true, Ordering::Relaxed);
-            // The source started on this batch only after it had finished the previous one.
+            // Batches are pipelined, so measure this one from the end of the previous one, which is
+            // when the source started on it.
             self.batches.adjust(some, begun.max(last).elapsed());
             last = Instant::now();
         }

@@ -128,7 +128,8 @@ async fn set_password(
     words.push(credentials.password.expose_secret());
     match server.ask(&words).await {
         Ok(_) => Ok(()),
-        // The Sentinels of a standby monitor no master. They get its password when they start to.
+        // The Sentinels of a standby release monitor no master, so this error is expected. They get
+        // the master's password when they start to monitor it.
         Err(CallError::Refused { refusal, .. }) if refusal.text.contains("No such master") => {
             Ok(())
         }

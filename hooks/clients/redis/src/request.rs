@@ -141,7 +141,8 @@ pub enum Request {
     ResetReplica,
     /// Cancel the import with this task ID on its target, which discards the imported keys. Since Redis 8.4.
     CancelImport(String),
-    /// Report `INFO` together with the settings that mark a standby and a write fence.
+    /// Report `INFO` together with the settings that show whether the server is a standby of
+    /// another release, and whether `min-replicas-to-write` blocks its writes.
     RoleStatus,
     /// Become a master or a replica, outside a cluster.
     ChangeRole(RoleChange),
@@ -322,7 +323,8 @@ fn users([declared, others]: [BTreeSet<String>; 2]) -> Answer {
 async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
     if !nodes(server).await?.myself.is_master() {
         server.ask(&["CLUSTER", "RESET", "SOFT"]).await?;
-        // The reset empties only memory. Without this, a restart would load the former master's keys again.
+        // `CLUSTER RESET` deletes the keys only in memory. Without `FLUSHALL`, a restart would load
+        // the former master's keys from disk again.
         match server.ask(&["FLUSHALL"]).await {
             // With FLUSHALL in tuning.disabledCommands, overwrite the files with the empty data set.
             Err(CallError::Refused { refusal, .. }) if refusal.text.contains("unknown command") => {

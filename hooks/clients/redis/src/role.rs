@@ -25,14 +25,16 @@ pub struct RoleChange {
     pub settings: BTreeMap<&'static str, String>,
 }
 
-/// Reads `INFO` and the settings that mark a standby or a write fence. One connection reads them
-/// all, because a proxy may route a second connection to another server.
+/// Reads `INFO` and the settings that show whether the server is a standby of another release, and
+/// whether its writes are blocked. One connection reads them all, because a proxy may route a
+/// second connection to another server.
 pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallError> {
     let mut commands = Pipeline::new();
     for setting in [ANNOUNCED_IP, MIN_REPLICAS, MAX_LAG] {
         add(&mut commands, &["CONFIG", "GET", setting]);
     }
-    // The settings come first, so that an offset reported together with a write fence was read after the fence.
+    // Read the settings before `INFO`. If they show that writes are blocked, the replication offset
+    // in `INFO` was then read after the block took effect.
     let settings = server.send(&commands).await?;
     let info = Information::of(&server.text(&["INFO"]).await?);
     // Sentinels and hosted servers have no CONFIG command.

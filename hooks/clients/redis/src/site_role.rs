@@ -1,4 +1,5 @@
-//! The commands that turn a Redis Cluster into a standby and back.
+//! The commands that turn a Redis Cluster into a standby, which replicates from a cluster at
+//! another site, and back into a primary.
 
 use redis::Pipeline;
 
@@ -7,13 +8,14 @@ use crate::information::Information;
 use crate::role::{self, ANNOUNCED_IP};
 use crate::slots::Slots;
 
-/// A step of a site role change, for one server.
+/// A command for one server while its Redis Cluster switches between the primary and the standby
+/// role.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum RoleChangeCommand {
     /// Write an RDB file in the background.
     Save,
-    /// Restart with its data as a standby.
+    /// Restart the server with its data, as a standby that replicates from the other site.
     Demote,
     /// Restart from its RDB file as a cluster master.
     Promote,
@@ -22,17 +24,20 @@ pub enum RoleChangeCommand {
     Join,
     /// Unassign these slots (`CLUSTER DELSLOTS`).
     DropSlots(Slots),
-    /// Cancel a pending restart order, and announce this address to its master again.
+    /// Cancel a role change that the server's next restart would carry out, and set
+    /// `replica-announce-ip` back to this address.
     Withdraw(String),
 }
 
 /// The former name of [`RoleChangeCommand`].
 pub use self::RoleChangeCommand as Order;
 
-/// The prefix of an [`ANNOUNCED_IP`] value that the start script interprets as an order.
+/// The prefix of an [`ANNOUNCED_IP`] value that is not an address, but tells the container's start
+/// script which role to start the server in.
 const ORDER: &str = "midships-order-";
 
-/// Whether a server's [`Request::RoleStatus`](crate::Request::RoleStatus) shows an order that its next restart would carry out.
+/// Whether a server's [`Request::RoleStatus`](crate::Request::RoleStatus) shows a pending role
+/// change, which its next restart would carry out.
 #[must_use]
 pub fn has_order(status: &Information) -> bool {
     status
@@ -45,7 +50,8 @@ fn store_address(commands: &mut Pipeline, address: &str) {
     add(commands, &["CONFIG", "REWRITE"]);
 }
 
-/// Carries out an order, unless the server has restarted since it reported `run_id`. That makes a repeated order harmless.
+/// Runs a role change command on a server, unless the server has restarted since it reported
+/// `run_id`. That check makes it harmless to repeat the command.
 ///
 /// # Errors
 /// When the server does not respond or rejects a command.
@@ -77,10 +83,11 @@ pub async fn give(
         RoleChangeCommand::Promote => ("promote", "NOSAVE"),
         RoleChangeCommand::Join => ("join", "NOSAVE"),
     };
-    // The start script of the next container reads the order from the configuration file, so that must be writable.
+    // Check that the configuration file is writable, because the start script reads the requested
+    // role from it after the restart.
     server.ask(&["CONFIG", "REWRITE"]).await?;
-    // Send the order, the shutdown and the order's withdrawal in one pipeline. If the shutdown
-    // fails, the server then withdraws the order even if this process has died.
+    // In one pipeline: store the requested role, shut down, and remove the request again. The
+    // removal runs only if the shutdown fails, and then runs even if this process has died.
     store_address(&mut commands, &format!("{ORDER}{word}"));
     add(&mut commands, &["SHUTDOWN", save, "NOW"]);
     let announced = status.text(ANNOUNCED_IP).filter(|_| !has_order(&status));

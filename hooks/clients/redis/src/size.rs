@@ -1,10 +1,11 @@
-//! How much data a server has, and whether another copy has lost part of it.
+//! Measures how much data a server has, and detects whether another copy of that data, such as a
+//! backup, has lost part of it.
 
 use crate::information::Information;
 
 const MEBIBYTE: u64 = 1 << 20;
 
-/// The amount of data in one copy.
+/// The amount of data in one copy of a Redis data set.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Size {
@@ -47,7 +48,8 @@ impl Size {
         )
     }
 
-    /// Describes the evidence that `other` has lost data that this standby has, if there is any.
+    /// Compares a standby's size (`self`) with that of another copy of the data. Returns a
+    /// description if `other` is so much smaller that it has probably lost data.
     #[must_use]
     pub fn loss_in(self, other: Self) -> Option<String> {
         if 2 * other.keys < self.keys {
@@ -63,7 +65,7 @@ impl Size {
                 "it had {theirs} keys without an expiry, and this standby {mine}"
             ));
         }
-        // The figure includes some overhead, so small differences are not evidence of a loss.
+        // The memory usage includes some overhead, so small differences are not evidence of a loss.
         let (mine, theirs) = (self.bytes? / MEBIBYTE, other.bytes? / MEBIBYTE);
         (2 * theirs + 8 < mine)
             .then(|| format!("it had {theirs} MiB of data, and this standby {mine}"))

@@ -31,7 +31,7 @@ pub enum Stage {
 pub struct SlotMigration {
     /// The migration's ID, which is the same on both servers.
     pub name: String,
-    /// The slots that it covers.
+    /// The slots that are being migrated.
     pub slots: Slots,
     /// The source master, or `None` if the server knows of the migration only indirectly.
     pub from: Option<NodeId>,

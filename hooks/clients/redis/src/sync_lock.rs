@@ -9,12 +9,14 @@ use secrecy::ExposeSecret;
 use crate::connection::{CallError, Connection, Credentials, add};
 use crate::replies::pairs;
 
-/// The invalid user or password of a locked replica. The start script writes the same text.
+/// The invalid user or password that keeps a replica from reconnecting to its master. The
+/// container's start script writes the same text.
 const LOCKED: &str = "midships-sync-locked";
 const USER: &str = "masteruser";
 const PASSWORD: &str = "masterauth";
 
-/// Locks or unlocks a replica.
+/// Locks a replica, so that it cannot open a new link to its master and start a full sync, or
+/// unlocks it.
 ///
 /// # Errors
 /// When the server does not respond or rejects a setting.
@@ -28,8 +30,9 @@ pub async fn set(
     send(server, &commands).await
 }
 
-/// Like [`set`], for a master with credentials of its own. The replica has those only while it is unlocked, so that a password rotation
-/// and a promotion find the release's password.
+/// Like [`set`], for a master that has other credentials than this release. The replica is
+/// configured with the master's credentials only while it is unlocked. While it is locked, it has
+/// the release's own password, which a password rotation and a promotion expect.
 ///
 /// # Errors
 /// When the server does not respond or rejects a setting.
@@ -41,7 +44,8 @@ pub async fn set_foreign(
 ) -> Result<(), CallError> {
     let current = login(server).await?;
     let (user, password) = match (is_locked, own.filter(|_| current.has_users), master) {
-        // The readiness probe locks a replica without changing its password.
+        // The replica may already be locked by its readiness probe, which sets an invalid
+        // `masteruser` but leaves the password unchanged.
         (true, Some(_), master)
             if current.user == LOCKED
                 && master
@@ -108,7 +112,8 @@ async fn login(server: &Connection) -> Result<ReplicationCredentials, CallError>
     })
 }
 
-/// Adds the commands that lock or unlock a replica, if it needs any.
+/// Appends the `CONFIG SET` commands that block or allow a replica's new connections to its master.
+/// Appends nothing if the replica is already in that state.
 pub(crate) async fn add_changes(
     server: &Connection,
     is_locked: bool,
@@ -128,7 +133,8 @@ pub(crate) async fn add_changes(
         Some(own) if !is_locked => own.password.expose_secret(),
         _ => wanted,
     };
-    // In all other cases, leave `masterauth` to the password rotation.
+    // Change `masterauth` only if it is empty, holds the invalid password that locks the replica,
+    // or is the only way to lock it. Otherwise the password rotation manages that setting.
     if password != wanted
         && (password.is_empty() || password == LOCKED || (is_locked && !has_users))
     {

@@ -8,7 +8,8 @@ pub use crate::message::Record;
 
 /// The magic number that marks the unused end of a commit log file.
 const BLANK: [u8; 4] = 0xcbd4_3194_u32.to_be_bytes();
-/// Twice the largest request, which bounds the memory for a damaged length.
+/// The maximum size of a record: twice that of the largest request. It bounds the memory that a
+/// corrupt length field can claim.
 const MAX_RECORD: usize = 32 << 20;
 
 /// The state of a broker's commit log, as the broker reports it.
@@ -25,7 +26,7 @@ pub struct CommitLog {
     pub boot: u64,
     /// When its oldest message was stored, in Unix milliseconds.
     pub earliest: u64,
-    /// How many bytes were transferred to find `start`.
+    /// How many bytes were downloaded from the broker to determine the log's `start` offset.
     pub transferred: u64,
 }
 
@@ -45,8 +46,9 @@ impl CommitLog {
         })
     }
 
-    /// The start offset, or 0 if everything before it has expired. Brokers delete expired files
-    /// independently of each other.
+    /// The log's start offset, or 0 if its oldest message is already older than `retention`. In
+    /// that case only expired messages are missing. Brokers delete expired files independently, so
+    /// their start offsets can differ without any data loss.
     #[must_use]
     pub fn retained_start(&self, retention: Duration, now_milliseconds: u64) -> u64 {
         let age = Duration::from_millis(now_milliseconds.saturating_sub(self.earliest));
@@ -57,7 +59,8 @@ impl CommitLog {
         }
     }
 
-    /// Whether indexing has not advanced since an `earlier` report, although the next message has arrived completely.
+    /// Whether a replica has stopped indexing its commit log: it has indexed nothing since the
+    /// `earlier` report, although it has received the next message from `master` completely.
     #[must_use]
     pub fn is_stuck_since(&self, earlier: &Self, master: &Self) -> bool {
         let indexed = |log: &Self| log.end.saturating_sub(log.unindexed);

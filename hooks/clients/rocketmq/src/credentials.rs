@@ -56,7 +56,8 @@ impl Credentials {
     }
 }
 
-/// Whether an error quotes a server that rejects the credentials. ACL 1.0 has no response code of its own for that.
+/// Whether an error message contains a broker's reply that rejects the credentials. The text is
+/// matched because ACL 1.0 has no specific response code for that.
 #[must_use]
 pub fn is_about_credentials(error: &str) -> bool {
     let error = error.to_lowercase();

@@ -8,9 +8,11 @@ use crate::commit_log::Splitter;
 
 const CONNECT: Duration = Duration::from_secs(2);
 const POLL: Duration = Duration::from_millis(100);
-/// A broker closes a connection that reports nothing for 20 seconds.
+/// How often to report an offset to the broker, which closes a connection that reports nothing for
+/// 20 seconds.
 const REPORT_INTERVAL: Duration = Duration::from_secs(2);
-/// A broker sends a heartbeat every five seconds.
+/// How long the broker may be silent before the connection counts as dead. A broker sends a
+/// heartbeat every five seconds.
 const SILENCE: Duration = Duration::from_secs(12);
 /// A reported offset that acknowledges nothing, and is too far behind to count as in sync.
 const NOTHING: i64 = -(1 << 40);
@@ -42,7 +44,8 @@ fn number(bytes: &[u8]) -> u64 {
 }
 
 impl Follower {
-    /// Connects and requests the bytes that follow those in `log`. The broker must have some.
+    /// Connects to a broker's HA port, and requests the commit log from the end of `log` onwards.
+    /// The broker must have data after that offset.
     ///
     /// A master counts this first request as an acknowledgement, so never connect to one whose
     /// sends wait for any follower.
@@ -58,7 +61,8 @@ impl Follower {
         stream.set_write_timeout(Some(CONNECT))?;
         if has_controllers {
             stream.set_read_timeout(Some(CONNECT))?;
-            // The second flag makes it an asynchronous learner, which never joins the in-sync set.
+            // The second flag registers this client as an asynchronous learner, which never joins
+            // the in-sync set.
             stream.write_all(
                 &[
                     &HANDSHAKE.to_be_bytes()[..],
@@ -119,8 +123,8 @@ impl Follower {
             }
             Err(error) => return Err(error),
         };
-        // Report only once data has arrived. The broker could mistake an earlier report for the
-        // requested offset.
+        // Send periodic offset reports only once data has arrived. The broker could mistake an
+        // earlier report for the offset to start from.
         if self
             .reported
             .map_or(count > 0, |time| time.elapsed() > REPORT_INTERVAL)

@@ -66,10 +66,10 @@ const LONG_TOPIC: [u8; 4] = 0xdaa3_20ab_u32.to_be_bytes();
 const SENDER_V6: u32 = 1 << 4;
 /// System flag: the broker's address is IPv6.
 const BROKER_V6: u32 = 1 << 5;
-/// The flag that prepared and rolled-back transactions share.
+/// The system flag bit that is set for both prepared and rolled-back transactional messages.
 const UNCOMMITTED: u8 = 1 << 2;
 const ROLLED_BACK: u8 = 3 << 2;
-/// The position of the lowest byte of the flags.
+/// The position of the lowest byte of the system flags within a record.
 const LOW_FLAGS: usize = 39;
 const QUEUE_OFFSET: Range<usize> = 20..28;
 /// The size of an IPv4 address with its port.
@@ -184,7 +184,8 @@ impl<'a> Record<'a> {
             .unwrap_or_default()
     }
 
-    /// How many offsets of its queue it takes. A batch queue stores several messages in one record.
+    /// The number of queue offsets that this record occupies. A batch queue stores several messages
+    /// in one record.
     #[must_use]
     pub fn count(&self) -> u64 {
         const INNER_BATCH: u32 = 1 << 7;
@@ -194,7 +195,8 @@ impl<'a> Record<'a> {
         self.property("INNER_NUM").parse().unwrap_or(1)
     }
 
-    /// Whether a broker adds it to its queue.
+    /// Whether a broker adds this record to its consume queue. It does not for prepared or
+    /// rolled-back transactional messages.
     #[must_use]
     pub fn is_queued(&self) -> bool {
         self.system_flag & u32::from(UNCOMMITTED) == 0

@@ -12,7 +12,8 @@ use crate::version::ProductVersion;
 pub const MOST_BY_KEY: usize = 64;
 /// The system flags that describe the body: whether and how it is compressed.
 const BODY_FLAGS: u32 = 0x701;
-/// Brokers honor a request's retry limit only from clients of 3.4.9 or later. This is 4.9.0.
+/// The client version that requests report: the ordinal of 4.9.0. Brokers honor a request's retry
+/// limit only from clients of 3.4.9 or later.
 const CLIENT_VERSION: i32 = 393;
 
 /// A request about messages.

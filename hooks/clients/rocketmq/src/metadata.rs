@@ -106,7 +106,8 @@ impl TopicConfiguration {
 }
 
 impl TopicConfiguration {
-    /// Encodes all fields under RocketMQ's names, including the pass-through fields.
+    /// Encodes all fields under RocketMQ's names, including those in `other` that this client does
+    /// not interpret.
     #[must_use]
     pub fn to_value(&self) -> Value {
         with_other(
@@ -161,7 +162,8 @@ impl SubscriptionGroup {
         })
     }
 
-    /// Encodes all fields under RocketMQ's names, including the pass-through fields.
+    /// Encodes all fields under RocketMQ's names, including those in `other` that this client does
+    /// not interpret.
     #[must_use]
     pub fn to_value(&self) -> Value {
         with_other(
@@ -174,7 +176,7 @@ impl SubscriptionGroup {
     }
 }
 
-/// Requests are compared and sorted regardless of the order of their pass-through fields.
+/// Implements comparison and ordering that ignore the order of the uninterpreted fields in `other`.
 macro_rules! ordered_by_value {
     ($name:ty) => {
         impl Ord for $name {

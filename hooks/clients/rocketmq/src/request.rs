@@ -136,7 +136,7 @@ pub enum Request {
     ReplicationStatus,
     /// Request code 200, to a broker: creates a subscription group, or replaces its whole configuration.
     PutSubscriptionGroup {
-        /// The complete configuration, including the pass-through fields.
+        /// The complete configuration, including the fields that this client does not interpret.
         group: SubscriptionGroup,
     },
     /// Request code 207, to a broker: deletes a subscription group. Succeeds if the group does not exist.
@@ -536,7 +536,8 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
             ("clusterName", cluster.clone()),
             ("brokerName", group.clone()),
             ("brokerId", id.to_string()),
-            // Without this, the controller keeps the current master.
+            // Request the election of this specific broker. Without this field, the controller
+            // keeps the current master.
             ("designateElect", (*id != -1).to_string()),
         ],
         Request::ForgetBrokers {
@@ -586,7 +587,8 @@ fn fields_of_offset(request: &Request) -> Vec<(&'static str, String)> {
     };
     let last = match request {
         Request::PutConsumerOffset { offset, .. } => ("commitOffset", offset.to_string()),
-        // Supported since 5.0.0. Older brokers return 0 if the queue still has its first message.
+        // Supported since 5.0.0. For a group without an offset, older brokers return 0 if the queue
+        // still has its first message.
         _ => ("setZeroIfNotFound", "false".to_owned()),
     };
     vec![

@@ -15,7 +15,8 @@ use crate::fastjson;
 use crate::request::Request;
 use crate::version::ProductVersion;
 
-/// The most records that are read to check a replica, besides those that its key index covers.
+/// The maximum number of commit log records to read when checking a replica for corruption. Records
+/// that the broker's key index already contains are skipped, and do not count.
 const MAX_WALK: usize = 256;
 
 fn unreadable(address: &str, what: &str) -> CallError {
@@ -34,7 +35,8 @@ impl CallError {
     /// Whether a failed read of a commit log shows that no whole record starts at its offset.
     #[must_use]
     pub fn is_no_record(&self) -> bool {
-        // In the middle of another message, a broker takes any four bytes for a length.
+        // If the offset is in the middle of a message, the broker misreads the four bytes there as
+        // a record length.
         match self {
             Self::Declined { remark, .. } => ["can not find message", "IllegalArgument"]
                 .iter()
@@ -108,7 +110,9 @@ impl Client {
             .ok_or_else(|| unreadable(address, &words))
     }
 
-    /// The commit log of a broker of 5.x. `unindexed` is not measured, and `boot` also changes with the broker's settings.
+    /// Reads the start and end offsets of a 5.x broker's commit log. In the result, `unindexed` is
+    /// not measured, and `boot` changes not only on a restart but also when the broker's settings
+    /// change.
     ///
     /// Finding the start transfers a message, so the start of a `recent` report is kept unless the log may have been replaced.
     ///
@@ -158,8 +162,9 @@ impl Client {
         })
     }
 
-    /// Rebuilds part of the runtime information from other requests. A drain treats a missing entry
-    /// about scheduled messages as "none pending", so failing to read one is an error here.
+    /// Rebuilds part of a broker's runtime information from other requests. Failing to read the
+    /// counts of scheduled messages is an error here, because the code that drains a broker would
+    /// take a missing count to mean that none are pending.
     async fn partial_runtime(&self, address: &str) -> Result<BTreeMap<String, String>, CallError> {
         const WORDS: &str = "the progress of scheduled messages";
         let (log, invalid) = (self.log_extent(address, None).await?, || {

@@ -51,7 +51,7 @@ const GROUP_PREFIX: &str = "CID_RMQ_SYS_";
 /// The prefix of the topics that `helm test` creates and deletes. Their names are never used again.
 pub const CHECK_PREFIX: &str = "midships-check-";
 
-/// Whether a text names a topic or group of `helm test`.
+/// Whether this is the name of a temporary topic or group that `helm test` creates.
 #[must_use]
 pub fn is_temporary(name: &str) -> bool {
     name.contains(CHECK_PREFIX)

@@ -66,7 +66,8 @@ impl Validity {
             .unwrap_or(self.end)
     }
 
-    /// Whether it should have been renewed by `now`: less than a quarter of its lifetime is left, and less than seven days.
+    /// Whether the certificate should have been renewed by `now`: less than a quarter of its
+    /// lifetime is left, and less than seven days.
     #[must_use]
     pub fn is_expiring(self, now: Timestamp) -> bool {
         self.end.duration_since(now) < LONGEST_NOTICE.min(self.lifetime() / 4)

@@ -1,4 +1,4 @@
-//! Recognizes the source of a resource or of Helm values.
+//! Recognizes which chart or operator a resource or a set of Helm values is for.
 
 use super::evidence::{
     ChartEvidence, best_match, bitnami_chart, guess_chart, identify_by_distinctive_keys,
@@ -10,7 +10,8 @@ use crate::key::Key;
 use crate::options::{Options, Source};
 use crate::table::is_one_of;
 
-/// API groups and kinds. A kind comes before those that are imported along with it.
+/// The API groups and kinds of the supported operators' resources. A main kind is listed before the
+/// kinds that are imported along with it.
 pub(super) const RESOURCES: &[(&str, &str, Source)] = &[
     (
         "rocketmq.apache.org/*",
@@ -34,7 +35,8 @@ pub(super) const RESOURCES: &[(&str, &str, Source)] = &[
     ),
 ];
 
-/// A block with none of these keys is a client's connection settings, not a subchart.
+/// Keys that show that a section of Helm values configures a subchart. A section with none of them
+/// holds a client's connection settings.
 const SUBCHART: &str = "enabled install deploy architecture auth image master primary replica sentinel cluster persistence replicaCount resources usePassword metrics fullnameOverride nameOverride commonConfiguration replicas redis haproxy exporter persistentVolume";
 
 /// Sections of Bitnami and midships values that may name an image but are not subcharts.
@@ -43,11 +45,12 @@ const SECTIONS: &str = "global master primary replica slave sentinel metrics ser
 /// Sections in which an application keeps its own settings, including those of its clients.
 const APPLICATION: &str = "config configuration settings env environment secrets external* spring";
 
-/// The path of a block of values, its source, and whether another chart has the same keys.
+/// A section of Helm values: its path, the chart that it is for, and whether another chart has the
+/// same keys.
 type ValuesBlock = (String, Source, bool);
 
-/// Identifies a block's source by its distinctive keys, or else by the best match. The flag tells
-/// whether the result is ambiguous.
+/// Identifies the chart that a section of values is for, by keys that only one chart has, or else
+/// by the best match. The returned flag is true if another chart fits too.
 fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
     match identify_by_distinctive_keys(values) {
         Some(ChartEvidence::For(source)) => Some((source, false)),
@@ -56,7 +59,8 @@ fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
     }
 }
 
-/// Finds the blocks of subcharts. With `forced`, a block only needs the name of the same product.
+/// Finds the sections of the values that configure supported subcharts. If the user named the chart
+/// (`forced`), a section only needs to be named after the same product.
 fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec<ValuesBlock>) {
     for (name, block) in values
         .fields()
@@ -67,7 +71,8 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
         let named = product(&name).filter(|_| block.at(SUBCHART).is_given());
         let is_aliased = block.child("architecture").is_given()
             && block.at("master sentinel replica").is_given();
-        // Only Bitnami's keys are distinctive enough for a block of any name.
+        // Accept a section whose name suggests no product only if it has Bitnami's keys. Those of
+        // other charts are not distinctive enough.
         let identified = identify(&block, &name).filter(|(source, _)| {
             product(&name).is_some() && identify_by_distinctive_keys(&block).is_some()
                 || named.is_some()
@@ -87,8 +92,9 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
     }
 }
 
-/// Whether the values are an umbrella chart's. A subchart must outweigh the top-level keys, because
-/// an application's own keys can resemble those of any chart.
+/// Whether the values are for an umbrella chart. A subchart's section must match a supported chart
+/// better than the top-level keys do, because an application's own keys can resemble those of any
+/// chart.
 fn is_umbrella(values: &Key) -> bool {
     let proof = best_match(values).map_or(0, |fit| fit.proof);
     let mut found = Vec::new();
@@ -101,7 +107,8 @@ fn is_umbrella(values: &Key) -> bool {
     })
 }
 
-/// The blocks of a release that are values of a supported chart. The empty path is the release's own chart.
+/// The sections of a release's values that are for a supported chart. An empty path stands for the
+/// top-level values.
 fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
     let values = &release.values;
     let forced = options.from.filter(|source| source.is_chart());
@@ -156,7 +163,8 @@ fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
         &values.child("architecture").text(),
         "standalone replication",
     );
-    // The sections of redis-ha and of the cluster chart are named like subcharts.
+    // Do not search the values of redis-ha or of the Redis Cluster chart for subcharts: their own
+    // sections, such as `redis`, are named like subcharts.
     let is_redis_ha = [own.map(|found| found.0), forced].contains(&Some(Source::RedisHa))
         && !values.at("redis-ha redis.enabled").is_given()
         && !is_umbrella(values);

@@ -163,7 +163,8 @@ fn has_other_image(values: &Key) -> bool {
     is_other_product(&image) || (image.contains("bitnami") && product(&image).is_none())
 }
 
-/// Whether a block or its name matches one of the lower-case patterns.
+/// Whether a section of Helm values, or its name, contains text that matches one of the lower-case
+/// patterns.
 pub(super) fn mentions(values: &Key, name: &str, patterns: &str) -> bool {
     let text = format!("{name} {}", values.value());
     is_one_of(&text.to_lowercase(), patterns)
@@ -185,7 +186,8 @@ pub(super) fn is_unrelated(values: &Key, name: &str) -> bool {
         && best_match(values).is_none_or(|fit| !fit.has_several_proofs())
 }
 
-/// The chart that a block's image belongs to, if that is Bitnami's.
+/// The Bitnami chart that uses the image that these values set. `None` if the image is not
+/// Bitnami's.
 fn chart_of_image(values: &Key) -> Option<Source> {
     let repository = values.at("image.repository").text().to_lowercase();
     let name = last_segment(&repository)
@@ -194,7 +196,8 @@ fn chart_of_image(values: &Key) -> Option<Source> {
     bitnami_chart(name.trim_start_matches(['-', '_'])).filter(|_| has_bitnami_image(values))
 }
 
-/// Whether a block holds the address of a server that runs elsewhere.
+/// Whether a section of Helm values is a client's connection settings: it holds the address of a
+/// server that runs elsewhere.
 fn is_client(values: &Key) -> bool {
     let has_address = |section: &Key| {
         section.fields().iter().any(|(name, key)| {
@@ -202,7 +205,8 @@ fn is_client(values: &Key) -> bool {
                 && (is_one_of(name, ADDRESSES) || (name == "nodes" && key.value().is_array()))
         })
     };
-    // A parent chart can keep its own settings in the block of a subchart that it enables.
+    // An address does not indicate a client if the section has a switch such as `enabled`. A parent
+    // chart can keep its own settings in the section of a subchart that it enables.
     let is_switched = values.at("enabled install deploy").is_given();
     let sections = [
         "sentinel",
@@ -218,21 +222,23 @@ fn is_client(values: &Key) -> bool {
         && ((has_address(values) && !is_switched) || sections.iter().any(has_address))
 }
 
-/// The best-scoring chart for a block. On a tie, the one with the most distinctive keys wins.
+/// The chart that best matches a section of Helm values. On a tie, the one with the most keys that
+/// only it has wins.
 pub(super) fn best_match(values: &Key) -> Option<MatchScore> {
     let best = vocabulary::best(values, chart_of_image(values));
     best.into_iter().rev().max_by_key(|fit| fit.proof)
 }
 
-/// Whether a block is certainly for a Bitnami chart, whatever the block is named.
+/// Whether a section of Helm values is certainly for a Bitnami chart, whatever the section is
+/// named.
 pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
     let is_proven = best_match(values).is_some_and(|fit| fit.is_bitnami() && fit.is_conclusive());
     chart_of_image(values).is_some()
         || ((is_proven || is_old_rabbitmq(values)) && !is_other_product(name))
 }
 
-/// Identifies a block by its image or its distinctive keys. Those keys do not count if another
-/// chart matches more of the block.
+/// Identifies the chart of a section of Helm values by its image, or by keys that only one chart
+/// has. Those keys do not count if another chart matches more of the section.
 pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence> {
     if is_client(values) || is_other_product(&values.at("image.repository").text()) {
         return None;
@@ -241,7 +247,8 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence
     let best = vocabulary::best(values, image);
     let proven: Vec<_> = best.iter().filter(|fit| fit.proof > 0).collect();
     if let Some(image) = image {
-        // Bitnami's charts for Redis also run each other's images.
+        // The image does not settle the chart, because Bitnami's Redis and Valkey charts can run
+        // each other's images.
         let is_sibling = |source: &Source| {
             source.bitnami_chart().is_some() && source.is_rabbitmq() == image.is_rabbitmq()
         };
@@ -265,7 +272,8 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence
     {
         return None;
     }
-    // A tie between one chart's distinctive keys and another chart's score is inconclusive.
+    // The result is inconclusive if one chart has distinctive keys in the values, but a rival chart
+    // has the same total score.
     let is_clear = best.iter().all(|fit| {
         fit.source == first.source
             || (fit.is_bitnami() && first.is_bitnami())

@@ -1,5 +1,5 @@
-//! Reads the input files, finds the deployments in them, and reports on the keys outside the
-//! selected one.
+//! Reads the input files, finds the Helm releases and custom resources in them, and reports on the
+//! keys that do not belong to the one being imported.
 
 mod detect;
 mod evidence;
@@ -177,8 +177,8 @@ impl Input {
         {
             add(file, Source::RedisConf, "conf", Key::default());
         }
-        // Topology resources are imported with their cluster if it is in the input. Otherwise they
-        // form a deployment of their own.
+        // Resources of the RabbitMQ Messaging Topology Operator are imported with their cluster if
+        // it is in the input. Otherwise they are imported on their own.
         let mut clusters: Vec<_> = self
             .objects
             .iter()
@@ -228,7 +228,8 @@ impl Input {
         Ok(selected)
     }
 
-    /// Gives a verdict to the keys outside the imported deployment.
+    /// Records a report status for the input keys that do not belong to the imported release or
+    /// resource.
     pub fn finish(&self, options: &Options) {
         for other in &self.deployments {
             let note = format!(

@@ -22,7 +22,8 @@ struct ChartKeys {
 const PROOF: usize = 3;
 const TYPICAL: usize = 2;
 const COMMON: usize = 1;
-/// The score that a Bitnami image adds to the chart of the same name.
+/// The points that a Bitnami image in the values adds to the match score of the chart with the same
+/// name.
 const IMAGE: usize = 4;
 
 /// Distinctive keys that users of other charts also set by mistake, or that other products have.
@@ -148,7 +149,7 @@ pub(super) struct MatchScore {
     /// `None` for an unsupported chart.
     pub source: Option<Source>,
     pub score: usize,
-    /// The part of the score that comes from distinctive keys.
+    /// The part of the score that comes from keys that only this chart has.
     pub proof: usize,
 }
 
@@ -161,7 +162,8 @@ impl MatchScore {
         self.proof >= 2 * PROOF
     }
 
-    /// Whether the distinctive keys amount to more than a single weak one.
+    /// Whether the keys that only this chart has are enough to identify it. A single key that users
+    /// of other charts often set by mistake is not.
     pub const fn is_conclusive(&self) -> bool {
         self.proof > COMMON
     }
@@ -170,7 +172,8 @@ impl MatchScore {
 /// The charts with the highest score, or none if no key matches. `image` is the chart that the
 /// block's image belongs to.
 pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<MatchScore> {
-    // A client's settings can have a list named cluster.nodes.
+    // Count `cluster.nodes` only if it is a number, because a client's settings can have a list of
+    // that name.
     let has = |path: &&str| match *path {
         "cluster.nodes" => values.at(path).text().parse::<u32>().is_ok(),
         _ => values.at(path).is_given(),
@@ -184,7 +187,8 @@ pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<MatchScore> {
     };
     let weight = |path: &str| match path {
         _ if is_one_of(path, WEAK) => COMMON,
-        // Score less, because the `master` or `primary` section itself also scores.
+        // Give keys below `master` or `primary` less weight, because the section itself already
+        // adds to the score.
         _ if is_one_of(path, "master.* primary.*") => TYPICAL,
         _ => PROOF,
     };

@@ -27,8 +27,8 @@ const PATCHES: &str = "patches target the source's manifests; see docs/platform/
 /// references against the rest of the input.
 pub(super) struct ReleaseExtractor<'a> {
     pub objects: &'a [Key],
-    /// The merged plain values files, which are used in place of the files that a wrapper
-    /// references.
+    /// The merged plain values files of the input. They stand in for the values files that a Flux,
+    /// Argo CD or similar resource references.
     pub plain: &'a Key,
     pub plain_count: usize,
     pub warnings: &'a mut Vec<String>,
@@ -109,7 +109,8 @@ impl ReleaseExtractor<'_> {
             } else if content.is_given() {
                 targeted.push((path.text(), content));
             } else {
-                // Use a placeholder, which the tables handle like any other. If it is for a
+                // The referenced value is not in the input, so use a placeholder. The mapping
+                // tables treat it like any other unresolved placeholder. If it stands for a
                 // password, the import does not need the value.
                 targeted.push((path.text(), path.parsed("${valuesFrom}".into())));
             }

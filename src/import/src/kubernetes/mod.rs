@@ -1,4 +1,5 @@
-//! Mappings for the Kubernetes fragments that all sources embed.
+//! Mappings for the Kubernetes settings that all imported charts and operators embed, such as pod,
+//! Service and storage settings.
 
 pub(crate) mod image;
 pub(crate) mod pod;

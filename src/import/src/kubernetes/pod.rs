@@ -1,4 +1,5 @@
-//! Pod and container settings. The group is a component of the chart, such as `server` or `brokers`.
+//! Maps pod and container settings. The `group` argument of the mappings names a component in the
+//! chart's values, such as `server` or `brokers`.
 
 use super::{image, scheduling};
 use crate::prelude::*;

@@ -1,5 +1,5 @@
-//! Service mappings. Names, node ports and addresses are in use by the source until cutover, so
-//! their assignments are deferred.
+//! Maps Service settings. The old deployment keeps using its Service names, node ports and
+//! addresses until cutover, so those values are written as comments to enable then.
 
 use super::pod::OWN_SCRAPING;
 use crate::prelude::*;
@@ -76,7 +76,8 @@ const REST: Table = &[
     ),
 ];
 
-/// Maps a client Service to `outside` or `haproxy.service`.
+/// Maps a Service for clients to the chart's external access values (`outside`), or to
+/// `haproxy.service`.
 pub(crate) fn service(draft: &mut Draft, key: &Key, group: &str) {
     let kind = key.at("type serviceType");
     let is_external = is_one_of(&kind.text(), "NodePort LoadBalancer");
@@ -136,7 +137,8 @@ fn external_annotations(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-/// Defers an `extraServices` entry that takes over one of the source's Service names at cutover.
+/// Adds an `extraServices` entry that takes over a Service name of the old deployment. It is
+/// written as a comment, to be enabled at cutover.
 pub(crate) fn keep_name(draft: &mut Draft, name: &str, role: &str) {
     if role == "Master" && draft.get("haproxy.enabled") == false && draft.chart == "redis-sentinel"
     {

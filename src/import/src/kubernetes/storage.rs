@@ -1,4 +1,5 @@
-//! Data volumes. The group is a `storage` group of the chart.
+//! Maps data volumes. The `group` argument of the mappings is the path of a `storage` section in
+//! the chart's values.
 
 use crate::prelude::*;
 
@@ -43,8 +44,8 @@ pub(crate) const RETENTION: Table = &[
     ("enabled", NotNeeded("the policy always applies")),
 ];
 
-/// Maps a source without a PVC, as stated by `key`. Returns whether the chart also uses an
-/// `emptyDir`; pods whose cluster state must survive a restart get PVCs instead.
+/// Maps an imported deployment without a PVC, as stated by `key`. Returns whether the chart also
+/// uses an `emptyDir`; pods whose cluster state must survive a restart get PVCs instead.
 pub(crate) fn ephemeral(draft: &mut Draft, key: &Key, group: &str) -> bool {
     let needs_identity = group == "sentinels.storage"
         || draft.chart == "redis-cluster"

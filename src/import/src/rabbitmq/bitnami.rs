@@ -251,7 +251,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-/// Returns whether the source loads a definitions file.
+/// Maps the settings for loading a RabbitMQ definitions file, and returns whether the imported
+/// release loads one.
 fn load_definition(draft: &mut Draft, context: &Context<'_>, key: &Key) -> bool {
     let root = context.root();
     if !key.child("enabled").switch(false) {
@@ -396,7 +397,8 @@ fn directory(draft: &mut Draft, context: &Context<'_>, server: &Key) {
     let key = context.root().child("ldap");
     apply(draft, context.root(), &[("ldap ldap.tls", Optional)], "");
     if key.is_open() {
-        // Before chart 10.1, LDAP always authorized too, and the pattern had another key.
+        // Before chart 10.1, LDAP was always used for authorization as well as authentication, and
+        // the user DN pattern had the key `user_dn_pattern`.
         let is_old = if context.chart_version.is_empty() {
             key.child("user_dn_pattern").is_given()
         } else {

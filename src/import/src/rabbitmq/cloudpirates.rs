@@ -108,7 +108,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-/// Returns whether the source loads definitions.
+/// Maps the settings for loading RabbitMQ definitions, and returns whether the imported release
+/// loads any.
 fn load(draft: &mut Draft, key: &Key) -> bool {
     if !key.child("enabled").switch(false) {
         key.not_needed("disabled in the source");

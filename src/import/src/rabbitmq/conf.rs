@@ -10,7 +10,8 @@ use crate::units::{mebibytes, quantity, scaled, size};
 const MANAGED: &str = "the chart manages this setting";
 const BINARY: &[&str] = &["", "i", "ib"];
 
-/// Settings without a row go to `tuning.configuration`.
+/// The mapping table for `rabbitmq.conf`. Settings that it does not list go to
+/// `tuning.configuration`.
 const SETTINGS: Table = &[
     ("default_user", To("authentication.username")),
     (

@@ -108,8 +108,9 @@ pub(crate) fn is_definitions(document: &Key) -> bool {
         is_one_of(name, lists)
             && (key.value().is_array() || name == "bindings" && key.value().is_number())
     });
-    // Nested mappings suggest Helm values. Tolerate one as a stray key if the definition lists
-    // outnumber it, and it is not named like a RabbitMQ subchart.
+    // A definitions export consists of lists, so a nested mapping suggests Helm values instead. One
+    // such mapping is tolerated if there are at least two definition lists, and it is not named
+    // like a RabbitMQ subchart.
     let sections: Vec<_> = other
         .iter()
         .filter(|field| field.1.value().is_object())
@@ -158,8 +159,8 @@ pub(super) fn exports<'a>(context: &Context<'a>) -> Vec<&'a Key> {
         .collect()
 }
 
-/// Adds the input's definitions files and topology resources to `topology`. Also gives a verdict to
-/// `loaders`, the `rabbitmq.conf` settings that load such a file.
+/// Adds the input's definitions files and topology resources to `topology`. Also records the report
+/// status of `loaders`, the `rabbitmq.conf` settings that load such a file.
 pub(super) fn add_from_input(
     draft: &mut Draft,
     context: &Context<'_>,

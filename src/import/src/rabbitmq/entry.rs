@@ -7,7 +7,8 @@ use crate::prelude::*;
 pub(super) const IN_FILE: &str =
     "topology cannot declare this; keep it in a file for topology.definitions";
 
-/// Paths in the source, and the field of the `topology` entry for each.
+/// Pairs of a path in the imported object and the field of the chart's `topology` entry that it
+/// maps to.
 pub(super) type FieldMappings = &'static [(&'static str, &'static str)];
 
 const VHOST: FieldMappings = &[

@@ -3,8 +3,8 @@
 use crate::prelude::*;
 use crate::version::Series;
 
-/// The series to assume if the version is unknown: the newest that still permits the deprecated
-/// features of older clients.
+/// The RabbitMQ minor version to assume if the version is unknown: the newest that still permits
+/// the deprecated features of older clients.
 pub(super) const ASSUMED: Series = (4, 2);
 
 pub(super) fn replicas(draft: &mut Draft, key: &Key) {

@@ -94,7 +94,8 @@ pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
     resources.into_iter().map(|(_, object)| object).collect()
 }
 
-/// The namespace of a resource if it differs from the release's, which cannot read Secrets there.
+/// The namespace of a resource, if it differs from the new release's. The release cannot read
+/// Secrets in such a namespace.
 fn foreign_namespace(context: &Context<'_>, object: &Key) -> Option<String> {
     let home = Some(context.deployment.namespace.clone()).filter(|own| !own.is_empty());
     let home = home.or_else(|| Some(ClusterReference::of(object)?.namespace))?;
@@ -108,7 +109,8 @@ pub(super) fn localize(draft: &mut Draft, context: &Context<'_>, object: &Key, s
     }
 }
 
-/// Asks for a copy of a Secret that the operator deletes with a resource. Returns the name of the copy.
+/// Adds a report step that asks the user to copy a Secret, because the operator deletes it together
+/// with its resource. Returns the name of the copy.
 pub(super) fn copy(draft: &mut Draft, context: &Context<'_>, object: &Key, secret: &str) -> String {
     match foreign_namespace(context, object) {
         Some(namespace) => context.fetch_secret(draft, &namespace, secret),

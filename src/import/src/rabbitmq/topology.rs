@@ -82,7 +82,8 @@ const OPTIONS: Table = &[
     ("limits", Unsupported(IN_FILE)),
 ];
 
-/// Declares the resources of the imported cluster.
+/// Adds the Topology Operator resources that belong to the imported cluster to the chart's
+/// `topology` values.
 pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
     let objects = references::accepted(context);
     let of = |kind: &str| {

@@ -144,7 +144,8 @@ fn user(draft: &mut Draft, account: &AclUser, key: &Key) {
     }
 }
 
-/// Gives the default user a new password, because the source accepts none of those in the input.
+/// Gives the default user a new password, because the imported server accepts none of the passwords
+/// in the input.
 pub(super) fn generate_password(draft: &mut Draft, reason: &str) {
     draft.adjust("authentication.source", "Generated", reason);
 }

@@ -21,7 +21,8 @@ const ROOT: Table = &[
         NotNeeded("internal to Bitnami's chart"),
     ),
     ("auth.username auth.database", NotNeeded(PARENTS)),
-    // Keys of the other chart generation, and keys that belong in the master or replica section.
+    // Keys that this chart version ignores: those from the other side of the renaming in chart 14,
+    // and top-level keys that belong in the master or replica section.
     (
         "usePassword password existingSecret* cluster slave configmap redisPort persistence resources* replicaCount replicas service \
       *Probe extraEnvVars extraFlags nodeSelector tolerations affinity podAnnotations podLabels priorityClassName securityContext \
@@ -118,15 +119,16 @@ fn has_legacy_keys(root: &Key) -> bool {
             .is_given()
 }
 
-/// The server series that `--source-version` or the image tag states.
+/// The major and minor server version that `--source-version` or the image tag states.
 fn stated_series(context: &Context<'_>) -> Option<Series> {
     let tag = numbers(&context.root().at("image.tag").text());
     let series = |version: &[u32]| Product::Redis.series(version);
     series(&context.server_version).or_else(|| series(&tag))
 }
 
-/// Requires a password and asks for the chart version if old keys appear with Redis 6.2 or later.
-/// Both chart generations shipped 6.2, and the newer one ignores those keys.
+/// Requires a password and asks for the chart version if key names from before chart 14 appear with
+/// Redis 6.2 or later. Charts both before and after 14 shipped Redis 6.2, and the later ones ignore
+/// those keys.
 fn handle_ambiguous_chart_version(draft: &mut Draft, context: &Context<'_>) {
     if context.chart_version.is_empty()
         && has_legacy_keys(context.root())
@@ -278,7 +280,8 @@ fn configuration(
             }
         }
     }
-    // Bitnami's Sentinel pods read the common file last.
+    // Bitnami's pods with Sentinel read the common configuration last, so it overrides the master's
+    // and the replicas' own.
     if has_sentinel {
         files.reverse();
     }

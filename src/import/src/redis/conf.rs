@@ -34,7 +34,8 @@ const ALIASES: [(&str, &str); 5] = [
     ("primaryuser", "masteruser"),
 ];
 
-/// Directives without a row go to the field that the model names for them, or else to `tuning.configuration`.
+/// The mapping table for `redis.conf`. A directive that it does not list goes to the chart's
+/// dedicated field for that directive if there is one, or else to `tuning.configuration`.
 const DIRECTIVES: Table = &[
     (
         "appendfsync",
@@ -221,8 +222,8 @@ impl RedisConfig {
                 0,
                 "as in the source; 1 limits write loss in a network partition",
             ),
-            // This is the server's default. A source that differs sets the directive, which
-            // overrides it.
+            // Redis requires full slot coverage by default. If the input sets the directive, that
+            // overrides this value.
             "redis-cluster" => draft.assume("shards.requireFullCoverage", true, ""),
             _ => {}
         }
@@ -337,7 +338,7 @@ impl RedisConfig {
     }
 }
 
-/// Maps a directive to the field that the model names for it.
+/// Maps a `redis.conf` directive to the chart's dedicated field for it.
 fn setting(draft: &mut Draft, name: &str, key: &Key) {
     let (field, text) = (settings::field(name), key.text());
     let default = draft.default_of(&field);

@@ -35,8 +35,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     replication(&mut draft, &mut conf);
     tls(&mut draft, &mut conf);
     let protected_mode = conf.take_last("protected-mode");
-    // With only a `sentinel.conf`, the servers' configuration is unknown. They cannot be isolated,
-    // because the Sentinels reach them.
+    // If the input has only a `sentinel.conf`, the servers' configuration is unknown. They cannot
+    // be limited to local clients, because the Sentinels connect to them.
     let isolation =
         local_only_reason(&conf, &protected_mode, series).filter(|_| !servers.is_empty());
     conf.apply(&mut draft);
@@ -91,8 +91,9 @@ fn local_only_reason(
     (!is_off).then_some("the source relies on protected mode to refuse other hosts")
 }
 
-/// Sets the version, and returns the source's series. Unless the user states it, this is the first
-/// version from Redis 8.2 or Valkey 9.0 on that knows the most of the file's directives.
+/// Sets `version`, and returns the imported server's major and minor version. Unless the user
+/// states it, this is the version that knows most of the file's directives: the earliest such one
+/// from Redis 8.2 or Valkey 9.0 on.
 fn version(
     draft: &mut Draft,
     context: &Context<'_>,

@@ -90,7 +90,9 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     hard.not_needed("affinity takes precedence");
     volume(&mut draft, root);
     let mut conf = configuration(&mut draft, root);
-    // The chart appends its password to the configuration. In a custom one, it only replaces the placeholder.
+    // The redis-ha chart appends its password to the generated configuration. With
+    // `redis.customConfig`, it sets the password only where that text has the placeholder
+    // `replace-default-auth`.
     if root.child("auth").condition(false)
         && (root.at("redis.customConfig").is_empty() || conf.requires("replace-default-auth"))
     {

@@ -65,7 +65,8 @@ pub(super) const HAPROXY: Table = &[
     (".", Group(pod::POD, ".")),
 ];
 
-/// Sets the source's default timing, and records that `switches` have selected this chart.
+/// Sets the quorum and timeouts that the imported chart or operator uses by default. Reports the
+/// input keys in `switches` as the ones that selected the Sentinel chart.
 pub(super) fn defaults(draft: &mut Draft, (down, failover): (u32, u32), switches: &[&Key]) {
     let defaults = json!({"quorum": 2, "downAfterMilliseconds": down, "failoverTimeout": failover});
     apply(draft, &Key::implied(defaults), SETTINGS, "");
@@ -76,7 +77,8 @@ pub(super) fn defaults(draft: &mut Draft, (down, failover): (u32, u32), switches
 
 pub(super) const PROTECTED: &str = "the source's Sentinels require a password";
 
-/// Handles a Sentinel password in the source, which makes the import require a password.
+/// Handles a Sentinel password in the input. If one is set, the generated values must require a
+/// password too.
 pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
     draft.protection = Some(PROTECTED);
     key.changed("Sentinels use the password of the servers");

@@ -82,7 +82,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     let (servers, sentinels) = (spec.at("redis.replicas"), spec.at("sentinel.replicas"));
     sentinel::servers(&mut draft, count(&servers), &servers);
     sentinel::count(&mut draft, count(&sentinels), &sentinels);
-    // Any custom setting replaces the operator's timing with Sentinel's own.
+    // With any `sentinel.customConfig`, the operator omits its own default timeouts, so Sentinel's
+    // built-in defaults apply.
     let timing = if spec.at("sentinel.customConfig").is_empty() {
         (5_000, 10_000)
     } else {

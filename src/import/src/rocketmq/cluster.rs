@@ -120,7 +120,8 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-/// Raises all components to 5.4.0 if the chart cannot enforce the source's ACL on their version.
+/// Raises all RocketMQ components to 5.4.0 if the imported cluster uses ACL, and the chart cannot
+/// enforce ACL on their current version.
 fn raise_versions_for_acl(draft: &mut Draft) {
     let tags = ["nameServers", "controllers", "brokers"].map(|name| format!("{name}.image.tag"));
     let version = |draft: &Draft, tag: &str| numbers(draft.get(tag).as_str().unwrap_or_default());
@@ -333,7 +334,8 @@ fn jvm(draft: &mut Draft, context: &Context<'_>, spec: &Key, component: &str) {
     }
 }
 
-/// The group index in `NAME-GROUP-master-0` or `NAME-GROUP-replica-N-0`.
+/// Maps the name of a broker pod, `NAME-GROUP-master-0` or `NAME-GROUP-replica-N-0`, to its group
+/// index. New broker groups copy their topics from that group.
 fn source_group(draft: &mut Draft, key: &Key, field: &str) {
     let text = key.text();
     let group = text

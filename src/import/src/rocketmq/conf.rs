@@ -14,7 +14,8 @@ pub(super) const REPLICATION: &[(&str, &str)] = &[
 
 const ACL: &str = "aclEnable authenticationEnabled authorizationEnabled";
 
-/// Properties without a row go to `brokers.configuration`.
+/// The mapping table for broker properties. Those that it does not list go to
+/// `brokers.configuration`.
 const PROPERTIES: Table = &[
     ("brokerRole", Choice("brokers.replication", REPLICATION)),
     (

@@ -22,7 +22,8 @@ impl Client {
         let mut zones = PodZones::new();
         for endpoint in slices.into_iter().flat_map(|slice| slice.endpoints) {
             if let Some(pod) = endpoint.target_ref.and_then(|target| target.name) {
-                // A slice that is older than the node's label lacks the zone.
+                // An `EndpointSlice` that is older than the node's zone label lacks the zone, so take
+                // the zone from any slice that has it.
                 let zone = zones.entry(pod).or_default();
                 *zone = endpoint.zone.or(zone.take());
             }

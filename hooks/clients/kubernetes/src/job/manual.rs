@@ -85,7 +85,8 @@ impl Client {
         Ok(job.and_then(|job| job.metadata.name))
     }
 
-    /// Deletes the Job of a command that has ended, unless it is a backup or a drill, whose result its CronJob records.
+    /// Deletes the finished Job of a manually started command. A Job that its CronJob controls,
+    /// such as a backup or a restore drill, is kept, because the CronJob records its result.
     ///
     /// # Errors
     /// When a request fails.
@@ -262,7 +263,8 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
         .iter()
         .any(|claim| claims(&parent).contains(claim))
     {
-        // A ReadWriteOnce volume is attached to one node at a time.
+        // Run on the parent Job's node, because the two Jobs share a PVC and a ReadWriteOnce volume
+        // is attached to one node at a time.
         (pod.node_name, pod.tolerations) = (parent.node_name, parent.tolerations);
         (pod.node_selector, pod.affinity) = (None, None);
     }
@@ -272,7 +274,8 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
             .args
             .get_or_insert_default()
             .push(argument.to_owned());
-        // A parent that runs in the server's image has the hook image only in the init container that copies the program.
+        // Find the hook image in the parent Job. If that Job runs in the server's image, only the
+        // init container that copies the hook binary has the hook image.
         let mut containers = parent
             .init_containers
             .into_iter()
