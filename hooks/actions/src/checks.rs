@@ -9,7 +9,7 @@ use midships_engine::world::StoredJournal;
 
 /// The prefix of the names of the operations that perform rolling restarts.
 pub const RESTARTS: &str = "restart_";
-/// The lease key with the creation time of the last pre-upgrade Job.
+/// The key in the release's Lease that stores the creation time of the last pre-upgrade Job.
 pub const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
 
 /// Returns an error if the journal has an unfinished operation, because that operation may depend
@@ -51,7 +51,8 @@ pub fn doomed_pod<'a>(pods: &'a [Pod], claims: &[PersistentVolumeClaim]) -> Opti
         .find(|pod| nodes::data_claim(pod, claims).is_some_and(is_deleted))
 }
 
-/// Builds the error that refuses to restart or stop servers while there is a [`doomed_pod`].
+/// Builds the error that refuses to restart or stop servers while a ready pod's PVC is being
+/// deleted. [`doomed_pod`] finds such a pod.
 #[must_use]
 pub fn doomed_volume(pod: &str) -> Problem {
     Problem::new(

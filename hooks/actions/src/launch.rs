@@ -288,8 +288,9 @@ async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec
     Ok(arguments)
 }
 
-/// Refuses an action while the pre-upgrade Job runs. The action's Job checks this too, but this
-/// check runs before any pod is marked, and also protects releases with an older hook.
+/// Refuses an action while the pre-upgrade Job runs. The action's Job checks this too. This earlier
+/// check runs before any pod is annotated for a restart, and also protects releases with an older
+/// hook image.
 async fn require_no_upgrade(client: &Client, place: &ReleaseRef) -> Result<()> {
     let name = format!("{}-before", place.full_name);
     if client
@@ -348,9 +349,10 @@ fn binding(metadata: &Value, account: &str, namespace: &str) -> Value {
     })
 }
 
-/// Returns `rules`, followed by smaller sets with which a rebuild still works. A rebuild needs the
-/// third rule only for a dry run of the new PVC, and `patch` only to expand the new PVC to the size
-/// of an expanded old one.
+/// Returns the RBAC `rules` of a rebuild's Job, followed by smaller sets for a caller who cannot
+/// grant them all. The first smaller set omits the third rule, which only allows a dry run of the
+/// new PVC. The second also omits `patch`, which only allows expanding the new PVC to the size of
+/// an expanded old one.
 fn fallback_rule_sets(rules: Value) -> Vec<Value> {
     let mut without_dry_run = rules.clone();
     if let Some(rules) = without_dry_run.as_array_mut() {

@@ -76,8 +76,9 @@ fn ip(client: &ClientConnection) -> Option<IpAddr> {
     )
 }
 
-/// The release's own connections and pauses, which an intervention must skip. Replication links are
-/// always skipped, and the default value protects nothing else.
+/// The release's own connections and pauses, which `kill-client` and `unpause` must leave alone.
+/// Replication links are always left alone, even with the default value, which protects nothing
+/// else.
 #[derive(Debug, Default)]
 pub struct ProtectedClients {
     is_on: bool,
@@ -167,7 +168,8 @@ struct PlannedCommand {
     command: Vec<String>,
 }
 
-/// An intervention that is ready to run.
+/// The Redis commands that will close connections, kill scripts or end pauses, before they are
+/// sent.
 #[derive(Debug)]
 pub struct Plan {
     /// The wording for messages: the Event's reason, the summary's verb, and the plural noun for

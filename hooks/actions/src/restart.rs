@@ -21,8 +21,8 @@ use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
 use crate::successors::check_eviction;
 
 /// Refuses a restart while a PVC is being deleted or an operation is unfinished. The Job checks
-/// this too, but a refused restart must not leave pods annotated. For the same reason, a failed
-/// read is a refusal.
+/// this too, but by then the pods are already annotated for the restart. For the same reason, the
+/// restart is also refused if the state cannot be read.
 pub(crate) async fn check(client: &Client, place: &ReleaseRef, pods: &[Pod]) -> Result<()> {
     let claims = client
         .list(&format!("{CLUSTER_LABEL}={}", place.full_name))

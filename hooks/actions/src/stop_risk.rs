@@ -22,7 +22,8 @@ impl StopRisk {
     #[must_use]
     pub fn of_redis(info: &Information) -> Option<Self> {
         let fields: &[_] = match ["aof_enabled", "aof_rewrite_scheduled"].map(|it| info.truth(it)) {
-            // Redis schedules a failed rewrite again only if it has no complete AOF yet.
+            // Redis retries a failed AOF rewrite only if it has no complete AOF yet. A failed
+            // rewrite with another one scheduled therefore means that data is unsaved.
             [Some(true), Some(true)] => &["aof_last_write_status", "aof_last_bgrewrite_status"],
             [Some(true), _] => &["aof_last_write_status"],
             _ => &["rdb_last_bgsave_status"],

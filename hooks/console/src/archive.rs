@@ -58,7 +58,8 @@ enum PendingEntry {
     Rotated(LogDirectory, RotatedLogName),
 }
 
-/// The containers of a release whose nodes may have older logs.
+/// Returns the log directories of the release's containers, in which their nodes may keep rotated
+/// log files.
 fn sources(details: &Details, namespace: &str) -> Vec<LogDirectory> {
     let pods = details.pods.iter().flatten();
     let sources = pods.flat_map(|pod| {

@@ -164,7 +164,8 @@ pub(crate) fn reading_job(
     subcommand: &str,
     flags: Vec<String>,
 ) -> Option<Job> {
-    // As a controlled Job it would count as a successful backup and silence the backup age alert.
+    // Do not make the CronJob the controller of this Job. Its success would then count as a
+    // successful backup, and silence the alert about the backup's age.
     let mut job = jobs::from_template(template, name, false);
     let spec = job.spec.as_mut()?;
     spec.backoff_limit = Some(0);

@@ -69,10 +69,13 @@ impl Caller {
         Self::checked(token)
     }
 
-    /// The token of a request to a cluster with its own sign-in.
+    /// Reads the bearer token of a request to a remote cluster for which the user signs in
+    /// separately.
     ///
-    /// The request must name the sign-in that the token was given for. `Authorization` and the forwarded header are ignored, because a
-    /// proxy in front of the console adds them to every request, with the token for the console's own cluster.
+    /// The request must carry the token together with the name `sign_in`, which identifies the
+    /// cluster that the user entered it for. `Authorization` and the forwarded header are ignored,
+    /// because a proxy in front of the console adds them to every request, with the token for the
+    /// console's own cluster.
     pub(crate) fn read_for(headers: &HeaderMap, sign_in: &str) -> Result<Self, Problem> {
         let mut given = subprotocol_tokens(headers, "base64url.cluster-token.midships.");
         given.extend(

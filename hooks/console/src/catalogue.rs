@@ -1,4 +1,5 @@
-//! The built-in charts and offerings, with their form files.
+//! The built-in charts and the offerings (charts with simplified forms), with the schema files of
+//! their forms.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,7 +38,8 @@ type FormFiles = BTreeMap<String, Bytes>;
 pub struct Catalogue {
     /// The `files` of these entries are empty; `list` fills them in.
     pub(crate) charts: Vec<Chart>,
-    /// Generated at startup, so that the server refuses to start with an offering that cannot be generated.
+    /// The form files of the offerings. They are generated at startup, so that the server refuses
+    /// to start with an offering that cannot be generated.
     files_of_offerings: FormFiles,
     /// The form files of the offerings and the built-in charts. Generated on first use, because that takes longer than the rest of
     /// the startup.

@@ -65,7 +65,7 @@ pub enum Error {
 #[derive(Clone)]
 pub struct Cluster {
     client: kube::Client,
-    /// Its name in a fleet.
+    /// The cluster's name, if the console shows several Kubernetes clusters.
     name: Option<String>,
     is_remote: bool,
 }
@@ -109,7 +109,8 @@ impl Cluster {
         })
     }
 
-    /// The same cluster as a member of a fleet. The pods of a remote one are reached only through its API server.
+    /// Names this cluster as one of several that the console shows. The pods of a remote cluster
+    /// are reached only through its API server.
     pub(crate) fn named(self, name: &str, is_remote: bool) -> Self {
         Self {
             name: Some(name.to_owned()),
@@ -302,7 +303,7 @@ pub struct CallerApi<'a> {
     caller: &'a Caller,
 }
 
-// Keeps the released name available.
+// The former name of [`CallerApi`].
 pub use self::CallerApi as Asking;
 
 impl Api for CallerApi<'_> {
@@ -369,7 +370,7 @@ fn timeout_problem(object: &str) -> Problem {
 }
 
 fn unreachable_problem(object: &str, error: &(dyn std::error::Error + 'static)) -> Problem {
-    // The outer causes only name layers of the library.
+    // Use the innermost error. The errors that wrap it only name layers of the HTTP library.
     let mut cause = error;
     while let Some(inner) = cause.source() {
         cause = inner;

@@ -1,4 +1,4 @@
-//! The list of Kubernetes clusters, and the sign-in that each of them receives.
+//! The Kubernetes clusters that the console shows, and which of the user's tokens is sent to each.
 
 use std::path::Path;
 
@@ -82,7 +82,9 @@ impl Fleet {
             sign_in: sign_in.clone(),
         };
         let remotes = self.clusters.iter().map(|remote| {
-            // Karmada's API server receives the token for all of its members, and passes it to none.
+            // Clusters behind the same Karmada control plane share one token. That is safe, because
+            // Karmada's API server checks the token itself and does not pass it to the member
+            // clusters.
             let mut peers = self.clusters.iter().filter(|other| !other.share_sign_in);
             let first = remote
                 .control_plane()

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 pub(crate) enum WatchSubject {
     /// The release's details, including the journal.
     Release,
-    /// The Events of its objects.
+    /// The Kubernetes Events of the release's objects.
     Events,
 }
 

@@ -128,7 +128,8 @@ pub async fn topology(
     Ok(Json(on_own_thread(query).await??.json))
 }
 
-/// Runs one of a family's listings.
+/// Runs one of the list queries that a product family (Redis, RabbitMQ or RocketMQ) declares, on
+/// the servers of a release.
 pub(crate) async fn listing(
     shared: SharedState,
     caller: Caller,

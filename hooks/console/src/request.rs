@@ -119,7 +119,7 @@ impl<const LEAST: u32, const MOST: u32> JsonSchema for Count<LEAST, MOST> {
 #[derive(Clone, Copy, Debug)]
 pub struct PathParameters<T>(pub T);
 
-// Keeps the released name available.
+// The former name of [`PathParameters`].
 pub use self::PathParameters as At;
 
 impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for PathParameters<T> {
@@ -143,7 +143,7 @@ impl<T: JsonSchema> OperationInput for PathParameters<T> {
 #[derive(Clone, Copy, Debug)]
 pub struct QueryParameters<T>(pub T);
 
-// Keeps the released name available.
+// The former name of [`QueryParameters`].
 pub use self::QueryParameters as Asked;
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryParameters<T> {
@@ -167,7 +167,7 @@ impl<T: JsonSchema> OperationInput for QueryParameters<T> {
 #[derive(Clone, Copy, Debug)]
 pub struct JsonBody<T>(pub T);
 
-// Keeps the released name available.
+// The former name of [`JsonBody`].
 pub use self::JsonBody as Given;
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
@@ -234,7 +234,7 @@ impl FromRequestParts<SharedState> for Caller {
 #[derive(Clone, Copy, Debug)]
 pub struct AuthenticatedCaller;
 
-// Keeps the released name available.
+// The former name of [`AuthenticatedCaller`].
 pub use self::AuthenticatedCaller as Known;
 
 impl FromRequestParts<SharedState> for AuthenticatedCaller {

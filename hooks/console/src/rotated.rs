@@ -39,7 +39,7 @@ impl RotatedLogName {
         &self.0
     }
 
-    /// Whether the node has compressed it.
+    /// Whether the kubelet has compressed this log file.
     fn is_compressed(&self) -> bool {
         self.0.strip_suffix(COMPRESSED).is_some()
     }
@@ -105,7 +105,7 @@ pub struct LogDirectory {
     pub container: String,
 }
 
-// Keeps the released name available.
+// The former name of [`LogDirectory`].
 pub use self::LogDirectory as Source;
 
 impl LogDirectory {

@@ -146,7 +146,7 @@ pub(crate) fn endpoints() -> ApiRouter<SharedState> {
         )
 }
 
-/// The endpoints behind the fleet view.
+/// The endpoints for the page that shows the releases of several Kubernetes clusters.
 fn fleet_routes() -> ApiRouter<SharedState> {
     let about_inventory = "List each release's version, last backup and certificate expiry.";
     let about_sites = "List the releases that may be linked to other sites.";
@@ -430,7 +430,7 @@ fn data_routes() -> ApiRouter<SharedState> {
         )
 }
 
-/// The listings that the family registry declares.
+/// One endpoint for each list query that a product family declares in `FAMILIES`.
 fn family_routes() -> ApiRouter<SharedState> {
     let mut router = ApiRouter::new();
     for family in FAMILIES {

@@ -61,7 +61,7 @@ pub use self::ManualOperation as Startable;
 impl ManualOperation {
     const ALL: [Self; 2] = [Self::BringAbout, Self::TransferTopic];
 
-    /// The name of its `CronJob` and of its Job.
+    /// The name of the operation's Job, which is also that of the `CronJob` that is its template.
     fn job(self, place: &ReleaseRef) -> String {
         let end = match self {
             Self::BringAbout => "-after",
@@ -385,7 +385,9 @@ impl<'a> OperationJobs<'a> {
         if let Some(input) = &mut input {
             input.desired.values.action = transfer::Action::TakeBack;
         }
-        // A running Job is deleted first, as on `helm uninstall`. The Lease ensures that only one of the two Jobs acts at a time.
+        // A rollback first deletes the operation's running Job, as `helm uninstall` does. That
+        // Job's pod may still be terminating when the rollback Job starts, but the Lease lets only
+        // one of them act at a time.
         self.begin(input).await
     }
 
@@ -460,8 +462,8 @@ impl<'a> OperationJobs<'a> {
 
     /// Builds a Job from the `CronJob` template, as `kubectl create job --from` does, and adds the requested values.
     fn job_from_template(&self, name: String, input: Option<TransferInput>) -> Job {
-        // Not controlled: the CronJob's history limits would delete this Job, with its log or its failure, whenever a
-        // self-healing Job finishes.
+        // Do not make the CronJob the controller of this Job. Its history limits would then delete
+        // this Job, with its log or its failure, whenever a self-healing Job finishes.
         let mut job = jobs::from_template(&self.template, name, false);
         let spec = job.spec.get_or_insert_default();
         if let Some(TransferInput { desired, seconds }) = input {
@@ -469,7 +471,8 @@ impl<'a> OperationJobs<'a> {
             let metadata = spec.template.metadata.get_or_insert_default();
             let annotations = metadata.annotations.get_or_insert_default();
             let mut document = json!(desired);
-            // The release may run a hook image that predates this field.
+            // Omit `topics` if it is empty, because the release may run an older hook image that
+            // does not know this field.
             if let (Some(values), []) =
                 (document["values"].as_object_mut(), &*desired.values.topics)
             {

@@ -28,9 +28,11 @@ pub(crate) struct ClusterState {
     pub cluster: Cluster,
     pub prometheus: Option<Prometheus>,
     pub looks: PollCache,
-    /// The name of the cluster's sign-in. `None` if it accepts the token for the console's own cluster.
+    /// The name of the separate token that this cluster needs. `None` if it accepts the token for
+    /// the console's own cluster.
     pub sign_in: Option<String>,
-    /// All clusters of a fleet, the console's own first. Only the root state has them.
+    /// All Kubernetes clusters that the console shows, its own first. Only the top-level state has
+    /// this list.
     pub fleet: Vec<(ClusterListEntry, SharedState)>,
     pub common: Arc<GlobalState>,
 }

@@ -129,8 +129,9 @@ pub(crate) async fn open(
         }))
 }
 
-/// Requires both verbs. Before Kubernetes 1.35 the API server authorizes exec over WebSocket as `get` alone, which read-only
-/// roles with wildcard resources have.
+/// Requires the caller to have both `get` and `create` on `pods/exec`. Before Kubernetes 1.35 the
+/// API server authorizes exec over WebSocket as `get` alone, which read-only roles with wildcard
+/// resources have.
 async fn authorize(cluster: &Cluster, caller: &Caller, target: &Target) -> Result<()> {
     let Target { namespace, pod, .. } = target;
     for verb in ["create", "get"] {

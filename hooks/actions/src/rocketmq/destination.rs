@@ -59,8 +59,8 @@ pub(super) fn has_newer_pop_topic(master: &Master<'_>, group: &str, topic: &str)
 pub(super) async fn pop_topics(master: &Master<'_>, group: &str) -> Result<Vec<String>, Problem> {
     let groups = master.groups().await?;
     let is_popped = |topic: &&String| {
-        // A disabled group of this name is the placeholder of an unfinished resend, not a real
-        // group.
+        // A resend temporarily creates a disabled consumer group of this name. If one exists, an
+        // unfinished resend has left it behind, so it is not a real group.
         let is_foreign = groups
             .get(&format!("{group}_{topic}"))
             .is_some_and(|other| other.consume_enabled);
@@ -106,7 +106,8 @@ pub(super) async fn pop_obstacle(master: &Master<'_>) -> Result<Option<Problem>,
     }))
 }
 
-/// The advice that is shown with a [`pop_obstacle`].
+/// The advice that is shown when a broker setting keeps pop consumers from reading resent messages.
+/// See [`pop_obstacle`].
 pub(super) const POP_REMEDY: &str = "set it to true in brokers.configuration, upgrade and resend again; if the group has push consumers, pass --consumer-type push";
 
 /// Returns the preview text that explains which retry topics receive the messages.

@@ -384,8 +384,9 @@ async fn is_ordered(master: &Master<'_>, group: &str) -> Result<bool, Problem> {
     let Some(client) = master.clients(group).await?.pop() else {
         return Ok(false);
     };
-    // Not every client responds to this request, so treat silence as unordered. If a broker does
-    // return a resent message, it becomes a new dead letter and is not lost.
+    // Not every client responds to this request, so without a response, assume that the group does
+    // not consume in order. A wrong guess loses nothing: at worst, the broker turns a resent message
+    // into a dead letter again.
     let reply = master
         .call_for_messages(MessageRequest::IsOrdered {
             group: group.to_owned(),

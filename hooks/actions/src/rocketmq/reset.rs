@@ -103,8 +103,9 @@ pub struct Reset {
 }
 
 impl Reset {
-    /// Plans the reset of the scope's topic, or of all topics in which the group has an offset. The
-    /// latter excludes retry and dead-letter topics.
+    /// Plans the reset of a group's offsets in the topic that `scope` names. If it names none, the
+    /// reset covers all topics in which the group has an offset, except retry and dead-letter
+    /// topics.
     pub fn plan<'a>(
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
@@ -339,7 +340,8 @@ async fn with_pop_service(
     for master in masters {
         let settings = master.configuration().await.map_err(unanswered)?;
         let is_on = |name: &str| settings.get(name).is_some_and(|value| value == "true");
-        // A broker serves no pop consumer of a group that it lacks.
+        // Skip a broker that does not know the consumer group, because it serves none of that
+        // group's pop consumers.
         if !is_on(POP_SERVICE)
             || !master
                 .groups()

@@ -26,14 +26,14 @@ const KEEPALIVE: Duration = Duration::from_secs(20);
 /// Time limit for closing both connections.
 const CLOSING: Duration = Duration::from_secs(5);
 
-/// The only text message that the browser sends.
+/// The terminal's size after a resize. It is the only text message that the browser sends.
 #[derive(Deserialize)]
 struct Size {
     columns: u16,
     rows: u16,
 }
 
-/// The only text message that the browser receives.
+/// Why the session has ended. It is the only text message that the browser receives.
 #[derive(Debug, PartialEq, Serialize)]
 #[serde(tag = "reason", content = "detail", rename_all = "camelCase")]
 enum ExitMessage {

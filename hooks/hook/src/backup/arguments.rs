@@ -14,7 +14,8 @@ use crate::input::arguments::{OutputFormat, SecretMounts};
 use crate::input::confirmation::Confirmation;
 
 const LOCAL: &str = "Without Kubernetes";
-/// The flags that conflict with the local options, because a release's values replace those.
+/// The arguments that select a release in Kubernetes. They conflict with options such as `--store`,
+/// because the release's values provide those settings.
 const IN_CLUSTER: [&str; 2] = ["release", "desired"];
 
 /// The backup subcommands.

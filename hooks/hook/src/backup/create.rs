@@ -55,7 +55,8 @@ pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
                 &StoredJournal::default(),
                 BEFORE_RESTORE,
             )?;
-            // Retention could delete the backup that is about to be restored.
+            // Skip the retention policy for the backup before a restore, because it could delete
+            // the backup that is about to be restored.
             BackupRequest {
                 retention: None,
                 ..request
@@ -64,8 +65,8 @@ pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
         }));
     }
     if arguments.before_upgrade {
-        // Run without the lease. Its holder may be a stuck Job that yields only to the pre-upgrade
-        // Job, which runs after this backup.
+        // Run without the release's lease. A stuck Job may hold it, and gives it up only to the
+        // pre-upgrade Job, which runs after this backup.
         return succeeded(TASK.run_detached(&|control| {
             before_upgrade(control, &settings, access).map_err(|mut problem| {
                 problem.remedy += "; to upgrade without a backup, set backup.beforeUpgrade=false";
@@ -93,13 +94,15 @@ pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
     })
 }
 
-/// Whether an upgrade that did not reach its apply has demoted a Redis Cluster. Its retry and its rollback must not need a backup.
+/// Whether an upgrade demoted this Redis Cluster to a standby, and then failed before Helm applied
+/// its manifests. The retry and the rollback of that upgrade must not depend on a backup.
 fn is_demoted(applied: &ReleaseSettings) -> bool {
     if applied.file.rendering.values.replication.role == Role::None {
         return false;
     }
-    // The read fails if the applied values have no role, because they grant no access to this
-    // ConfigMap. The pre-upgrade Job refuses such values for a standby.
+    // Reading this ConfigMap is forbidden if the applied values have no `replication.role`, so a
+    // failed read counts as not demoted. That is safe, because the pre-upgrade Job refuses such
+    // values for a standby.
     let stored = applied
         .release
         .config_map(cluster_standby::SUFFIX)
@@ -145,7 +148,8 @@ fn before_upgrade(
             format!("{missing} does not exist"),
             "create it first, or correct the name",
         )),
-        // Only the upgrade that enables the pre-upgrade backup may continue without one.
+        // This upgrade is the one that enables the pre-upgrade backup, so its destination may not
+        // exist yet. Only such an upgrade may continue without a backup.
         (Some(missing), _) => Ok(format!(
             "WARNING: no backup taken: {missing} does not exist yet"
         )),

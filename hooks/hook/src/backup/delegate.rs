@@ -16,7 +16,8 @@ use serde_json::{Value, json};
 
 use super::job::ReleaseHandle;
 
-/// Returns the spec of the second Job, or `None` if this Job takes the backup itself.
+/// Returns the spec of a separate Job that mounts the backup PVC and takes the backup. Returns
+/// `None` if this hook Job takes the backup itself.
 pub fn spec() -> Option<Value> {
     serde_json::from_str(&std::env::var("MIDSHIPS_BACKUP_JOB").ok()?).ok()
 }
@@ -30,7 +31,7 @@ pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<Strin
         .then(|| format!("PVC {name}")))
 }
 
-/// Runs the second Job and relays its log.
+/// Runs the separate Job that mounts the backup PVC and takes the backup, and relays its log.
 pub fn run(control: &Control, release: &ReleaseHandle, spec: &Value) -> Result<String, Problem> {
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {

@@ -1,4 +1,5 @@
-//! `backup feed`: runs the feeder of a Redis Cluster standby, and publishes its status as metrics and in a ConfigMap.
+//! `backup feed`: runs the feeder, which replays the primary's continuous backup to the servers of
+//! a Redis Cluster standby. It publishes its status as metrics and in a ConfigMap.
 
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
@@ -94,8 +95,8 @@ impl Feeder {
         Ok((feeder, values.release))
     }
 
-    /// Whether the mounted values have other settings for the same role. A new role does not count,
-    /// because Helm then deletes the feeder.
+    /// Whether the mounted values have changed this process's settings while `replication.role`
+    /// stayed the same. A new role does not count, because Helm then deletes this Deployment.
     fn is_outdated(&self, arguments: &FeedArguments) -> Option<bool> {
         let file = mounted(&arguments.source.desired).ok()?.file;
         let replication = &file.rendering.values.replication;
@@ -172,7 +173,8 @@ impl Site for Feeder {
         *locked(&self.status) = Some(status.clone());
     }
 
-    /// The feeder needs no graceful shutdown, because the servers store the replication position.
+    /// This process needs no graceful shutdown, because the standby's servers store the replication
+    /// position themselves.
     fn is_stopping(&self) -> bool {
         false
     }
@@ -205,7 +207,9 @@ pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
     })?
 }
 
-/// Reads the Jobs' requests and writes the status. It returns when the mounted values have changed, so that the container restarts.
+/// Keeps reading the hook Jobs' requests from the standby's ConfigMap, and writing this process's
+/// status to it. Returns when the mounted values have changed, so that the container restarts with
+/// them.
 async fn exchange(
     feeder: &Feeder,
     release: &ReleaseHandle,
@@ -228,8 +232,8 @@ async fn exchange(
                 note("the values have changed, so the feeder restarts");
                 return Ok(());
             }
-            // Compare only the start of the reason, because repeated storage errors differ in their
-            // details.
+            // To detect a change of status, compare only the start of the error message, because
+            // repeated storage errors differ in their details.
             let gist = |status: &Status| {
                 status
                     .trouble
@@ -252,7 +256,7 @@ async fn exchange(
     }
 }
 
-/// Whether anything but the times has changed.
+/// Whether two statuses differ in anything but their timestamps.
 fn differs(old: &Status, new: &Status) -> bool {
     let mut old = old.clone();
     (old.updated, old.applied, old.recorded) =

@@ -9,7 +9,8 @@ use super::subject::BackupSubject;
 use crate::input::arguments::SecretMounts;
 
 const CONFIGURATION: &str = "configuration";
-// The keys that gate.sh reads. The chart writes the first, and the hook the second.
+// The ConfigMap keys that gate.sh reads. The chart writes `await-restore` to block clients, and the
+// hook writes `admit-clients` to let them in.
 const AWAIT: &str = "await-restore";
 const ADMIT: &str = "admit-clients";
 
@@ -31,7 +32,7 @@ pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
     }
 }
 
-/// Admits clients to the running servers, and to those that start later.
+/// Stops rejecting client connections, on the running servers and on those that start later.
 pub fn open(
     control: &Control,
     release: &ReleaseHandle,

@@ -1,4 +1,4 @@
-//! `backup history`: prints the events of a recording.
+//! `backup history`: prints the key changes and database flushes in a continuous backup.
 
 use midships_answers::{Column, table};
 use midships_backup_redis::continuous::Recording;

@@ -36,7 +36,8 @@ pub const TASK: Task = Task {
     log: note,
 };
 
-/// Returns the read task, silenced for JSON output so that it prints only the document.
+/// Returns the task settings for a command that only reads backups. For JSON output, progress
+/// messages are off, so that only the document is printed.
 pub fn task(output: OutputFormat) -> Task {
     match output {
         OutputFormat::Text => TASK,
@@ -110,8 +111,8 @@ pub fn list(
 ) -> Result<Exit, Failure> {
     let read = |store: Store| {
         let found: Vec<_> = Catalog::read(&store)?.backups().collect();
-        // A failure to read the recording is deferred, because the credentials may be limited to
-        // the release's backup directory.
+        // Do not fail yet if the continuous backup cannot be read, because the credentials may be
+        // limited to the release's backup directory.
         Ok((
             found,
             Archive::beside(&store).and_then(|archive| archive.timeline()),
@@ -316,7 +317,8 @@ pub fn drill(selection: &BackupSelection, program: Option<&Path>) -> Result<(), 
             workshop.release,
         )?;
         match windows::require_recent(&store) {
-            // With --store, the recording may be an archived copy.
+            // With --store, the continuous backup may be an archived copy that is old on purpose,
+            // so its age is only a warning.
             Err(problem) if place.desired.is_none() => {
                 control.log(&format!("WARNING: {}", problem.why));
             }

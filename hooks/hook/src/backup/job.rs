@@ -196,7 +196,8 @@ impl ReleaseHandle {
         Ok(self.config_map("journal")?.unwrap_or_default())
     }
 
-    /// The fingerprints in the journal's history, oldest first.
+    /// The fingerprints (hashes of the inputs) of the finished tasks in the release's journal,
+    /// oldest first.
     pub fn finished(&self) -> Result<Vec<String>, Problem> {
         let journal = Journal::verify(&self.journal()?)
             .map_err(|error| Problem::new("journal", error, "reinstall this release"))?;
@@ -207,7 +208,8 @@ impl ReleaseHandle {
             .collect())
     }
 
-    /// Adds a finished task to the history. It takes no lease, so the release must have only one Job.
+    /// Adds a finished task to the history in the release's journal. This does not take the lease,
+    /// so it is safe only for a release that runs a single Job.
     pub fn add_finished(
         &self,
         task: &str,
@@ -268,7 +270,8 @@ impl ReleaseHandle {
         Ok(file.map(ReleaseSettings::of))
     }
 
-    /// Runs a task under the release's lease. A task that yields starts again after the upgrade.
+    /// Runs a task while it holds the release's lease. If the task gives up the lease to an
+    /// upgrade, it starts again after that upgrade.
     pub fn run(&self, task: &Task, work: Work) -> Result<(), Failure> {
         let clock = Clock::start();
         let mut world = RealWorld::connect(

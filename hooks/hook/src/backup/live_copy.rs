@@ -13,7 +13,8 @@ use midships_model::redis_restore::LiveSource;
 use crate::families::redis::source;
 use crate::kubernetes::admission;
 
-/// How long the source is watched before its snapshot, so that a busy one is refused without a fork.
+/// How long the source is watched for writes before its snapshot. A source that receives writes is
+/// then refused before it has to fork.
 const WATCH: Duration = Duration::from_secs(3);
 
 /// The `host:port` of a source.
@@ -49,7 +50,8 @@ impl<'a> LiveCopy<'a> {
         })
     }
 
-    /// Takes the snapshots, and refuses them if they already lack writes.
+    /// Takes snapshots of the source's servers. Fails if the source has already received writes
+    /// that the snapshots lack.
     pub fn capture(&self, scratch: &Store) -> Result<Source, Problem> {
         self.control.pause(WATCH)?;
         self.check_writes("retry")?;

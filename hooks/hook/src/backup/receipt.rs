@@ -25,8 +25,8 @@ pub fn write(release: &ReleaseHandle, request: &str) -> Result<(), Problem> {
     )
 }
 
-/// Clears the receipt. Call it before a new restore writes, so that partial data is never mistaken
-/// for the earlier result.
+/// Clears the record of an earlier finished restore. Call it before a new restore writes, so that
+/// partial data is never mistaken for the earlier result.
 pub fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
     release
         .config_map(SUFFIX)?

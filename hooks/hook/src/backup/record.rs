@@ -136,8 +136,8 @@ impl Site for Recorder<'_> {
     fn origin(&self) -> String {
         let has_role =
             |it: ReleaseSettings| it.file.rendering.values.replication.role != Role::None;
-        // If the origin is empty, the other site requires a confirmation before it follows this
-        // chain.
+        // The standby site checks this origin before it follows the continuous backup. If the
+        // origin is empty, it requires the user's confirmation first.
         let record = self
             .values()
             .is_some_and(has_role)
@@ -245,7 +245,8 @@ pub fn run(arguments: &RecordArguments) -> Result<(), Failure> {
     })
 }
 
-/// Formats the metrics. For a gap that is still open, the end is the current time.
+/// Formats the recorder's status as Prometheus metrics. If a gap in the continuous backup has not
+/// ended yet, the current time is reported as its end.
 fn scrape(status: &Status) -> String {
     let gap = status.gap.as_ref().map(|gap| gap.to.unwrap_or_else(now));
     let gauge =

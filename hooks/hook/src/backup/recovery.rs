@@ -1,4 +1,5 @@
-//! The Job that `backup restore RELEASE` starts. It restores a moment, a backup or some keys into its own release.
+//! The Job that `backup restore RELEASE` starts. It restores a point in time, a backup or selected
+//! keys into that release.
 
 use midships_backup_redis::restore::Overwrite;
 use midships_engine::journal::hash;
@@ -15,8 +16,8 @@ use super::{messages, times};
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
 
-/// A restore of selected keys is a separate task, because it does not count as the release's
-/// restore, finished or not.
+/// A restore of selected keys has its own entry in the journal. It must not count as a restore of
+/// the whole release, whether it finishes or not.
 const SOME_KEYS: Task = Task {
     name: task_names::SOME_KEYS,
     ..ON_DEMAND
@@ -61,7 +62,8 @@ pub fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
         let mut request =
             RestoreRequest::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         match unfinished {
-            // The keys of an unfinished restore must not block the same command.
+            // Resume the unfinished restore. Otherwise, the keys that it has already written would
+            // make the same command refuse the target as not empty.
             Some(unfinished) if overwrite == Overwrite::Never => control.save(&Checkpoint {
                 owner: fresh.owner.clone(),
                 ..unfinished

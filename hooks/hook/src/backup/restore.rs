@@ -149,8 +149,9 @@ fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), F
     conclude(settings, access)
 }
 
-/// Writes the receipt and admits clients after a finished restore into a release with
-/// `restore.enabled`. Later Jobs repeat this, because a Job can be killed just before it.
+/// After a finished restore into a release with `restore.enabled`, records that the volumes hold
+/// the restored data, and lets clients connect. Later Jobs repeat this, because a Job can be killed
+/// just before it.
 pub fn conclude(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     let (release, wanted) = (
         &settings.release,
@@ -192,7 +193,8 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         identity_secret_name: values.identity_secret_name,
         ..values::Restore::default()
     };
-    // The chart mounts scratch space in place of a PVC, and the address identifies the request.
+    // For a copy of running servers, the chart mounts scratch space where a backup PVC would be.
+    // The source's address takes the place of the backup ID, and so identifies the request.
     let wanted = live.map_or(stored, |live| values::Restore {
         source: values::Location {
             kind: StoreType::Pvc,
@@ -212,18 +214,21 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         location: location(&wanted.source),
         ..Checkpoint::default()
     };
-    // The target remembers only its last restore, so this release also records its own.
+    // The target's journal remembers only its last restore, so this `redis-restore` release also
+    // keeps a history of the restores that it has run.
     let finished = own.finished()?;
     if finished.contains(&fresh.request) {
         let last = checkpoint(&target.journal()?, &ON_DEMAND);
         let is_replaced = last.owner == fresh.owner && last.request != fresh.request;
         if is_replaced || finished.last() != Some(&fresh.request) {
-            // Reverting a commit must not overwrite the target again.
+            // Under GitOps, reverting a commit brings back an earlier request. That must not
+            // overwrite the target again.
             let why = "this release restored it earlier, and then another one";
             return Err(Problem::new("backup", why, REPEAT).into());
         }
         if last.owner == fresh.owner && last.location != fresh.location {
-            // The storage may only have moved, which must not overwrite the target either.
+            // A new source location may only mean that the same backups were moved, so do not
+            // overwrite the target again.
             let why = format!("this release already restored from {}", last.location);
             let remedy = "uninstall this release; install it again to restore from the new source";
             return Err(Problem::new("source", why, remedy).into());

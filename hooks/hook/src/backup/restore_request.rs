@@ -52,7 +52,7 @@ pub struct Checkpoint {
     pub location: String,
     /// The ID that `latest` resolved to.
     pub backup: Option<String>,
-    /// The point in a log that the requested moment resolved to.
+    /// The position in the continuous backup that the requested time resolved to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub point: Option<String>,
     pub position: Option<Position>,
@@ -112,7 +112,7 @@ pub struct RestoreRequest<'a> {
     pub live: Option<&'a LiveSource>,
     /// The release to back up before an overwrite.
     pub backup_first: Option<&'a ReleaseHandle>,
-    /// The release whose receipt of an earlier restore is revoked before the first write.
+    /// The release whose record of an earlier finished restore is cleared before the first write.
     pub revokes: Option<&'a ReleaseHandle>,
 }
 
@@ -191,8 +191,9 @@ impl<'a> RestoreRequest<'a> {
         })
     }
 
-    /// Whether a new Job may resolve `--to latest` again after an unfinished attempt. That needs a source which has not recorded the
-    /// attempt, and an overwrite that removes all its keys.
+    /// Whether a new Job may resolve `--to latest` again after an unfinished restore. This has two
+    /// conditions. The source must not have recorded that restore's writes, and the overwrite mode
+    /// must remove all keys that it wrote.
     pub fn can_move_on(&self) -> bool {
         matches!(self.moment, Some((RecoveryTarget::Latest, _)))
             && !self.is_own
@@ -207,7 +208,8 @@ impl<'a> RestoreRequest<'a> {
         }
     }
 
-    /// Resets the limits that killed restores have left raised, except those of the one that this run resumes.
+    /// Resets the server limits that killed restores raised and never lowered again. Those of the
+    /// restore that this run resumes are kept.
     fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
         let BackupSubject::Redis(servers) = &self.subject else {
             return;
@@ -309,8 +311,9 @@ impl<'a> RestoreRequest<'a> {
             }
             _ => {}
         }
-        // Check this first, because the other refusals of `latest` suggest restoring the end of the
-        // window.
+        // Check first whether the continuous backup ends in the middle of an earlier restore. The
+        // other errors for `latest` advise restoring to that end, which would then yield partial
+        // data.
         if *moment == RecoveryTarget::Latest
             && self.is_own
             && let Some((newest, _)) = recording.timeline().windows().next_back()
@@ -450,7 +453,8 @@ impl<'a> RestoreRequest<'a> {
     }
 }
 
-/// Checks the newest backup against the recording, if there is one, before `latest` is restored.
+/// Before the backup `latest` is restored, checks it against the continuous backup, if there is
+/// one.
 pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
     // Ignore an unreadable recording, because the credentials may be limited to the release's
     // backup directory.

@@ -58,8 +58,9 @@ pub fn ephemeral_limit() -> Option<u64> {
         .ok()
 }
 
-/// How much of the pod's ephemeral storage a spool may use. Logs count towards that limit too, and a pod that exceeds it is evicted.
-/// On a node whose kubelet directory is in memory, the files count towards the container's memory limit instead.
+/// How much of the pod's ephemeral storage the temporary files of a backup may use. Logs count
+/// towards that limit too, and a pod that exceeds it is evicted. On a node whose kubelet directory
+/// is in memory, the files count towards the container's memory limit instead.
 fn spool_room(directory: &Path, limit: u64) -> u64 {
     const ROOM_IN_MEMORY: u64 = 24 << 20;
     // The magic number of tmpfs. The field's type depends on the platform.

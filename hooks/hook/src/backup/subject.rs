@@ -5,8 +5,8 @@ use midships_backup_redis::Servers;
 
 /// The servers that are backed up or restored.
 pub enum BackupSubject {
-    /// All keys and functions.
+    /// Redis servers, whose backup has all keys and functions.
     Redis(Servers),
-    /// Definitions, without messages.
+    /// Message brokers, whose backup has definitions such as queues or topics, but no messages.
     Metadata(Box<dyn Metadata>),
 }

@@ -24,7 +24,8 @@ pub fn moment(text: &str) -> Result<RecoveryTarget, String> {
     }
 }
 
-/// Formats a moment as a flag that has the same meaning on any machine and at any later time.
+/// Formats a restore target as a flag value that has the same meaning on any machine and at any
+/// later time.
 pub fn as_flag(moment: &RecoveryTarget) -> String {
     match moment {
         RecoveryTarget::At(time) => format!("--to={time}"),

@@ -26,7 +26,8 @@ pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Admits clients after an unfinished restore was turned off. The pods would also notice that, but only after Helm has returned.
+/// Lets clients connect again after an upgrade has turned off an unfinished restore. The pods would
+/// also notice that by themselves, but only after Helm has returned.
 pub fn abandon_restore(file: &DesiredFile, access: &SecretMounts) -> Result<(), Failure> {
     if ReleaseSettings::of(file.clone()).is_redis()
         && let BackupSubject::Redis(servers) = families::release(file)?.backup_subject(access)?

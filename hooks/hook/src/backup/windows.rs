@@ -1,4 +1,5 @@
-//! The recoverable windows and their gaps, as `backup list` prints them and a drill checks them.
+//! The recovery windows of a continuous backup (the time ranges that can be restored) and the gaps
+//! between them. `backup list` prints them, and `backup drill` checks them.
 
 use midships_answers::{Column, table};
 use midships_backup::continuous::{Archive, Chain, Timeline, now, shown};
@@ -13,10 +14,12 @@ const COLUMNS: [Column; 4] = [
     Column::Text("NOTE"),
 ];
 
-/// How long ago the newest window may end for a drill to pass, in microseconds. It allows for a restart of the recorder.
+/// How long ago the newest recovery window may end for `backup drill` to pass, in microseconds. It
+/// allows for a restart of the recorder.
 const MAX_AGE: i64 = 10 * 60 * 1_000_000;
 
-/// Fails a drill whose window could be restored, but no longer protects the release. The recording of a standby ends on purpose.
+/// Fails `backup drill` if the continuous backup ended too long ago to protect the release. A
+/// release that became a standby passes, because its recording ends on purpose.
 pub fn require_recent(release: &Store) -> Result<(), Problem> {
     let timeline = Archive::beside(release)?.timeline()?;
     match timeline.windows().next_back() {
@@ -34,7 +37,7 @@ pub fn require_recent(release: &Store) -> Result<(), Problem> {
     }
 }
 
-/// The periods of a window in which the recorder was behind.
+/// The periods of a recovery window in which the recorder lagged behind the servers.
 fn inexact(chain: &Chain, start: i64) -> impl Iterator<Item = &(i64, i64)> {
     chain.head.late.iter().filter(move |(_, to)| *to > start)
 }
@@ -49,7 +52,8 @@ fn groups(chain: &Chain) -> usize {
         .count()
 }
 
-/// Formats the windows and gaps as a table, newest first. Returns `None` if nothing was recorded.
+/// Formats the recovery windows and the gaps between them as a table, newest first. Returns `None`
+/// if nothing was recorded.
 pub fn text(timeline: &Timeline) -> Option<String> {
     let mut rows = Vec::new();
     for (chain, (from, to)) in timeline.windows() {
@@ -86,7 +90,8 @@ pub fn text(timeline: &Timeline) -> Option<String> {
     (!rows.is_empty()).then(|| table(COLUMNS, &rows))
 }
 
-/// Adds `windows` and `gaps`, newest first, if anything was recorded.
+/// Adds the recovery `windows` and their `gaps` to a JSON document, newest first, if anything was
+/// recorded.
 pub fn add_to(document: &mut Value, timeline: &Timeline) {
     if timeline.chains.is_empty() {
         return;

@@ -33,7 +33,8 @@ fn installed_program() -> &'static Path {
     })
 }
 
-/// `backup sandbox`: the process of the replay Job's container that has no credentials.
+/// `backup sandbox`: runs the temporary servers that replay a continuous backup, in a separate
+/// container of the Job that has no credentials.
 pub fn serve_sandbox() -> Result<(), Failure> {
     let (failed, failure) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || failed.send(sandbox::serve(Path::new(SOCKET), installed_program())));

@@ -239,7 +239,8 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
         if role != Role::None {
             let survey = Box::pin(survey(person, Some(&place.namespace))).await;
             result.sites = LinkedSites::around(&survey.sites, &[("", &result.found)]);
-            // The other site is usually in another cluster, so its absence means nothing.
+            // Ignore a linked site that was not found. It is usually in another Kubernetes cluster,
+            // which was not queried.
             result
                 .sites
                 .sites

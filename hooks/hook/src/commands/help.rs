@@ -4,7 +4,8 @@ use std::fmt::Write;
 
 use clap::Command;
 
-/// Each heading with its commands. The heading without any takes those that no other lists: the subcommands of the families.
+/// Each heading of the help page with its commands. The heading with an empty list gets all
+/// remaining commands, which are the product subcommands such as `redis`.
 const GROUPS: [(&str, &[&str]); 5] = [
     (
         "Diagnose",

@@ -52,8 +52,10 @@ pub fn make(
                 format!("Secret {secret}: already exists, left unchanged")
             });
         }
-        // The permission to create Secrets includes tokens of any ServiceAccount, and the hook that removes it may never run.
-        // The RoleBinding stays, because `helm install --wait` expects it to exist.
+        // Revoke this Job's own permissions now. The permission to create Secrets could be used to
+        // obtain a token for any ServiceAccount, and the later hook that revokes it may never run.
+        // Only the subjects are removed, because `helm install --wait` expects the RoleBinding to
+        // exist.
         if let Some(job) = job_name().filter(|job| *job == format!("{cluster}-{INIT_PASSWORD}")) {
             let revoked = client
                 .resources::<RoleBinding>()

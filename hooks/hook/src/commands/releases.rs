@@ -93,7 +93,8 @@ const OPERATION_COLUMNS: [&str; 6] = [
     "SINCE",
     "DETAILS",
 ];
-/// The index of `HEALTH` and of `STATE`.
+/// The index of the `HEALTH` column in the table of releases, and of `STATE` in the table of
+/// operations.
 const STATE: usize = 3;
 
 fn release_rows(found: &ClusterReleases<Summary>) -> Vec<[String; 7]> {

@@ -92,7 +92,8 @@ async fn describe(
             namespace: client.namespace().to_owned(),
             full_name: full_name.clone(),
         };
-        // A transfer's journal belongs to no release of its own, and the caller may be allowed to read only ConfigMaps.
+        // Ignore a failed diagnosis. The journal may belong to a topic transfer, which has no
+        // release to examine, or the caller may be allowed to read only ConfigMaps.
         let diagnosis = Box::pin(examine_to(
             &UserApi::of(client.clone()),
             &place,
@@ -120,7 +121,7 @@ async fn describe(
     Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
 }
 
-/// Describes the holder and the epoch of a lease.
+/// Describes who holds a lease, and its epoch, which increases each time the lease is taken.
 fn held(lease: &LeaseRecord) -> String {
     let LeaseRecord {
         holder,

@@ -152,7 +152,8 @@ async fn take_all(
     Ok(since.unwrap_or_else(|| clock.now()))
 }
 
-/// Marks the revision as failed, unless the leases could expire before the update completes.
+/// Marks the pending Helm revision as failed, unless the leases that this command holds could
+/// expire before that update completes.
 async fn mark(
     client: &Client,
     found: &[String],

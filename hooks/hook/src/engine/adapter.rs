@@ -1,5 +1,5 @@
-//! The interface between a family and the engine: an adapter for queries and commands, and the
-//! family's operations.
+//! The interface between a product family (Redis, RabbitMQ or RocketMQ) and the step engine: an
+//! [`Adapter`] that runs queries and commands on the servers, and the family's operations.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -41,8 +41,8 @@ pub trait Adapter {
         PodRemoval::NONE
     }
 
-    /// Returns a problem if the command would stop a server that must keep running. Evictions that
-    /// discard the volume have their own rules.
+    /// Returns a problem if the command would stop a server that must keep running. An eviction
+    /// that also discards the pod's volume is checked separately.
     fn stop_refusal(
         &self,
         _kubernetes: &Client,
@@ -159,7 +159,8 @@ pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), Command
     client.perform(&evict).await
 }
 
-/// The adapter of a world that runs no steps, and is used only for its lease, journal and Events.
+/// An [`Adapter`] without queries or commands, for a run that executes no steps and needs only the
+/// lease, the journal and Events.
 pub struct NoOpAdapter;
 
 impl Adapter for NoOpAdapter {

@@ -28,7 +28,8 @@ pub struct PhaseExecution<'a> {
     pub cluster: Option<&'a str>,
     /// This Job's rank among the Jobs that compete for the lease.
     pub succession: Option<&'a JobRank>,
-    /// The run's hold on the lease. Without one, each operation takes and releases the lease.
+    /// Keeps the release's lease for the whole run. If `None`, each operation takes and releases
+    /// the lease itself.
     pub tenure: Option<&'a LeaseKeeper>,
     /// Whether only the repairs run, as on the self-healing schedule.
     pub is_scheduled: bool,
@@ -38,7 +39,7 @@ pub struct PhaseExecution<'a> {
     pub ends_on_stall: bool,
     /// Whether this is the first run after the servers were created.
     pub is_first_install: bool,
-    /// Whether a server is evicted only if its replacement would be admitted.
+    /// Whether a server is evicted only if Kubernetes admission would accept its replacement pod.
     pub checks_admission: bool,
 }
 

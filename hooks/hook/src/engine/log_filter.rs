@@ -32,7 +32,8 @@ pub fn wait_of(report: &Report) -> Option<String> {
     }
 }
 
-/// Remembers the last logged wait.
+/// Decides which progress reports are logged. It remembers the last logged wait, so that an
+/// unchanged wait is logged less often.
 #[derive(Debug)]
 pub struct LogFilter {
     is_brief: bool,

@@ -19,8 +19,8 @@ use super::adapter::PodRemoval;
 use crate::kubernetes::lookup::UserApi;
 use crate::output::log;
 
-/// How long reading logs may delay a command, for example on a dead node. A command's permit has at
-/// least 2 s to spare.
+/// How long reading logs may delay a command, for example on a dead node. The lease always leaves
+/// at least 2 s more than the command itself needs.
 const READ_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long storing may take. The pod is shutting down meanwhile, and the lease is valid for 4 s after any command.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);

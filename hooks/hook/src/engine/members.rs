@@ -77,7 +77,8 @@ pub struct MemberAdapter {
     pub evicted: Vec<String>,
     /// The pods that earlier Jobs have recorded as in sync.
     pub in_sync: InSyncRecord,
-    /// Whether replicas count as repaired, as they will be when the request runs.
+    /// Whether this is a preview. A preview treats the replicas as already repaired, because the
+    /// real run repairs them first.
     pub is_preview: bool,
     /// Whether a PVC is deleted only if the new pod and the new PVC would be admitted.
     pub checks_admission: bool,
@@ -86,7 +87,7 @@ pub struct MemberAdapter {
 /// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
 pub type InSyncRecord = BTreeMap<String, Moment>;
 
-/// The time since which a member cannot have lost data in a restart.
+/// The time since which a server has provably lost no data in a restart.
 pub fn unbroken_since(member: &Member) -> Option<Moment> {
     member.intact_since.or(member.ready_since)
 }
@@ -202,7 +203,8 @@ impl Adapter for MemberAdapter {
             {
                 member.eviction_refusal = Some(format!("it cannot be evicted: {}", fault.why));
             }
-            // Once the PVC is being deleted, only the check of the eviction itself still applies.
+            // Check that the replacement pod and PVC would be admitted, unless the old PVC is
+            // already being deleted. After that point, only the eviction check above applies.
             if self.checks_admission
                 && member.eviction_refusal.is_none()
                 && !member.is_claim_deleted

@@ -25,7 +25,8 @@ where
     })
 }
 
-/// Plans each operation from one observation. Confirming it, as a run does, would add a second per operation.
+/// Prints each operation's plan, based on a single reading of the cluster's state. A real run reads
+/// it twice to confirm it, which would add a second per operation.
 fn print_plans<F, S>(
     world: &mut RealWorld<F>,
     operations: impl Iterator<Item = Box<dyn Operation<Step = S>>>,

@@ -77,7 +77,8 @@ async fn blocks_a_server(client: &Client, cluster: &str, finding: &Finding) -> O
         .await
         .ok()?;
     let pod = servers.iter().find(|pod| pod.name() == name)?;
-    // The kubelet also delays the start of a server that a role change has shut down.
+    // A server that shuts down cleanly for a role change also enters `CrashLoopBackOff`. Recognize
+    // it by its exit code 0, because it has not failed.
     let mut containers = pod
         .status
         .iter()

@@ -12,11 +12,12 @@ use midships_engine::world::{LeaseRecord, Priority};
 
 use crate::input::arguments::job_name;
 
-/// Lease key: whether Helm is between its two hooks.
+/// Lease key: whether the pre-upgrade hook has run and the post-upgrade hook has not yet.
 const UPGRADE_PENDING: &str = "upgradePending";
 /// Lease key: when the pre-upgrade Job succeeded.
 const UPGRADE_PREPARED: &str = "upgradePreparedMilliseconds";
-/// Lease key: the last epoch whose holder yields without being forced.
+/// Lease key: the last lease epoch whose holder gives the lease up voluntarily to a newer Job. The
+/// epoch increases each time the lease is taken.
 const YIELDING_EPOCH: &str = "yieldingEpoch";
 
 /// Lease key: the creation time of the last pre-upgrade Job that was refused.
@@ -25,7 +26,8 @@ pub const UPGRADE_REFUSED: &str = "upgradeRefusedMilliseconds";
 pub const REPLACED_VALUES: &str = "replacedValues";
 
 const MINUTE: u64 = 60_000;
-/// Jobs created this close together belong to one revision: `kubectl apply` creates both at once.
+/// Jobs created within this many milliseconds belong to one revision, because `kubectl apply`
+/// creates the pre-upgrade and the post-upgrade Job at once.
 const SAME_REVISION: u64 = 2_000;
 /// How long self-healing stays paused when the post-upgrade hook never follows the pre-upgrade hook.
 const LONGEST_APPLY: u64 = 60 * MINUTE;
@@ -76,25 +78,27 @@ pub struct LeaseMarks {
     upgrade_started: Moment,
     /// Whether the last upgrade was refused, so that it supersedes no Job.
     is_refused: bool,
-    /// Since when Helm has been between its two hooks.
+    /// When Helm began to apply the manifests, if the post-upgrade hook has not run since.
     applying_since: Option<Moment>,
     yielding_epoch: Option<u64>,
 }
 
 impl LeaseMarks {
-    /// Parses the marks of the lease that `store` has read.
+    /// Parses the state that earlier Jobs recorded in the lease that `store` has read.
     pub fn of(store: &Store) -> Self {
         Self::read(|key| store.lease_mark(key))
     }
 
-    /// Parses the marks, given a function that looks up a key of the lease.
+    /// Parses the state that earlier Jobs recorded in the lease. `key` looks up one key of the
+    /// lease.
     pub fn read<'a>(key: impl Fn(&str) -> Option<&'a str>) -> Self {
         let number = |name| key(name)?.parse().ok();
         let upgrade_started = number(UPGRADE_STARTED).unwrap_or(0);
         Self {
             upgrade_started,
             is_refused: number(UPGRADE_REFUSED) == Some(upgrade_started),
-            // Older hooks record only the start.
+            // Older hook versions record only when the pre-upgrade Job started, and not when it
+            // succeeded, so use the later of the two.
             applying_since: (key(UPGRADE_PENDING) == Some("true"))
                 .then(|| number(UPGRADE_PREPARED).unwrap_or(0).max(upgrade_started)),
             yielding_epoch: number(YIELDING_EPOCH),
@@ -145,7 +149,8 @@ impl JobRank {
             return Ok(None);
         };
         let trigger = Trigger::of(&name, full_name, now);
-        // The Role covers only the two hook Jobs.
+        // The Job's Role allows reading only the pre-upgrade and post-upgrade Jobs. Any other Job
+        // uses the current time as its creation time.
         let job = if trigger.is_hook() {
             client.job(&name).await?
         } else {
@@ -213,7 +218,8 @@ impl JobRank {
             .filter(|left| *left > 0)
     }
 
-    /// Ranks this Job against the marks of earlier ones.
+    /// Decides this Job's priority for the lease, from the state that earlier Jobs have recorded in
+    /// it.
     pub fn rank(&self, marks: &LeaseMarks, lease: &LeaseRecord, now: Moment) -> Priority {
         // An action reads the values after it has the lease, so its age does not matter.
         let is_action = self.trigger == Trigger::Manual && self.reads_values;

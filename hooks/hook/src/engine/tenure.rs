@@ -58,7 +58,8 @@ struct KeeperState {
     identity: String,
     succession: Option<JobRank>,
     hold: LeaseHold,
-    /// Whether an operation holds the lease, so that no other write may change its version.
+    /// Whether the engine is renewing the lease during an operation. No other write may change the
+    /// lease's `resourceVersion` meanwhile.
     is_lent: bool,
     /// Whether an operation has received a signal, after which the run cleans up and ends by itself.
     is_ending: bool,
@@ -235,7 +236,8 @@ impl LeaseKeeper {
         state.is_ending |= is_interrupted;
     }
 
-    /// Reads the lease again, and returns the Jobs' marks in it.
+    /// Reads the lease again, and returns the state that earlier Jobs have recorded in its extra
+    /// keys.
     pub fn marks(&self) -> LeaseMarks {
         self.read(LeaseMarks::of)
     }

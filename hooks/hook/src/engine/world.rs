@@ -45,7 +45,8 @@ pub struct RealWorld<F> {
     reporter: Reporter,
     /// This Job's rank among the Jobs that compete for the lease. `None` outside such a Job.
     succession: Option<JobRank>,
-    /// The run's hold on the lease, if it lasts longer than this world.
+    /// Keeps the release's lease, if the run holds it beyond the operations that this value
+    /// executes.
     tenure: Option<LeaseKeeper>,
     /// Saves the logs of the pods that commands remove.
     pub log_saver: Option<LogSaver>,
@@ -55,9 +56,10 @@ pub struct RealWorld<F> {
     pub checked_cluster: Option<String>,
     /// Why the last eviction was declined, if a retry would get the same denial.
     veto: Option<Problem>,
-    /// Whether this world only plans: it logs nothing, creates no Events and never waits.
+    /// Whether this instance is used only to plan: it logs nothing, creates no Events and never
+    /// waits.
     glance: bool,
-    /// In a world that only plans, the reason why planning would have waited.
+    /// When only planning, the reason why planning would have had to wait.
     awaited: Option<String>,
 }
 
@@ -92,13 +94,14 @@ impl<F: Adapter> RealWorld<F> {
         })
     }
 
-    /// Makes this world share the lease that `tenure` holds across stages. Call it before
-    /// [`Self::join`].
+    /// Shares the lease that `tenure` holds across the run's stages, instead of taking it
+    /// separately. Call it before [`Self::join`].
     pub fn continue_tenure(&mut self, tenure: &LeaseKeeper) {
         (self.identity, self.tenure) = (tenure.identity(), Some(tenure.clone()));
     }
 
-    /// Attaches this world to a cluster, so that its pods are diagnosed and its Jobs are ranked.
+    /// Names the release's cluster, so that its pods are diagnosed and this Job is ranked against
+    /// its other Jobs.
     pub fn join(&mut self, cluster: &str, succession: Option<JobRank>, ends_on_stall: bool) {
         self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
@@ -213,7 +216,8 @@ async fn ask_all<'a, Q: 'a, A, W: Future<Output = A>>(
         .await
 }
 
-/// Whether a command that is sent now is sure to end before its permit expires.
+/// Whether a command that is sent now is sure to end before `until`, the time up to which the lease
+/// protects it.
 fn in_time(now: Moment, until: Moment) -> bool {
     let longest = u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX);
     now.checked_add(longest).is_some_and(|end| end <= until)

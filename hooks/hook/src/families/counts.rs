@@ -10,7 +10,7 @@ const UNTIL_STOP: u64 = 120;
 /// The assumed maximum number of items that one removal request deletes.
 const USUAL_REACH: u64 = 10;
 
-/// One reading from a running server.
+/// One count of stored items, such as keys or queues, read from a running server.
 #[derive(Clone, Debug, Default)]
 pub struct DataCount {
     /// The plural name of the counted items, with their location. It is stored, so rewording it
@@ -25,7 +25,8 @@ pub struct DataCount {
 }
 
 impl DataCount {
-    /// A count that only an administrator lowers.
+    /// A count of items that only an administrator removes, so it needs no allowance for removals
+    /// by clients.
     pub fn exact(name: String, value: u64) -> Self {
         Self {
             name,

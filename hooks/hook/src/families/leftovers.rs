@@ -12,7 +12,8 @@ const NAMED: usize = 20;
 pub struct RollbackLeftovers {
     /// A description of each leftover.
     pub kept: Vec<String>,
-    /// The refusal of a rollback, if a leftover would keep rejecting clients.
+    /// The error that refuses the rollback, if a setting that it leaves on the servers would keep
+    /// rejecting clients.
     pub obstacle: Option<Problem>,
 }
 
@@ -35,8 +36,8 @@ pub fn name(entry: &Value) -> &str {
     entry["name"].as_str().unwrap_or_default()
 }
 
-/// Pairs each old entry of a changed list with the new entry of the same name and virtual host. The
-/// new entry is null if it was removed.
+/// For a list in the values that has changed, pairs each old entry with the new entry of the same
+/// name and virtual host. The new entry is null if it was removed.
 pub fn entries<'a>(changes: &'a [Change], path: &str) -> Vec<(&'a Value, &'a Value)> {
     let id = |entry: &'a Value| (name(entry), entry["vhost"].as_str().unwrap_or("/"));
     let items = |list: &'a Value| list.as_array().into_iter().flatten();

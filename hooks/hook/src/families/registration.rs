@@ -63,9 +63,11 @@ pub struct Chart {
     pub read: ReleaseReader,
     /// Returns the chart's default values.
     pub defaults: fn() -> Value,
-    /// The fields that allow deleting data. A run limits them to what a Helm change has asked for.
+    /// The values fields that allow deleting data. Each takes effect only for the Helm change that
+    /// sets it.
     pub discard_fields: &'static [DiscardField],
-    /// Advice on moving the data to a new release. It is appended to a remedy.
+    /// Advice on moving the data to a new release. It is appended to the suggested fix in an error
+    /// message.
     pub migration: &'static str,
 }
 
@@ -78,13 +80,14 @@ pub struct DiscardField {
     pub covers_scale_in: bool,
     /// Whether the field allows giving up data after the loss of a volume.
     pub covers_loss: bool,
-    /// For a field that covers both cases, the JSON pointers of up to two size fields. An upgrade
-    /// that lowers one of them consents only to that scale-in.
+    /// For a field that allows both a scale-in and giving up a lost volume, the JSON pointers of up
+    /// to two fields that set the release's size. An upgrade that lowers one of them consents only
+    /// to that scale-in.
     pub sizes: &'static [&'static str],
 }
 
 impl DiscardField {
-    /// A field that covers only a scale-in.
+    /// A field that allows deleting data only in a scale-in.
     pub const fn for_scale_in(path: &'static str) -> Self {
         Self {
             path,
@@ -94,7 +97,7 @@ impl DiscardField {
         }
     }
 
-    /// A field that covers only the loss of a volume.
+    /// A field that allows giving up data only after the loss of a volume.
     pub const fn for_loss(path: &'static str) -> Self {
         Self {
             path,
@@ -160,7 +163,8 @@ pub struct RunContext<'a> {
     pub has_deleted_claim: bool,
     /// Present if the servers' pods have less memory than the values say.
     pub memory_limit: Option<midships_questions_releases::memory_limits::LoweredLimit>,
-    /// If a `discard…` field also covers data that no scale-in removes: the pods that were down when it was turned on.
+    /// The pods whose data the user has agreed to lose: those that were down when a `discard…`
+    /// field was turned on. `None` if no such field allows more than a scale-in.
     pub given_up: Option<&'a std::collections::BTreeSet<String>>,
 }
 
@@ -169,7 +173,7 @@ pub struct RunContext<'a> {
 pub enum OperationScope {
     /// The operations of the phase, or the repairs in a scheduled run.
     Usual,
-    /// The rolling restart counts as a repair.
+    /// Like [`Self::Usual`], but a scheduled self-healing run may also perform a rolling restart.
     HealingRestarts,
     /// The usual operations, plus a repair that Helm's hooks skip: making a master writable,
     /// although an administrator may have made it read-only.
@@ -204,7 +208,8 @@ impl OperationScope {
 }
 
 impl RunContext<'_> {
-    /// Connects to a release's journal and lease, for an adapter and the work of each phase.
+    /// Connects to a release's journal and lease. The returned session runs each phase's operations
+    /// through the family's [`Adapter`].
     pub fn session<A, S>(
         &self,
         (namespace, full_name): (&str, &str),
@@ -241,7 +246,8 @@ pub trait Release {
     /// The `host:port` of each server that the Jobs connect to.
     fn addresses(&self) -> Vec<String>;
 
-    /// The StatefulSets that the values ask for. The guards let an apply delete all others.
+    /// The StatefulSets that the values ask for. Any other StatefulSet of the release is no longer
+    /// protected from deletion by Helm.
     fn workloads(&self) -> Vec<Workload>;
 
     /// The volume size in MiB that a server needs for `used` MiB of data, and why.

@@ -190,7 +190,7 @@ pub mod tests {
         secret_of(&PKCS_ECDSA_P256_SHA256)
     }
 
-    /// The same, where the private key is of an algorithm.
+    /// Like `secret`, with a private key of the given algorithm.
     pub fn secret_of(algorithm: &'static SignatureAlgorithm) -> [(&'static str, String); 3] {
         issue(algorithm, Vec::new())
     }

@@ -243,7 +243,8 @@ where
     };
     let subject = Subject {
         values: &desired.values,
-        // The chart has checked an overridden name, and the release name then does not matter.
+        // Validate the release name only if the object names derive from it. If the full name is
+        // overridden, the chart has already checked that one.
         release: (midships_model::model::full_name(V::CHART, &release.name) == desired.full_name)
             .then_some(&release),
     };

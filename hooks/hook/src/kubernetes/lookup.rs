@@ -14,7 +14,8 @@ use super::connection::run_command;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// The prefix of the journal keys under which the guards record their plans.
+/// The prefix of the journal keys for the guards, which are the operations that protect a release's
+/// Kubernetes objects while Helm applies a revision.
 pub const GUARD_JOURNAL: &str = "guards.";
 /// The prefix of the journal keys for the restore of RocketMQ masters.
 pub const RESTORE_JOURNAL: &str = "restore.";

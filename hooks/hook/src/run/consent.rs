@@ -1,9 +1,9 @@
 //! Limits the `discard…` fields, which allow data loss, to the Helm change that set them.
 //!
-//! A field covers a scale-in in every Job that Helm runs. It covers the loss of other data only in
-//! the change that turns it on, and in retries of that change within a day. The lease records that
-//! change and the pods that were down then, because the post-upgrade Job cannot see the previous
-//! values.
+//! A field allows a scale-in to delete data in every Job that Helm runs. It allows the loss of
+//! other data only in the change that turns it on, and in retries of that change within a day. The
+//! lease records that change and the pods that were down then, because the post-upgrade Job cannot
+//! see the previous values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,8 @@ use crate::families::registration::DiscardField;
 /// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
 /// the values that turned it on.
 pub const MARK: &str = "consent";
-/// The lease key with the [`ConsentScope`]. It is apart from [`MARK`], which older hooks compare as a whole.
+/// The lease key that stores the [`ConsentScope`]. It is separate from [`MARK`], because older hook
+/// versions compare that key's whole value.
 const SCOPE: &str = "consentScope";
 /// How long a retry counts as the same change.
 const VALIDITY: Moment = 24 * 3_600_000;
@@ -67,13 +68,14 @@ struct ConsentScope {
 /// The data loss that the `discard…` fields allow in one run.
 #[derive(Debug, Default)]
 pub struct DataLossConsent {
-    /// If the chart's field allows giving up data that no scale-in removes: the pods that were down when it was turned on.
+    /// The pods whose data the user has agreed to lose: those that were down when the chart's
+    /// `discard…` field was turned on. `None` if the field allows no more than a scale-in.
     pub given_up: Option<BTreeSet<String>>,
     /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
     pub withheld: BTreeMap<String, Value>,
     /// The lease keys that this run must write, with their values.
     pub marks: Vec<(&'static str, String)>,
-    /// The fields that are on, but whose effect is limited in this run.
+    /// The `discard…` fields that are on, but whose effect is limited in this run.
     limited: Vec<(&'static DiscardField, Value)>,
 }
 
@@ -91,7 +93,8 @@ impl DataLossConsent {
                 let (mark, scope) = next_mark(field, values, origin, found);
                 let stored = serde_json::to_string(&scope).unwrap_or_default();
                 consent.given_up = (![OFF, USED].contains(&mark.as_str())).then_some(scope.down);
-                // Write the scope first, so that a new mark is never paired with an old scope.
+                // Write the details of the consent (`SCOPE`) before the key that identifies it
+                // (`MARK`), so that a new consent is never paired with the details of an old one.
                 consent.marks = vec![(SCOPE, stored), (MARK, mark)];
             }
             let Some(setting) = field
@@ -112,8 +115,9 @@ impl DataLossConsent {
                 consent.limited.push((field, setting.clone()));
             }
         }
-        // An active field may cover another group than the one in a refusal, so it may need an
-        // explanation too.
+        // A `discard…` field that is in effect applies only to the pods that were down when it was
+        // turned on. The run may still be refused because of another group, so list the field for
+        // `explain` too.
         let active = fields(chart).filter(|field| {
             field.covers_loss && field.covers_scale_in && consent.given_up.is_some()
         });
@@ -123,7 +127,8 @@ impl DataLossConsent {
         consent
     }
 
-    /// Explains why a field that is on has not helped, if `problem` advises setting it.
+    /// Explains why a `discard…` field that is already on has not helped, if `problem` advises
+    /// setting it.
     pub fn explain(&self, problem: &Problem) -> Option<String> {
         let advises = |(field, setting): &&(&DiscardField, Value)| {
             problem.remedy.contains(field.path)
@@ -145,7 +150,8 @@ impl DataLossConsent {
         })
     }
 
-    /// The [`MARK`] after the post-upgrade operations have succeeded, if it changes.
+    /// The new value of the lease key [`MARK`] after the post-upgrade operations have succeeded,
+    /// which records the consent as used. `None` if the key stays unchanged.
     pub fn mark_after_use(&self) -> Option<&'static str> {
         self.given_up.as_ref().map(|_| USED)
     }
@@ -179,7 +185,9 @@ fn next_mark(
             scope.sizes =
                 std::array::from_fn(|index| scope.sizes[index].max(sizes(applied)[index]));
             if field.setting(applied) == field.setting(values) {
-                // The same values were applied without hooks.
+                // The field is already on in the applied values. That is new consent only if these
+                // same values were applied with the hooks skipped, so that the lease still records
+                // the field as off.
                 stored.as_deref() == Some(OFF)
                     && applied == values
                     && previous.as_ref().is_some_and(|it| !is_scale_in(it.sizes))

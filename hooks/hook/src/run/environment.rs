@@ -66,7 +66,7 @@ pub trait Kubernetes {
     /// Creates an Event for each message. A failure is only logged.
     fn publish(&self, reason: Reason, messages: &[String]);
 
-    /// The objects that the guards observe.
+    /// Reads the release's Kubernetes objects that `scope` selects.
     fn snapshot(&self, scope: &Scope) -> Result<Snapshot, Error>;
 
     /// Fills in the members of these groups from their pods and PVCs.
@@ -143,7 +143,8 @@ pub trait Environment: Kubernetes {
     /// Whether the chart was rendered without a cluster, as by Argo CD.
     fn is_offline(&self) -> bool;
 
-    /// Sets the deployment tool, such as Helm or Argo CD, that later remedies give advice for.
+    /// Sets the deployment tool, such as Helm or Argo CD, for which later error messages suggest
+    /// their fixes.
     fn set_deployment(&self, deployment: Deployment);
 
     /// Waits for the lease if the run needs it, and returns this Job's rank among the release's
@@ -181,7 +182,8 @@ pub trait Environment: Kubernetes {
     /// Creates the execution settings for a phase, with all release-specific settings off.
     fn execution(&self, phase: Phase) -> PhaseExecution<'_>;
 
-    /// Runs a guard, with the journal and the lease that have the name prefix `store`.
+    /// Runs a guard, which is an operation that protects the release's Kubernetes objects. It uses
+    /// the journal and the lease that have the name prefix `store`.
     fn run_guard(
         &self,
         guard: &Guard<'_>,
@@ -212,13 +214,13 @@ pub trait Environment: Kubernetes {
         groups: &[String],
     ) -> Result<Vec<Group>, Failure>;
 
-    /// Performs the examinations, in order.
+    /// Runs these slow inspections of the pods' data, in order.
     fn examine(&self, servers: &dyn MemberServers, all: &[DataInspection<'_>])
     -> Result<(), Error>;
 
     /// Keeps an upgrade that turns on `restore` from locking out the clients of a running release.
     fn keep_open(&self, file: &DesiredFile) -> Result<(), Failure>;
 
-    /// Admits clients after an unfinished restore was turned off.
+    /// Lets clients connect again after an upgrade has turned off an unfinished restore.
     fn abandon_restore(&self, file: &DesiredFile) -> Result<(), Failure>;
 }

@@ -51,7 +51,7 @@ pub struct Installation {
     pub lacks_store: bool,
     /// Before the apply, the number of the revision whose manifests are in the cluster.
     applied_revision: Option<u64>,
-    /// Whether the revision has the values that the applied one replaced.
+    /// Whether this revision returns to the values from before the last change.
     pub is_return: bool,
     /// Before the apply, whether a post-upgrade Job has succeeded with the applied values.
     pub was_reconciled: bool,
@@ -97,7 +97,8 @@ fn read_settled(env: &impl Environment, rollout: &Rollout) -> Result<Snapshot, F
 }
 
 impl Installation {
-    /// Reads the release from the Kubernetes API, and makes the remedies of this process fit its deployment tool.
+    /// Reads the release from the Kubernetes API. It also detects the deployment tool, so that
+    /// later error messages suggest fixes for that tool.
     pub fn read(
         env: &impl Environment,
         mut rollout: Rollout,
@@ -176,8 +177,8 @@ impl Installation {
         })
     }
 
-    /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values, and do not see the
-    /// claim templates that the guards replace.
+    /// Adjusts the desired state for the pre-upgrade operations. They must not mistake a new chart
+    /// version for new values, or see volume claim templates that a separate stage replaces.
     pub fn hide_chart_update(&self, file: &mut DesiredFile) {
         if self.rollout.rendering.has_guards {
             file.desired
@@ -221,7 +222,8 @@ impl Installation {
         }
     }
 
-    /// The refusal to restart or stop servers, if one of them serves from a PVC that is being deleted.
+    /// Returns the error that refuses to restart or stop servers, if one of them serves from a PVC
+    /// that is being deleted.
     pub fn doomed_volume(&self) -> Option<Problem> {
         doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
@@ -300,7 +302,8 @@ impl Installation {
             .is_some_and(|applied| applied.rendering.is_stopped())
     }
 
-    /// Before the apply, whether `allowDataLossOnStop` is on already, so that it confirms nothing now.
+    /// Whether `allowDataLossOnStop` was already on in the applied revision. It was then set for an
+    /// earlier change, and does not count as consent to this one.
     pub fn had_consent_to_stop(&self) -> bool {
         let applied = self.rollout.applied.as_ref();
         applied.is_some_and(|it| it.rendering.values.stop.allow_data_loss_on_stop)

@@ -135,7 +135,8 @@ impl<'a, E: Environment> Run<'a, E> {
         }
     }
 
-    /// Whether a Secret in use does not work, and the apply may correct it. A refusal would prevent that.
+    /// Whether a Secret in use does not work, and Helm's apply may correct it. Failing the
+    /// pre-upgrade hook would prevent that correction.
     fn awaits_secret(&self, it: &Installation) -> bool {
         let rendering = &self.file.rendering;
         if !rendering.creates_secrets || rendering.is_stopped() || !it.keeps_secrets() {

@@ -1,4 +1,5 @@
-//! Restores a recording into local directories: for `backup download`, and for the drill, which starts a broker on each.
+//! Restores a continuous backup of RocketMQ into local directories, for `backup download` and
+//! `backup drill`. The drill then starts a broker on each directory.
 
 use std::fs::{self, File};
 use std::net::TcpListener;
@@ -44,7 +45,8 @@ fn home(directory: &Path, number: usize) -> PathBuf {
     directory.join(format!("group-{number}"))
 }
 
-/// Writes `group-N/store` for each of `groups`. Returns a summary, and the ledgers of all groups.
+/// Writes the directory `group-N/store` for each broker group in `groups`. Returns a summary, and
+/// the message counts of all groups.
 fn write(
     control: &Control,
     (plan, point): (&Plan<'_>, Point),
@@ -143,7 +145,8 @@ fn batches(sizes: &[u64], room: u64) -> Result<Vec<Range<usize>>, Problem> {
     Ok(batches)
 }
 
-/// Restores the end of the newest window in `scratch`. `program` starts a broker with `-c FILE`.
+/// Restores the latest recoverable point of the continuous backup into `scratch`, and checks it
+/// with temporary brokers. `program` starts a broker with `-c FILE`.
 pub fn run(
     control: &Control,
     (store, identities): (Store, Identities),
@@ -224,7 +227,8 @@ impl TemporaryBroker {
     fn start(home: &Path, plan: &GroupPlan, program: Option<&Path>) -> std::io::Result<Self> {
         let port = free_port()?;
         let (store, size) = (home.join("store"), plan.file_size);
-        // As a replica it delivers no timers, so its queues stay as they were restored. It serves no client.
+        // Run the temporary broker as a replica. It then delivers no timer messages, so its queues
+        // stay as they were restored. It serves no client.
         let settings = [
             "brokerId=1\nbrokerRole=SLAVE\nbrokerPermission=0\nbindAddress=127.0.0.1\nbrokerIP1=127.0.0.1".to_owned(),
             format!("cleanFileForciblyEnable=false\ncommitLogRecoverMaxNum={}\nfileReservedTime=1000000", i32::MAX),

@@ -1,4 +1,5 @@
-//! Stages a verified recording beside the stores of the brokers, or in local directories.
+//! Verifies a continuous backup of RocketMQ, and writes it as new broker stores: in staging
+//! directories on the brokers' volumes, or in local directories.
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ pub fn runtime() -> Result<Runtime, Problem> {
     connection::runtime().map_err(|why| Problem::new("restore", why, "retry"))
 }
 
-/// The latest time that a moment can mean, in Unix microseconds.
+/// The latest time, in Unix microseconds, to which a restore target such as `latest` can resolve.
 pub fn latest_time(moment: &RecoveryTarget) -> i64 {
     match moment {
         RecoveryTarget::At(time) => time.as_microsecond(),
@@ -173,8 +174,9 @@ impl StoreWriter<'_> {
     /// Allows the brokers of a group to discard their current store, whose commit log ends at
     /// `end`. That store holds only the messages of `helm test`.
     pub fn allow_replacing(&self, number: usize, end: u64) -> Result<(), Problem> {
-        // The second number lets a broker recognize a peer that has not loaded its restored store
-        // yet.
+        // The file holds the end offset of the store to discard. If the restored log ends
+        // elsewhere, the offset is written twice. A broker uses the second number to recognize a
+        // peer that has not loaded its restored store yet.
         let note = if end == self.plan.groups[number].log.end {
             format!("{end}\n")
         } else {

@@ -38,7 +38,8 @@ const TASK: Task = Task {
     log: note,
 };
 const POLL: Duration = Duration::from_secs(1);
-/// How long a ready broker may need to index the last restored messages. With controllers, that waits for the replicas.
+/// How long a ready broker may need to index the last restored messages. With controllers, a master
+/// indexes them only after its replicas have them.
 const INDEXING: Duration = Duration::from_mins(1);
 const NEW_RELEASE: &str = "restore into a new release, and start its clients afterwards";
 
@@ -46,7 +47,7 @@ const NEW_RELEASE: &str = "restore into a new release, and start its clients aft
 #[derive(Clone, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Checkpoint {
-    /// The flags that repeat the request.
+    /// The command-line flags with which the user can request the same restore again.
     request: String,
     point: Option<Point>,
     /// The Job that has chosen `point`.
@@ -318,7 +319,8 @@ impl RestoreJob<'_> {
         Ok(groups)
     }
 
-    /// Sets the permission of the masters until they restart.
+    /// Sets the broker permission (read-only or writable) on every master. The setting lasts until
+    /// the broker restarts.
     fn permit(&self, permission: &str) -> Result<(), Problem> {
         let request = Request::UpdateBrokerConfiguration {
             properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),

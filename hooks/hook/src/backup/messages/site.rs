@@ -1,4 +1,5 @@
-//! Provides the broker addresses and the accounts to the recorder.
+//! Provides the broker addresses and credentials to `backup record`, which writes the continuous
+//! backup.
 
 use std::net::ToSocketAddrs;
 use std::sync::{Arc, Mutex};
@@ -36,7 +37,8 @@ impl<'a> ReleaseBrokers<'a> {
         let failure = Arc::new(Mutex::new(None));
         let outcome = failure.clone();
         let update = move || -> Result<(), Problem> {
-            // Without that ConfigMap, no revision has been applied that could add a group.
+            // If the ConfigMap with the applied values does not exist, Helm has applied no revision
+            // that could add a broker group.
             if let Some(applied) = release.applied()? {
                 *locked(&shared) = ClusterValues::read(&applied.file).map_err(mismatch)?;
             }

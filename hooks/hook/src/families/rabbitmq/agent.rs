@@ -1,4 +1,5 @@
-//! `rabbitmq-agent`: the sidecar that carries out the formation decisions for its pod.
+//! `rabbitmq-agent`: the sidecar that decides when its pod's RabbitMQ node may start, and whether
+//! it founds or joins a cluster.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -181,7 +182,8 @@ struct AgentState {
     status: String,
     is_ready: bool,
     has_administrator: bool,
-    /// Until this time the agent skips reconciling, unless the record changes.
+    /// Until this time the agent skips reconciling, unless the membership record on its volume
+    /// changes.
     idle_until: Option<Instant>,
 }
 
@@ -268,7 +270,8 @@ impl Agent {
             )?;
         }
         let server = response.and_then(Result::ok);
-        // A full disk must not hide the report.
+        // A failure to store the membership record below is only logged, so that an agent with a
+        // full disk still reports its state.
         let image = is_locked_out.then(|| self.image()).flatten();
         let stored = self.update(|record| match (&server, image) {
             (Some(server), _) => record.remember(server),
@@ -349,7 +352,8 @@ impl Agent {
             Role::Blank | Role::Joining | Role::Removed => self.peers(READ_TIMEOUT).await?,
         };
         if self.state().record != own.record {
-            // An order arrived in the meantime.
+            // The membership record changed while the peers were queried, so these observations are
+            // outdated.
             return Ok(());
         }
         let replicas = setting("replicas")?
@@ -377,7 +381,9 @@ impl Agent {
     }
 
     fn guard(&self, decision: Decision, own: &Report) -> Decision {
-        // An image of an unsupported series has to restart on its own data, and two such series cannot be compared.
+        // Skip the version check if the data and the image both have an unsupported RabbitMQ
+        // release series. Two such versions cannot be compared, and the node must be able to
+        // restart on its own data.
         let written = &own.record.version;
         let is_unsupported = |version: &str| Version::of(version).is_none();
         let reported = self.volume.image_version();

@@ -24,7 +24,8 @@ pub const ADMIN_PASSWORD: &str = "password";
 pub const COOKIE: &str = "cookie";
 const DEFINITIONS: &str = "definitions";
 
-/// The parts of a definition that come from a Secret. A user or a file has only one.
+/// The names of the parts of a RabbitMQ definition that come from a Secret. A user or a file has
+/// only one such part, which has this empty name.
 pub const WHOLE: &str = "";
 pub const URI: &str = "uri";
 pub const SOURCE_URI: &str = "src-uri";

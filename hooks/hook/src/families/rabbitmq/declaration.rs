@@ -13,7 +13,8 @@ use super::credentials::{Credentials, DESTINATION_URI, SOURCE_URI, URI, WHOLE};
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// The URIs of a runtime parameter, by key. A shovel's end without a Secret is its own virtual host.
+/// The URIs of a shovel or federation upstream, by key. If a shovel's source or destination has no
+/// Secret, its URI points to the shovel's own virtual host.
 fn uris(credentials: &Credentials, id: &Id) -> Vec<(&'static str, Value)> {
     let (vhost, keys) = match id {
         Id::Upstream(vhost, _) => (vhost, &[URI][..]),

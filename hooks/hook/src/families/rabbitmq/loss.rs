@@ -10,7 +10,8 @@ use crate::output::log;
 
 /// The maximum length of the queue names in one Event, in bytes.
 const LINE_BYTES: usize = 800;
-/// Keeps the records of all pods within one ConfigMap.
+/// The maximum number of lines of queue names per pod, so that the records of all pods fit in one
+/// ConfigMap.
 const MOST_LINES: usize = 160;
 
 fn lines(queues: &[Id]) -> Vec<String> {
@@ -61,7 +62,8 @@ pub async fn record(
         .record_loss(&format!("{full_name}-agent"), pod, &text)
         .await
     {
-        // The Role or the ConfigMap is missing, and only the apply can create it.
+        // Ignore a missing Role or ConfigMap. Only Helm's apply can create them, so failing here
+        // would block it.
         Err(Error::Refused {
             code: 403 | 404, ..
         }) => Ok(()),

@@ -1,4 +1,5 @@
-//! Describes the nodes as one group of voters, each with the queues that depend on it.
+//! Describes the RabbitMQ nodes for a rebuild: as one quorum group, with the queues that depend on
+//! each node.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

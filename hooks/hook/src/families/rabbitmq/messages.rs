@@ -177,7 +177,7 @@ fn preview(plan: &Redrive) -> Preview {
     )
 }
 
-/// Runs a move under the release's lease.
+/// Moves the messages of a dead-letter queue to another queue, while holding the release's lease.
 pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     let plan: Redrive = serde_json::from_str(request).map_err(mismatch)?;
     let settings = ReleaseSettings::read(&source.desired)?;
@@ -189,7 +189,8 @@ pub fn redrive_in_job(source: &JobInput, request: &str) -> Result<(), Failure> {
     })
 }
 
-/// Removes what an abandoned move left. Before an upgrade, the cluster may be down, so a failure there is not reported.
+/// Cleans up after an abandoned move of dead letters. Before an upgrade, the cluster may be down,
+/// so a failure there is not reported.
 pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) {
     match backup::release(file, access, CLEANUP_TIMEOUT)
         .and_then(|release| redrive::clean_up(&release))

@@ -18,7 +18,8 @@ use crate::output::log::{format_problem, note};
 
 /// The name suffix of the Job and of its report.
 const SUFFIX: &str = "migrate";
-/// Short, so that a node that hangs does not delay the upgrade that repairs it.
+/// The request timeout of the cleanup. It is short, so that a node that hangs does not delay the
+/// upgrade that repairs it.
 pub(super) const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The migration yields the lease to an upgrade, because it may be waiting for that upgrade.
 const TASK: Task = Task {
@@ -79,7 +80,7 @@ pub fn clean_up(file: &Desired, access: &SecretMounts, phase: Phase) -> Result<(
             "WARNING: cannot check for migration shovels: {}",
             format_problem(&problem)
         )),
-        // Before the upgrade, the cluster may be down.
+        // Ignore a failed cleanup before the upgrade, because the cluster may be down then.
         _ => {}
     }
     Ok(())

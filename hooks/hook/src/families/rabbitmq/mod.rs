@@ -28,7 +28,7 @@ use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Re
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
-/// The registry entry.
+/// The RabbitMQ entry in the registry of product families.
 pub const FAMILY: Registration = Registration {
     charts: &[Chart {
         discard_fields: &[

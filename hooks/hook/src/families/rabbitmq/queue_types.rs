@@ -150,16 +150,18 @@ impl DesiredQueueTypes {
     }
 }
 
-/// The virtual hosts whose entries a rollback removes, although they existed before. They keep their default type.
+/// The virtual hosts that a rollback removes from the values, but that existed before they were
+/// listed there. They keep their current default queue type.
 pub struct RemovedVhosts {
     names: Vec<String>,
-    /// The default of a virtual host without an entry.
+    /// The default queue type of a virtual host that the values do not list.
     inherited: String,
 }
 
 impl RemovedVhosts {
-    /// Finds the removed entries of virtual hosts that may have had queues before: the default one,
-    /// or any if the applied revision allowed a type change.
+    /// Finds the virtual hosts that a rollback removes from the values and that may have had queues
+    /// before they were listed. That is the default virtual host, or any if the applied revision
+    /// allowed changing the default queue type.
     pub fn of(values: &Values, changes: &[Change], applied: &ManifestValues) -> Self {
         let removed = entries(changes, "topology.vhosts")
             .into_iter()

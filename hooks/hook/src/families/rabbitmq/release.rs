@@ -135,7 +135,8 @@ impl Release for RabbitmqRelease {
         access: &SecretMounts,
     ) -> Result<(), Failure> {
         let wanted = queue_types::DesiredQueueTypes::of(&self.file.values, changes);
-        // Reused values must not consent to a later change.
+        // Ignore `allowDefaultQueueTypeChange` if it was already on in the applied revision. It was
+        // set for an earlier change, and must not allow this one.
         let is_stale = wanted.is_changed
             && applied.is_some_and(|it| it.topology.allow_default_queue_type_change);
         if self.allows_type_change && !is_stale || wanted.is_empty() {

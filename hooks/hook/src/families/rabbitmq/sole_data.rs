@@ -12,7 +12,8 @@ use crate::output::log;
 
 /// How many times the replicas of a stream are read while they catch up.
 const STREAM_READS: u32 = 4;
-/// Clients can publish at any time, so an older result is no evidence.
+/// How long the inspection of a node stays valid. Clients can publish at any time, so an older
+/// result proves nothing.
 const VALIDITY: Duration = Duration::from_mins(2);
 
 /// The result of one node's inspection.
@@ -25,12 +26,12 @@ pub struct SingleCopyData {
     finished: Instant,
 }
 
-/// Names a queue in a refusal.
+/// Formats a queue's name for the error that refuses to discard a node's volume.
 pub fn describe(queue: &Queue) -> String {
     format!("{:?} in vhost {:?}", queue.name, queue.vhost)
 }
 
-/// Reads from the node with an ordinal.
+/// A function that sends a query to the RabbitMQ pod with a given StatefulSet ordinal.
 pub trait NodeReader: AsyncFn(u32, PodQuery) -> Result<Answer, Error> {}
 
 impl<F: AsyncFn(u32, PodQuery) -> Result<Answer, Error>> NodeReader for F {}

@@ -40,7 +40,9 @@ pub fn replace(path: &Path, text: &str) -> io::Result<()> {
 }
 
 impl Volume {
-    /// Reads the record, or creates one. Data without a record, or with one that was cut off, is treated as a member's, so that it is never replaced.
+    /// Reads the node's membership record from the volume, or creates one. If there is data but the
+    /// record is missing or truncated, the node counts as a cluster member, so that its data is
+    /// never replaced.
     pub fn load(&self) -> io::Result<Record> {
         match fs::read(self.data.join(RECORD)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}

@@ -73,7 +73,8 @@ pub struct RedisAdapter {
     progress: Mutex<Option<SlotMigrationProgress>>,
 }
 
-/// The connection settings for the external Redis that a takeover replicates from.
+/// The connection settings for the external Redis from which this release replicates in order to
+/// replace it (a takeover).
 #[derive(Debug)]
 struct TakeoverConnection {
     /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.

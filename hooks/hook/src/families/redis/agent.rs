@@ -19,8 +19,8 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// The poll interval. A server stays unlocked for at most this long after its replication link is
-/// up.
+/// The poll interval. After a standby server has connected to its primary, it takes at most this
+/// long until the agent blocks it from resynchronizing unchecked.
 const TICK: Duration = Duration::from_millis(500);
 /// How long a problem lasts before it is reported.
 const GRACE: Duration = Duration::from_secs(5);
@@ -123,7 +123,8 @@ async fn status(client: &Client, address: &str) -> Result<Information, String> {
     }
 }
 
-/// The clients for the standby, and for the source of a takeover.
+/// The Redis clients for the standby's own servers, and for the external Redis that the release is
+/// replacing, if any.
 struct Clients {
     own: Client,
     source: Option<Result<Client, Problem>>,
@@ -158,7 +159,8 @@ impl Clients {
     }
 }
 
-/// Observes once, locks or unlocks each server, and returns the problem to report.
+/// Polls the standby's servers once, and blocks (locks) or allows (unlocks) each one's next sync
+/// from the primary. Returns the problem to report, if any.
 async fn guard(
     clients: &Clients,
     addresses: &[String],
@@ -220,7 +222,8 @@ async fn unlock_linked(clients: &Clients, addresses: &[String]) {
         let Ok(server) = status(&clients.own, address).await else {
             continue;
         };
-        // A takeover can still fail, and its promotion unlocks the servers.
+        // Keep a server locked while it still replicates from the external Redis that it is to
+        // replace. That migration can still fail, and the promotion at its end unlocks the servers.
         let is_locked = clients.source.is_some() && is_standby(&server);
         if (is_locked || primary_to_query(std::slice::from_ref(&server)).is_none())
             && let Err(error) = clients.set_lock(address, &server, is_locked).await

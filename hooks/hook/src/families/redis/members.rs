@@ -23,7 +23,8 @@ const PREFERRED: &str = "1";
 /// Keeps a replica of a cluster from starting a failover.
 const NO_FAILOVER: &str = "cluster-replica-no-failover";
 
-/// By how many bytes two servers of a cluster's standby may differ while both follow the feeder.
+/// By how many bytes the replication offsets of two servers in a Redis Cluster standby may differ
+/// while both receive the primary's writes from `backup feed`.
 const FEEDER_BURST: u64 = 16 << 20;
 
 /// How long a Sentinel may need to learn of a new replica.
@@ -156,7 +157,9 @@ impl RedisMembers {
                 .map_or(Lineage::Unknown, |(own, holder)| {
                     standby::lineage(own, holder)
                 });
-            // A link to the feeder does not show that the recording can fill a new volume, so only a peer's copy counts.
+            // These servers replicate from `backup feed`. That link does not prove that the
+            // continuous backup could refill a new volume, so a server counts as in sync only if a
+            // peer has its data too.
             if is_fed && reports[index].is_some() {
                 let theirs = place
                     .and_then(|peer| members[peer].offset)

@@ -30,7 +30,7 @@ use crate::output::failure::Failure;
 
 const TAKEOVER: &str = "move the data there with `takeover` or a backup";
 
-/// The registry entry.
+/// The Redis and Valkey entry in the registry of product families.
 pub const FAMILY: Registration = Registration {
     charts: &[
         Chart {

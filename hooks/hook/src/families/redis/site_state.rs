@@ -1,4 +1,5 @@
-//! Writes the hook Jobs' part of the state of a Redis Cluster site.
+//! Writes the hook Jobs' keys in the ConfigMap that holds the cross-site replication state of a
+//! Redis Cluster.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use midships_client_kubernetes::{Client, Error, Store};
@@ -9,7 +10,8 @@ use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// Sets or removes keys. It also announces a promotion, because Helm deletes the Job of a successful upgrade.
+/// Sets or removes keys in the ConfigMap with the cross-site replication state. A promotion is also
+/// published as an Event, because Helm deletes the Job of a successful upgrade, with its log.
 pub async fn write(
     client: &Client,
     cluster: &str,
@@ -21,7 +23,8 @@ pub async fn write(
         .map(|(key, value)| (key.as_str(), value.as_deref()))
         .collect();
     if entries.contains(&(STATUS, None)) {
-        // The reason for a degradation belongs to the feeder's status.
+        // The status of `backup feed` is being removed, so also clear the reason for a degradation
+        // that it recorded with that status.
         return client.record_degradation(&name, None, &entries).await;
     }
     let data: Value = entries.iter().copied().collect();

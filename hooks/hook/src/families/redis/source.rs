@@ -45,7 +45,8 @@ pub fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Probl
     })
 }
 
-/// The client for the source of a release's takeover, if it has one.
+/// The client for the external Redis that the release replicates from in order to replace it, if
+/// there is one.
 pub fn of_takeover(desired: &Desired) -> Option<Result<Client, Problem>> {
     Some(client(
         "takeover",

@@ -131,7 +131,8 @@ fn count(name: String, info: &Information) -> DataCount {
         } else if calls > 0 && REMOVING.iter().any(|it| command.contains(it)) {
             count.removals += calls;
             count.most_removed = count.most_removed.saturating_add(match command {
-                // Each key in a request takes at least six bytes.
+                // Each key in a request takes at least six bytes, so the bytes received limit how
+                // many keys were deleted.
                 "del" | "unlink" if !has_scripts => {
                     info.value("total_net_input_bytes").unwrap_or(u64::MAX) / 6
                 }
@@ -140,7 +141,8 @@ fn count(name: String, info: &Information) -> DataCount {
             });
         }
     }
-    // `SET` can give an existing key a TTL.
+    // `SET` can give an existing key a TTL, which removes it from the count of keys without one.
+    // Allow for that too.
     let expiring = with_ttl + info.value("expired_keys").unwrap_or(0);
     count.most_removed = count.most_removed.saturating_add(writes.min(expiring));
     count

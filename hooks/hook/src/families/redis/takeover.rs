@@ -1,5 +1,6 @@
-//! Checks the source of a takeover for state that replication does not copy, and for clients that
-//! still use it.
+//! Checks the source of a takeover, which is an external Redis that this release replicates from
+//! and then replaces. It looks for state that replication does not copy, and for clients that still
+//! use the source.
 
 use std::collections::BTreeSet;
 

@@ -19,7 +19,8 @@ use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// The reports of a replica and of its master at a comparison, and its result.
+/// The commit log states of a replica and its master when they were compared, and the result of
+/// that comparison.
 #[derive(Clone)]
 struct LogComparison {
     replica: CommitLog,
@@ -28,8 +29,9 @@ struct LogComparison {
 }
 
 impl LogComparison {
-    /// The result for later reports. The logs can diverge only if the master restarts, or writes at
-    /// offsets that the replica already has.
+    /// Returns whether the earlier comparison still holds for these newer commit log states. The
+    /// logs can diverge only if the master restarts, or writes at offsets that the replica already
+    /// has.
     fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
         if (replica.boot, master.boot) != (self.replica.boot, self.master.boot) {
             Lineage::Unknown

@@ -1,4 +1,6 @@
-//! Tracks whether a replica can take the place of its master: by a full comparison before the fence, and by the tables after it.
+//! Tracks whether a replica can take the place of its master. The two are compared in full before
+//! the master is fenced (made to reject writes). After that, only their metadata tables are
+//! compared.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,10 +20,11 @@ use super::store::files::{CopyResult, fault};
 use super::store::queues;
 use crate::output::log;
 
-/// A replica fetches the tables every 63 seconds at most.
+/// The longest time until a replica fetches the metadata tables from its master again, which it
+/// does at least every 63 seconds.
 const FETCH: Duration = Duration::from_secs(70);
-/// How long a replica's newly fetched progress counts as current. A busy master's progress changes
-/// constantly, so the two are never equal.
+/// How long the delivery progress of scheduled messages counts as current after a replica has
+/// fetched it. A busy master's progress changes constantly, so the two are never equal.
 const CURRENT: Duration = Duration::from_secs(8);
 const POLL: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
@@ -43,9 +46,12 @@ impl ProgressSinceFence {
             (self.delays, self.delays_fetched) = (replica.delays.clone(), Some(Instant::now()));
         }
         let has_delays = master.delays.iter().all(|(level, next)| replica.delays.get(level).unwrap_or(&0) >= next)
-            // Several replicas fetch at different times, so they may never be current together.
+            // Accept progress that the replica fetched recently. After a whole fetch interval,
+            // accept any fetch since the fence: replicas fetch at different times, so they may
+            // never all be current together.
             || self.delays_fetched.is_some_and(|time| time.elapsed() < current || self.since.elapsed() > FETCH)
-            // A fence changes the master's version, so a match proves a fetch after the fence.
+            // Fencing the master changes its metadata version, so equal versions prove that the
+            // replica has fetched since then.
             || (master.fetched_version.is_some() && master.fetched_version == replica.fetched_version);
         let lacks_timers = self
             .timers
@@ -66,8 +72,8 @@ struct SwitchoverState {
 }
 
 impl SwitchoverState {
-    /// Turns a backlog into an obstacle after two fetch intervals. The replica will not catch up
-    /// then, so the master must not stay read-only for it.
+    /// Refuses the switchover if the replica still lacks metadata after two fetch intervals. It
+    /// will not catch up then, so the master must not stay read-only for it.
     fn limit_wait(&mut self, member: &mut Member) {
         if self
             .waiting_since
@@ -199,7 +205,9 @@ impl SwitchoverTracker {
                         .as_ref()
                         .map(|why| format!("cannot be compared with its master: {why}"));
                     if *compared == boots {
-                        // A seed would replace what the master has lost, so latent differences must not block its restore.
+                        // If the replica has messages that its master has lost, the master must be
+                        // restored from it. Repairing the replica first would overwrite them, so
+                        // differences that clients cannot see yet must not block that restore.
                         let lasting = if member.surplus.is_some() {
                             found.repairable(false)
                         } else {
@@ -227,7 +235,8 @@ impl SwitchoverTracker {
                 return self.with(pair, |it| it.limit_wait(member));
             }
         };
-        // Allow for the few more table reads that precede the next command.
+        // Extend the time for which the replica's progress counts as current, because the tables
+        // are read a few more times before the next command.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
         self.with(pair, |handover| {
             let fenced = handover.fenced.get_or_insert_with(|| ProgressSinceFence {

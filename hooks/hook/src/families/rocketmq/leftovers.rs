@@ -13,7 +13,8 @@ pub fn of(changes: &[Change]) -> RollbackLeftovers {
             found.kept.extend(new.is_null().then(|| object.clone()));
             for (key, value) in old.as_object().into_iter().flatten() {
                 let is_kept = match (path, key.as_str()) {
-                    // Queues stay readable, and a topic stays ordered.
+                    // A rollback undoes neither of these: added queues stay readable, and an
+                    // ordered topic stays ordered.
                     ("topics", "queues") => value.as_u64() > new[key].as_u64(),
                     ("topics", "ordered") => *value == true && new[key] != true,
                     _ => new[key].is_null(),

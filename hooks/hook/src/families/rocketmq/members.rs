@@ -32,9 +32,11 @@ pub struct RocketmqMembers {
     pub servers: RocketmqAdapter,
     pub copies: LogComparisons,
     pub handovers: SwitchoverTracker,
-    /// The output of `intact-since` for each master, by its pod and its start time.
+    /// The output of the script command `intact-since`, which reports since when a master has lost
+    /// no data. It is keyed by the master's pod and start time.
     pub intact_since: RefCell<BTreeMap<(String, u64), String>>,
-    /// Whether a fence must end by itself, because no Job follows if the apply that stops the brokers never comes.
+    /// Whether the release is being stopped. The block on a master's writes must then expire by
+    /// itself, because no later Job lifts it if Helm never applies the stop.
     pub is_stopping: bool,
 }
 
@@ -67,8 +69,8 @@ impl RocketmqMembers {
         // Controllers have no setting that excludes a replica from elections, so there is nothing
         // to wait for.
         member.is_excluded = true;
-        // Read the settings first, so that the offset is never older than the fence state that it
-        // is evaluated with.
+        // Read the settings, which show whether writes are blocked, before the commit log offset.
+        // The offset is then never older than that state.
         let Reply::Configuration(settings) = self
             .servers
             .call(broker, Request::BrokerConfiguration)
@@ -92,7 +94,8 @@ impl RocketmqMembers {
                 .split(' ')
                 .next()
                 .and_then(|word| word.parse::<u64>().ok());
-            // Evidence that is older than the volume comes from a snapshot.
+            // Ignore a time from before the volume was created. It was copied from a volume
+            // snapshot, and proves nothing about this volume.
             member.intact_since = seconds
                 .map(|it| it.saturating_mul(1000))
                 .filter(|since| *since >= member.volume_created);
@@ -167,7 +170,8 @@ impl RocketmqMembers {
         order: ServerInstruction,
     ) -> Result<(String, Request), &'static str> {
         let (until, permission, waits_for_all) = match order {
-            // The permission routes producers to other groups, but it does not expire.
+            // The read-only permission routes producers to other broker groups. It does not expire,
+            // so it is not set for a stop, after which no Job may follow to reset it.
             ServerInstruction::Fence(until) => {
                 (until, (!self.is_stopping).then_some(READ_ONLY), true)
             }

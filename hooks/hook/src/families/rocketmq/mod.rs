@@ -31,7 +31,7 @@ use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Re
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
-/// The registry entry.
+/// The RocketMQ entry in the registry of product families.
 pub const FAMILY: Registration = Registration {
     charts: &[
         Chart {

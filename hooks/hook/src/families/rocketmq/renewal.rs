@@ -58,7 +58,8 @@ pub async fn restart_stale(
     let patch = json!({"spec": {"template": {"metadata": {"annotations": {ANNOTATION: hash(&format!("{chain:?}"))}}}}});
     if are_stale(&desired.controllers).await {
         let name = desired.controller_set();
-        // Kubernetes restarts these pods by itself, so no eviction checks them.
+        // Check now that a replacement pod would be admitted. Kubernetes restarts these pods by
+        // itself, so the hook's usual check before an eviction never runs.
         if let Some(denial) =
             check_eviction(client, &desired.full_name, &format!("{name}-0")).await?
         {

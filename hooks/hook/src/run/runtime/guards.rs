@@ -1,4 +1,5 @@
-//! Connects the guards to Kubernetes: reads their snapshot, and performs their commands.
+//! Connects the guards, which are the operations that protect a release's Kubernetes objects, to
+//! the API server: reads those objects, and performs the guards' commands.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::engine::adapter::Adapter;
 use crate::output::log;
 use crate::run::environment::replacing_owners;
 
-/// Reads the objects of a scope.
+/// Reads the release's Kubernetes objects that `scope` selects.
 pub async fn read(client: &Client, scope: &Scope) -> Result<Snapshot, Error> {
     let (selector, mut live) = (
         format!("{CLUSTER_LABEL}={}", scope.cluster),
@@ -107,7 +108,8 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
     }
 }
 
-/// The adapter of all guards.
+/// Runs the Kubernetes queries and commands of the guards, which are the operations that protect a
+/// release's objects.
 pub struct GuardAdapter;
 
 impl Adapter for GuardAdapter {

@@ -1,4 +1,5 @@
-//! Lets a Job that has yielded continue if the newer Job is refused.
+//! Lets a Job that has given up the lease to a newer pre-upgrade Job continue, if that upgrade is
+//! refused.
 
 use std::time::{Duration, Instant};
 

@@ -17,7 +17,8 @@ use crate::run::job::Run;
 const POLL: Duration = Duration::from_millis(500);
 /// How long after their creation the pods are awaited here. Later, the operations report why they do not start.
 const YOUNG: SignedDuration = SignedDuration::from_secs(60);
-/// A `StatefulSet` creates a pod right after its PVC. No earlier pod can have stored data in that time.
+/// A `StatefulSet` creates a pod right after its PVC. If the two were created within this time, no
+/// earlier pod can have stored data on the volume.
 const TOGETHER: SignedDuration = SignedDuration::from_secs(3);
 
 fn created(metadata: &ObjectMeta) -> Option<Timestamp> {

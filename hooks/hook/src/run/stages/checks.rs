@@ -24,7 +24,8 @@ pub fn rendering(env: &impl Environment, installation: &Installation) -> Result<
             env.log(&format!("WARNING: {warning}"));
         }
     }
-    // Another system's Service must not select the pods of an install.
+    // Refuse a first install if an unrelated Service would select its pods and send traffic to
+    // them.
     if live.is_empty() && !rollout.rendering.pod_labels.is_empty() {
         for service in env.list("")? {
             if let Some(selector) = foreign_services::matching(rollout, &service) {
@@ -59,7 +60,8 @@ pub fn leftovers(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(
     }
 }
 
-/// The refusal of an action under an unfinished plan, unless the name of its operation starts with `own`.
+/// Refuses an action while the journal has an unfinished operation, unless that operation's name
+/// starts with `own`.
 pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Problem>, Failure> {
     match env.journal("") {
         Ok(stored) => Ok(open_plan(&stored, own)),
@@ -76,15 +78,17 @@ pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     unfinished(run.env, own)?.map_or(Ok(()), |problem| Err(problem.into()))
 }
 
-/// Refuses a restart or stop of servers while a PVC is being deleted. An upgrade passes if a
-/// rebuild may need it first.
+/// Refuses a restart or stop of servers while a PVC is being deleted. A rollback, an upgrade that
+/// adds replicas, and an upgrade while a server is down only get a warning, because rebuilding that
+/// pod may depend on them.
 pub fn deleted_claims(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let Some(problem) = it.doomed_volume() else {
         return Ok(());
     };
     let stops = run.file.rendering.is_stopped();
     if moves(&it.rollout, &it.live).iter().any(|one| one.is_marked) && !stops {
-        // The interrupted replacement continues with that PVC.
+        // An interrupted volume replacement has deleted the PVC on purpose, and this run resumes
+        // it.
         return Ok(());
     }
     let is_refused = match run.phase {

@@ -60,7 +60,9 @@ fn entries(
     Some(data)
 }
 
-/// The ConfigMap that owns the Secret. Before Helm has created the one with the Secret's name, an uninstall must delete it too.
+/// Returns the ConfigMap that owns the connection Secret, so that an uninstall deletes the Secret.
+/// It is the one with the Secret's name. Until Helm has created that, it is the journal or a
+/// temporary ConfigMap.
 fn owner(
     env: &impl Kubernetes,
     rollout: &Rollout,
@@ -74,7 +76,8 @@ fn owner(
     let Some(name) = &connection.early_owner else {
         return Ok(None);
     };
-    // The chart has a post-delete hook with this name, for which Helm deletes it.
+    // Create a temporary owner. The chart has a post-delete hook with the same name, so Helm
+    // deletes this ConfigMap on uninstall.
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
 
     Ok(Some(reference(

@@ -1,4 +1,5 @@
-//! Decides whether a guard has work, and runs it.
+//! Runs a guard if it has work. A guard is an operation that protects the release's Kubernetes
+//! objects while Helm applies a revision.
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -23,7 +24,8 @@ pub fn run(
 ) -> Result<(), Failure> {
     let (env, rollout) = (run.env, &it.rollout);
     let applies = match stage {
-        // Without a journal, this is left to the post-upgrade Job, after Helm has recreated it.
+        // If the journal is missing, skip this stage. The post-upgrade Job runs it after Helm has
+        // recreated the journal.
         Stage::Protect => !it.lacks_store,
         Stage::Install => rollout.rendering.has_install_store,
         Stage::Resize => it.live.outdated().next().is_some(),

@@ -111,8 +111,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         }
     }
 
-    /// Creates the operation for a request. The fingerprint of a discard includes the PVC, so that
-    /// a Job which replaces several volumes never resumes the plan of the wrong one.
+    /// Creates the operation for a switchover, rebuild or write stop. When it discards a volume,
+    /// the hash that identifies its plan includes the PVC, so that a Job which replaces several
+    /// volumes never resumes the plan of the wrong one.
     fn operation(&self, request: &Request) -> MemberOperation {
         let fingerprint = match request {
             Request::Discard(_, claim) => format!("{}/{claim}", self.run.env.job_name()),

@@ -93,7 +93,8 @@ fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
             && rollout.rendering.heals_restarts()
             // This restart is unattended, so it must not lose data.
             && midships_actions::restart::refusal(&desired.chart, &desired.values).is_none()
-            // Pods that are outdated because of values whose hooks were skipped have passed none of the checks.
+            // Restart pods only if the hooks have reconciled the current values. If the hooks were
+            // skipped, the new pod template has passed none of the pre-upgrade checks.
             && run.env.mark(degradation::RECONCILED).as_ref() == Some(&run.file.digest)
     };
     match run.requested.action {
@@ -121,8 +122,8 @@ pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> 
     Ok(())
 }
 
-/// Admits clients if an unfinished restore was turned off. Such a restore is recognized by its Job,
-/// which still exists.
+/// Lets clients connect again if an upgrade has turned off an unfinished restore. Such a restore is
+/// recognized by its Job, which still exists.
 pub fn admit_clients(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let restore = it.rollout.object("restore");
     if it.live.jobs.iter().any(|job| job.name() == restore) {

@@ -37,7 +37,7 @@ const UNDECIDED_SECONDS: u64 = 60;
 
 /// Nothing creates a Secret or a ConfigMap before the apply, so a stop waits only for the kubelet's report.
 const STOP_SECONDS: u64 = 5;
-/// The phrase by which a refusal states that the running servers are unaffected.
+/// The phrase by which an error message states that the running servers are unaffected.
 pub const NOT_STOPPED: &str = ", so no server was stopped";
 
 /// Checks that the pods which replace the restarted servers can be admitted, scheduled and started.
@@ -50,14 +50,17 @@ pub fn check_replacements(
     };
     let checked = check(run.env, &it.rollout, &it.live);
     if run.phase == Phase::After && matches!(checked, Err(Failure::Refused(_))) {
-        // A post-renderer can change the pods without the values, and self-healing must not restart them either.
+        // Record the values as not reconciled, so that self-healing does not restart the pods
+        // either. This matters if a post-renderer changed the pods while the values stayed the
+        // same.
         run.env.set_mark(RECONCILED, "");
     }
     let asks_operations = match run.phase {
         // Prefer a refusal by the operations, which is more precise: a downgrade is wrong whether
         // or not its image exists.
         Phase::Before => matches!(checked, Err(Failure::Refused(_))) && !it.is_new(),
-        // The pre-upgrade Job may have run without this Secret.
+        // If the pods mount a Secret that this apply created, the pre-upgrade Job may have run
+        // without it, so run the operations' pre-upgrade checks now.
         _ => checked.is_ok() && run.file.rendering.creates_secrets && it.live.mounts_new_secret(),
     };
     if asks_operations
@@ -237,7 +240,8 @@ impl<E: Environment> Probe<'_, E> {
         }
     }
 
-    /// Runs a pod until there is evidence. A failure counts only when it has lasted the `patience` for its reason, in seconds.
+    /// Runs a probe pod until it shows success or failure. A failure counts only after it has
+    /// lasted the number of seconds that `patience` returns for its reason.
     fn watch(
         &self,
         pod: &Pod,
@@ -306,7 +310,9 @@ impl<E: Environment> Probe<'_, E> {
         {
             return Ok(evidence);
         }
-        // In a first install no server is at stake, and a policy may object only to the pods of a Job.
+        // Treat a denied probe pod as a failure only if it would replace a running server. In a
+        // first install no server is at risk, and the admission policy may reject only pods that a
+        // Job creates.
         if new.current.is_some() && !is_dry_run_unavailable(&message) {
             return Ok(Evidence::no("FailedCreate", &message));
         }

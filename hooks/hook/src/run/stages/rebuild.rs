@@ -33,7 +33,8 @@ const IDLE_ROUNDS: u32 = 12;
 const ABSENCE: SignedDuration = SignedDuration::from_mins(10);
 const POLL: Duration = Duration::from_secs(5);
 
-/// A missing Node counts as fenced only when a pod has waited for it for [`ABSENCE`].
+/// Treats a Node that no longer exists as powered off (fenced) only after a pod has waited for it
+/// for [`ABSENCE`]. Until then, it may register again.
 fn doubt_absences(stranded: &mut [StrandedPod], pods: &[Pod], now: Timestamp) {
     for one in stranded.iter_mut().filter(|one| one.is_absent) {
         let pod = pods.iter().find(|pod| pod.name() == one.pod);
@@ -83,7 +84,8 @@ fn dispensable(
         BTreeMap::new(),
     );
     if nodes.len() > 1 {
-        // An outage of a zone or a rack looks the same, and its disks return.
+        // Discard nothing if several nodes are down. That may be the outage of a zone or a rack,
+        // whose disks will return.
         skip(&format!(
             "several nodes are down: {}; use `rebuild` if they are lost",
             Vec::from_iter(nodes).join(", ")

@@ -13,7 +13,8 @@ use crate::run::environment::Environment;
 use crate::run::installation::Installation;
 use crate::run::job::Run;
 
-/// Keeps a `discard…` field that stays on from covering a later loss.
+/// Records the consent to data loss as used, so that a `discard…` field that stays on does not
+/// allow a later loss.
 pub fn consent_used(run: &Run<'_, impl Environment>) {
     if let Some(mark) = run.consent.mark_after_use() {
         run.env.set_mark(consent::MARK, mark);

@@ -58,7 +58,8 @@ fn is_safe(change: &Change) -> bool {
         || (names.any(|name| name == "pod" || name == "resources") && !lowers_memory)
 }
 
-/// Whether a change that needs running servers otherwise may be what lets the pods start.
+/// Whether a change could be the fix that lets the pods of a stopped release start again, although
+/// it normally needs running servers.
 fn may_remove_obstacle(change: &Change) -> bool {
     let fields = ["limits.memory", "image.repository", "image.pullPolicy"];
     change.effect != Effect::Refused && fields.iter().any(|it| change.path.ends_with(it))

@@ -191,7 +191,8 @@ pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Res
     let why = format!("the servers run, but have less data than before: {all}");
     let remedy = "restore the volumes or a backup if you need that data, and acknowledge the loss: run `reconcile` with --accept-data-loss";
     if !new.is_empty() {
-        // Helm reuses the values of the last successful revision, which is the stop.
+        // This failure leaves the stop as the last successful revision. `--reuse-values` would
+        // reuse its values and stop the release again, so warn the user.
         let first = format!(
             "first {Upgrade} with stopped set to false again, or reused values would stop the release. Then"
         );

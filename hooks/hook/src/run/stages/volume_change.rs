@@ -77,7 +77,8 @@ pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), F
     Ok(())
 }
 
-/// Discards and refills one PVC at a time, and never accepts a loss. A retry finds the remaining ones by their marks.
+/// Discards and refills one PVC at a time, and never accepts a loss. The PVCs to replace are marked
+/// in Kubernetes, so a retry finds the remaining ones.
 pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
@@ -154,7 +155,8 @@ fn check_fit(run: &Run<'_, impl Environment>, one: &VolumeReplacement) -> Result
     // The Role allows listing pods, but not getting one.
     let selector = format!("statefulset.kubernetes.io/pod-name={pod}");
     let listed = run.env.list::<Pod>(&selector)?.pop();
-    // The check before the apply has measured it, and an interrupted replacement may have stopped the pod since.
+    // Skip a pod that is down while its PVC is being replaced. An interrupted replacement may have
+    // stopped it, and the pre-upgrade check has already measured its data.
     if one.is_marked
         && !listed
             .as_ref()

@@ -38,7 +38,7 @@ fn topic_members(topics: &BTreeMap<String, u32>) -> String {
     members.collect::<Vec<_>>().join(",")
 }
 
-/// The last command of a restore.
+/// The last step in restoring a master from a replica: it makes the staged copy the master's store.
 pub struct StoreActivation {
     pub client: Client,
     pub servers: RocketmqAdapter,
@@ -60,7 +60,8 @@ impl StoreActivation {
             .await?;
         let replica = self.servers.peer(&self.source.replica);
         let unread = |refusal: Refusal| fault(&self.source.replica, refusal.to_string());
-        // With an older checkpoint, the master would deliver timer messages twice.
+        // Copy the replica's current timer checkpoint. With an older one, the master would deliver
+        // timer messages twice.
         if Tables::read(replica)
             .await
             .map_err(unread)?
@@ -106,7 +107,8 @@ impl StoreActivation {
                 let marked = BrokerFiles(&self.client, other)
                     .edit(&["mark-stale"], &[])
                     .await;
-                // With consent, a restore continues without the replicas that are down.
+                // If the user has agreed to lose unread messages, ignore a replica that cannot be
+                // reached, unless it is the source of the restore.
                 if other == replica || !self.desired.drain.discard_unread {
                     marked?;
                 }

@@ -128,7 +128,8 @@ impl Adapter for RestoreAdapter {
         let cluster = &self.desired.full_name;
         Ok(match query {
             Query::UnreadyMasters => {
-                // The inventory takes several requests, which a healthy release does not need.
+                // Return early if all masters are ready. Listing all of the release's objects takes
+                // several requests, which a healthy release does not need.
                 if let Ok(kubernetes::Answer::Pods(pods)) = client
                     .ask(&kubernetes::Query::Pods {
                         cluster: cluster.clone(),

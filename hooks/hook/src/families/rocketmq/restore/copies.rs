@@ -1,4 +1,5 @@
-//! Carries out the queries and commands that seed replicas, rewind offsets and register groups.
+//! Carries out the queries and commands that seed replicas (copy a store to their volumes), rewind
+//! consumer offsets, and register broker groups with the controllers.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +82,9 @@ impl ReplicaAdapter {
             (report.start, report.end) = (log.start, log.end);
             report
         });
-        // A replica that diverged before the window has stopped indexing. Controllers truncate such a log instead.
+        // Only the newest part of the commit logs is compared. A replica that diverged before that
+        // part is recognized because it has stopped indexing. With controllers, such a log is
+        // truncated instead.
         if holder.is_master() {
             let earlier = self.servers.commit_log(copy).await?;
             if earlier.unindexed > 0 {

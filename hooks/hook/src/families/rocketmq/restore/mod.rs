@@ -1,4 +1,6 @@
-//! Runs the operations on the brokers' stores: restores precede the operations that would wait for a master, and seeds follow them.
+//! Runs the operations on the brokers' stores. Masters are restored from their replicas before the
+//! operations that would wait for a master. Replicas get their copy of a store (a seed) after those
+//! operations.
 
 mod activation;
 mod adapter;
@@ -257,7 +259,8 @@ impl StoreOperations {
         )
     }
 
-    /// Repairs the replicas among `brokers`. If that fails, a difference that clients would see is refused with `remedy`, if there is one.
+    /// Repairs the replicas among `brokers`. If that fails and `remedy` is given, a remaining
+    /// difference that clients would see fails the run, with `remedy` as the suggested fix.
     fn align(
         &self,
         brokers: Vec<Broker>,
@@ -301,7 +304,8 @@ impl StoreOperations {
         operation: &RestoreMasters,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
-        // The restore refuses only the group whose replicas could not be merged.
+        // A failed merge of replicas is only a warning. The restore then refuses that one broker
+        // group, and still restores the others.
         self.finish(Task::MergeReplicas, execution)
             .or_else(Failure::into_warning)?;
         carry_out(
@@ -393,10 +397,12 @@ impl StoreOperations {
 
     fn restore_masters(&self, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let mut restores = self.restores.clone();
-        // Each run plans again, since the replicas may have changed. What is staged stays usable.
+        // Use a unique digest, so that each run plans again instead of resuming, since the replicas
+        // may have changed. Data that was already staged stays usable.
         restores.desired.digest = identity(execution.clock);
         let (desired, patient) = (&restores.desired, restores.patiently());
-        // With consent, the renewal may replace a master on an EmptyDir, which then waits for its restore.
+        // If the user has agreed to lose unread messages, recreating outdated pods may wipe a
+        // master on an `emptyDir` volume. That master then waits for its restore, so always run it.
         let is_needed = || {
             Ok::<_, Failure>(desired.drain.discard_unread || self.is_needed(&patient, execution)?)
         };
@@ -426,7 +432,8 @@ impl StoreOperations {
 pub struct SessionWithStores {
     /// The release's other operations.
     pub session: Box<dyn Session>,
-    /// The restores and seeds that run before and after the other operations.
+    /// The operations that restore masters and fill replicas, before and after the other
+    /// operations.
     pub stores: StoreOperations,
     /// Which operations run.
     pub scope: OperationScope,
@@ -512,15 +519,16 @@ impl Session for SessionWithStores {
     }
 }
 
-/// The remedy with which a request is refused if a replica stays unrepaired. A switchover and a
-/// rebuild refuse such a replica themselves. After a stop, the controllers may elect any.
+/// The suggested fix in the error that refuses a stop while a replica stays unrepaired, since the
+/// controllers may elect any replica after a stop. Returns `None` for a switchover or a rebuild,
+/// which refuse such a replica themselves.
 fn remedy_for_unrepaired(request: &Request) -> Option<&'static str> {
     (*request == Request::Stop)
         .then_some("repair or rebuild it as `doctor` advises, then stop the release")
 }
 
-/// Logs a failed repair as a warning. With a `remedy`, `compare` then decides whether the run
-/// continues.
+/// Logs a failed repair of replicas as a warning. If `remedy` (the suggested fix for an error) is
+/// given, `compare` then decides whether the run continues.
 fn check_repair(
     repair: Result<(), Failure>,
     remedy: Option<&str>,

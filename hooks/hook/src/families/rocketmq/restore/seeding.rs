@@ -1,4 +1,4 @@
-//! Changes the files on a replica's volume for a seed.
+//! Seeds a replica: copies the store files of another broker, the donor, to the replica's volume.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,7 +13,8 @@ use crate::families::rocketmq::store::queues;
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// The directory on the replica's volume that collects the parts.
+/// The staging directory on the replica's volume, which collects the copied parts of the donor's
+/// store.
 pub fn stage(seed: &Seed) -> String {
     match seed.epoch {
         0 => format!("restore/{}-{}", seed.donor.pod, seed.start),
@@ -21,7 +22,8 @@ pub fn stage(seed: &Seed) -> String {
     }
 }
 
-/// Stages parts of a running donor. An entry that it appends to a queue meanwhile may arrive torn, so such queues are cut.
+/// Copies parts of a running broker's store to the replica's staging directory. A queue entry that
+/// the broker appends meanwhile may arrive incomplete, so such queues are truncated.
 pub async fn copy(
     client: Client,
     servers: RocketmqAdapter,
@@ -50,7 +52,8 @@ pub async fn copy(
     files.edit(&["stage", &name, &stage], &[]).await.map(drop)
 }
 
-/// Copies the state that must be as recent as possible, and marks the seed as complete.
+/// Finishes copying a store to a replica: copies the state that must be as recent as possible, and
+/// marks the staged store as complete.
 pub async fn seal(client: Client, seed: Box<Seed>) -> CopyResult {
     let (files, stage) = (BrokerFiles(&client, &seed.replica), stage(&seed));
     let name = files
@@ -88,7 +91,8 @@ async fn await_marker(servers: &RocketmqAdapter, seed: &Seed) -> CopyResult {
     Ok(())
 }
 
-/// Restarts a replica without some queues, if it has run since `boot`.
+/// Restarts a replica and removes `queues` from its store. Does nothing if the replica's start time
+/// is no longer `boot`, because it has then restarted already.
 pub async fn prune(
     client: Client,
     servers: RocketmqAdapter,

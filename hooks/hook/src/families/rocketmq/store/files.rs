@@ -106,7 +106,7 @@ struct CopyTask<C> {
     command: C,
     task: BackgroundRequest<CopyResult>,
     failures: u32,
-    /// Whether the engine has been given its result.
+    /// Whether the result of this copy has been returned to the step engine.
     is_reported: bool,
 }
 

@@ -88,7 +88,7 @@ pub async fn positions(
     Ok(positions)
 }
 
-/// Commits an offset for the group of a position.
+/// Commits an offset for the consumer group and the queue that `position` names.
 pub async fn commit(
     servers: &RocketmqAdapter,
     broker: &Broker,
