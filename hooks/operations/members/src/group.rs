@@ -33,7 +33,7 @@ impl Kind {
 /// The replication role that a member reports.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Role {
-    /// It does not respond, has no data, or its group has no roles.
+    /// The member does not respond, has no data, or is in a group without roles.
     #[default]
     Unknown,
     /// It accepts the group's writes.
@@ -59,7 +59,7 @@ pub struct Member {
     pub uid: Option<String>,
     /// Whether the pod is ready and not terminating.
     pub is_ready: bool,
-    /// Its data PVC, which must be read after the pod.
+    /// The pod's data PVC, which must be read after the pod.
     pub claim: Option<Claim>,
     /// Whether that PVC is being deleted.
     pub is_claim_deleted: bool,
@@ -67,15 +67,17 @@ pub struct Member {
     pub role: Role,
     /// Its position in the replication log.
     pub offset: Option<u64>,
-    /// The time of the last [`ServerInstruction::Fence`], until it is released.
+    /// The time at which the last write block ([`ServerInstruction::Fence`]) expires. It stays set
+    /// until the block is released.
     pub fenced_until: Option<Moment>,
     /// Whether [`ServerInstruction::Prefer`] is in effect.
     pub is_preferred: bool,
-    /// Whether the monitors have seen the preference, and would promote this member.
+    /// Whether the failover monitors (Redis Sentinels) have seen this member's
+    /// [`ServerInstruction::Prefer`], and would promote it.
     pub is_favorite: bool,
     /// The queues that would lose their data or their quorum without this member.
     pub sole_copies: Vec<String>,
-    /// Describes the data on its volume that no replication covers and that cannot be drained, if there is any.
+    /// Describes any data on the member's volume that is not replicated and cannot be drained.
     pub unreplicated: Option<String>,
     /// Describes how this replica would respond differently from its master, although their logs are equal.
     pub mismatch: Option<String>,
@@ -87,16 +89,19 @@ pub struct Member {
     pub backlog: Option<String>,
     /// Whether this replica needs an [`ServerInstruction::Prefer`] to get the consumer offsets of its fenced master.
     pub lacks_offsets: bool,
-    /// The time since which every restart has followed a clean shutdown and kept the whole log, if
-    /// the server records that.
+    /// The time since which every restart of the server has followed a clean shutdown and kept the
+    /// whole replication log, if the server records that.
     pub intact_since: Option<Moment>,
     /// Whether it responds and has no data, whatever its offset.
     pub is_empty: bool,
-    /// Where its log starts, or 0 if it has everything that is still retained.
+    /// The first offset of the member's replication log, or 0 if it has all data that has not
+    /// expired.
     pub log_start: u64,
-    /// The size of its log, if a comparison has to read all of it.
+    /// The size of the member's log in bytes, if comparing it with another log requires reading all
+    /// of it.
     pub log_bytes: u64,
-    /// How its log relates to that of the master, or without one, to that of the most advanced other member.
+    /// Whether this member's log has the same content as the master's. If the group has no master,
+    /// the log is compared with that of the most advanced other member.
     pub lineage: Lineage,
     /// Whether it is a master that acknowledges a write only after a replica has it.
     pub is_mirrored: bool,
@@ -107,7 +112,8 @@ pub struct Member {
     /// Whether it is certain that no restart has lost an acknowledged write: the server has started
     /// only once on its volume, or flushes each write.
     pub has_kept_writes: bool,
-    /// Whether a Job has seen its whole group in sync since its server was started, or since `intact_since`.
+    /// Whether a hook Job has seen the member's whole group in sync since the member's server was
+    /// started, or since `intact_since`.
     pub was_seen_in_sync: bool,
     /// Since when the pod has not been ready. That is unknown for a pod that has replaced another one, and has never been ready.
     pub down_since: Option<Moment>,
@@ -117,7 +123,8 @@ pub struct Member {
     pub is_unschedulable: bool,
     /// The pod's node, if that has stopped reporting and Kubernetes has not fenced it.
     pub unreachable_node: Option<String>,
-    /// Why a dry run of its eviction was refused. Only the pods of a rebuild are tried.
+    /// Why Kubernetes rejected a dry run of the pod's eviction. The dry run is made only for pods
+    /// whose volumes are to be rebuilt.
     pub eviction_refusal: Option<String>,
 }
 
@@ -131,7 +138,7 @@ pub struct Group {
     pub kind: Kind,
     /// The members that the values define.
     pub members: Vec<Member>,
-    /// The pod that all monitors name as the master.
+    /// The pod that all failover monitors (Redis Sentinels) name as the master.
     pub announced: Option<String>,
 }
 
@@ -231,16 +238,18 @@ impl Member {
 /// An instruction for one server. Each is safe to repeat or to deliver late.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ServerInstruction {
-    /// Become the monitors' first choice. Without monitors, take over the master's consumer offsets.
+    /// Become the replica that the failover monitors would promote first. In a group without
+    /// monitors, copy the master's consumer offsets instead.
     Prefer,
-    /// Reject writes. The time bounds how long sends are blocked if no release follows. A replica withdraws from failovers instead, until
-    /// it restarts.
+    /// Reject writes. The given time limits how long writes are blocked if no `Release` follows. On
+    /// a replica, this instead excludes it from failovers until it restarts.
     Fence(Moment),
     /// Undo [`ServerInstruction::Prefer`] or [`ServerInstruction::Fence`].
     Release,
     /// Become the master. Nothing happens if it is one.
     Promote,
-    /// Make the monitors announce this new master. Nothing happens if the server that they announce is a master.
+    /// Make the failover monitors announce this server to clients as the new master. Nothing
+    /// happens if the server that they already announce is a master.
     Announce,
 }
 

@@ -1,4 +1,5 @@
-//! Plans a request, or refuses it before anything changes.
+//! Plans the steps of a requested switchover, rebuild or write stop, or refuses it before anything
+//! changes.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,8 @@ use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 pub enum Request {
     /// Makes a pod the master of its group. Without a pod name, every group switches to its best replica.
     Switchover(Option<String>),
-    /// Discards a pod's PVC, which has this UID. A repeated request therefore discards nothing.
+    /// Discards a pod's PVC, given the pod's name and the PVC's UID. The replacement PVC has
+    /// another UID, so a repeated request discards nothing.
     Discard(String, String),
     /// Waits until a pod has its data again.
     Refill(String),
@@ -29,7 +31,8 @@ pub enum Request {
         /// Whether the user accepts the loss of data that only these pods may hold.
         accepts_loss: bool,
     },
-    /// Undoes the fences and preferences that a failed or abandoned request has left, in every group.
+    /// Undoes the write blocks and failover preferences that a failed or abandoned request has
+    /// left, in every group.
     Reopen,
 }
 
@@ -94,8 +97,9 @@ impl MemberOperation {
         }
     }
 
-    /// Refuses with `refusal` to rebuild a member that serves, because another operation is unfinished and may depend on it. A member that
-    /// is down can still be rebuilt, since that operation may be waiting for it.
+    /// Declares that another operation is unfinished. Rebuilding a serving member then fails with
+    /// the error `refusal`, because that operation may depend on the member. A member that is down
+    /// can still be rebuilt, since that operation may be waiting for it.
     #[must_use]
     pub fn during(mut self, refusal: Option<Problem>) -> Self {
         self.open_plan = refusal;
@@ -121,7 +125,8 @@ impl MemberOperation {
                 _ => Err(format!("pod {to} is not a ready replica in sync")),
             };
         }
-        // An abandoned switchover may have left settings behind.
+        // The target is already the master, but an abandoned switchover may have left write blocks
+        // or failover preferences to undo.
         let other = group
             .members
             .iter()
@@ -229,7 +234,7 @@ impl MemberOperation {
         }
     }
 
-    /// The refusal of a request that names no suitable member.
+    /// The error to report if the request names no suitable member.
     fn unsuitable_member(&self) -> Option<Problem> {
         let is_member = |pod: &&String| self.groups.iter().any(|group| group.member(pod).is_some());
         match &self.request {
@@ -295,7 +300,8 @@ impl Operation for MemberOperation {
         for name in self.groups.iter().map(|group| &group.name) {
             let goals = match observed(seen, name) {
                 Ok(group) => self.goals(group, seen.now),
-                // The other groups are still made writable.
+                // Skip a group that cannot be observed, so that the other groups are still made
+                // writable.
                 Err(_) if self.request == Request::Reopen => continue,
                 Err(why) => Err(PlanningObstacle::Passing(Problem::new(
                     name,

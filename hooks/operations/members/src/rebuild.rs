@@ -72,7 +72,8 @@ pub(crate) fn next(
         if group.kind != Kind::Fixed {
             return Err(format!("pod {pod} has become the master again"));
         }
-        // The restore may choose any replica that has the whole log.
+        // The master will be restored from any replica that has the whole log, so stop writes until
+        // all in-sync replicas have caught up.
         match stop_writes(group, now)? {
             NextAction::Done => {}
             next => return Ok(next),

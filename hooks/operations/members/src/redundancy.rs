@@ -16,7 +16,7 @@ const RECONNECTION: Moment = 120_000;
 #[derive(Clone, Debug)]
 pub(crate) struct DiscardObjection {
     pub why: String,
-    /// A remedy that loses no data.
+    /// Advice for the user on how to proceed without losing data.
     pub remedy: String,
     /// Whether the user may accept the loss instead.
     pub is_acceptable: bool,
@@ -39,8 +39,9 @@ impl DiscardObjection {
 
 const START_OTHERS: &str = "get the other pods ready first; `doctor` shows why they are not";
 
-/// Whether `holder` can preserve the data of `discarded`. If both PVCs are being deleted, it counts
-/// anyway, because replacing one of them is the only way to recover.
+/// Whether the member `holder` can preserve the data of `discarded`. If the PVCs of both are being
+/// deleted, a ready `holder` still qualifies, because replacing one of them is the only way to
+/// recover.
 fn can_hold(holder: &Member, discarded: &Member) -> bool {
     holder.is_durable() || (holder.is_ready && discarded.is_claim_deleted)
 }
@@ -62,7 +63,8 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
     }
     let ready = serving().count();
     match group.kind {
-        // Pods that are only down may return with the majority.
+        // Without a running majority, discard nothing: pods that are only down may return and
+        // restore it.
         Kind::Voters if ready * 2 <= size => Err(DiscardObjection::new(
             format!("{name} would lose their quorum: {ready} of {size} would remain"),
             if size == 2 {
@@ -79,7 +81,8 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
                 START_OTHERS,
             )
             .acceptable_if(member.is_unschedulable)),
-            // A standby server without a link cannot get its data back from the primary.
+            // A standby server whose replication link is down could not get its data back from the
+            // primary.
             Some(peer) if member.role == (Role::Replica { is_in_sync: false }) => {
                 compare(member, peer, "restore its replication first")
             }
@@ -149,7 +152,8 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
             None => DiscardObjection::new(why, START_OTHERS),
         }
     })?;
-    // The restore needs a response from every replica, and copies the most advanced one.
+    // Restoring a master copies its most advanced replica, so every replica must respond to show
+    // which one that is.
     for replica in group.others(master).filter(|_| group.kind == Kind::Fixed) {
         if replica.offset.is_none() {
             return Err(DiscardObjection::new(
@@ -167,7 +171,8 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
             ));
         }
     }
-    // Writes stop until the successor has caught up, so its present end does not matter.
+    // Writes are stopped until the future master has caught up, so the current end of its log does
+    // not matter.
     let caught_up = LogRange::new(successor.log_start, u64::MAX);
     discard::check(master.extent(), caught_up, successor.lineage).map_err(|risk| {
         let remedy = match risk {
@@ -227,8 +232,8 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
     check_silent(group, member, master)
 }
 
-/// Checks a member that does not respond. It can be ahead of `holder` only if `holder` has lost
-/// data in a restart.
+/// Checks that a member that does not respond has no data that the remaining member `holder` lacks.
+/// That can happen only if `holder` has lost data in a restart.
 fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), DiscardObjection> {
     let is_intact =
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
@@ -237,9 +242,11 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), D
         .is_some_and(|since| since + RECONNECTION < member.volume_created);
     let may_be_ahead = match (group.kind, member.down_since) {
         _ if is_intact || is_newer || holder.was_seen_in_sync => false,
-        // Nothing resets a replica with a fixed role, and a replaced pod may have been down since before the restart.
+        // Assume that the member may be ahead. A replica with a fixed role is never reset to its
+        // master's log, and a replaced pod may have been down since before `holder` restarted.
         (Kind::Fixed, _) | (_, None) => true,
-        // A member is reset to `holder` when it connects, so it can be ahead only if it has been down ever since that restart.
+        // A member's log is reset to that of `holder` when it connects. It can therefore be ahead
+        // only if it has been down ever since `holder` restarted.
         (_, Some(down)) => holder
             .ready_since
             .is_none_or(|start| start + RECONNECTION > down),

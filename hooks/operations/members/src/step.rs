@@ -8,7 +8,8 @@ use crate::group::{Command, Group};
 use crate::rebuild;
 use crate::switchover::{self, NextAction};
 
-/// The memory key that records that the previous observation already called for a command.
+/// The key under which a step remembers, between polls, that the previous observation already
+/// called for a command.
 const DUE: &str = "due";
 
 pub(crate) type Observation = Responses<String, Group>;
@@ -135,7 +136,8 @@ impl Step for MemberStep {
             Ok(NextAction::Act(commands, why)) if seen.memory.contains_key(DUE) => {
                 act(commands, why)
             }
-            // One observation may be older than the last command, which also needs time to take effect.
+            // Act only when two consecutive observations agree. A single one may predate the last
+            // command, or the moment when that command took effect.
             Ok(NextAction::Act(_, why)) => remembering(why, DUE, 1),
             Ok(NextAction::Wait(why)) | Err(why) => wait(why),
         }
@@ -159,7 +161,8 @@ impl Step for MemberStep {
             .collect()
     }
 
-    // The group can serve in every intermediate state, so another request can plan from there.
+    // The step is safe to abandon: the group can serve in every intermediate state, so another
+    // request can plan from there.
     fn severable(&self) -> bool {
         true
     }

@@ -4,9 +4,10 @@ use midships_engine::step::Moment;
 
 use crate::group::{Command, Group, Kind, Member, Role, ServerInstruction};
 
-/// How long a fence blocks sends if nothing releases it.
+/// How long a master rejects writes during a switchover if it is never released, in milliseconds.
 const FENCE: Moment = 120_000;
-/// A fence with less time left is renewed, so that it cannot end during an election.
+/// A master's write block is renewed when it has fewer milliseconds left, so that it cannot expire
+/// during an election.
 const FENCE_LEFT: Moment = 60_000;
 /// How long a broker may still store the messages that it had accepted before the fence.
 const IN_FLIGHT: Moment = 3_000;
@@ -32,7 +33,7 @@ pub(crate) fn wait_while_serving(commands: Vec<Command>, why: String) -> NextAct
     }
 }
 
-/// The commands that undo every fence and preference.
+/// The commands that undo every write block and failover preference in a group.
 pub(crate) fn releases(group: &Group) -> Vec<Command> {
     let changed = group
         .members
@@ -63,7 +64,7 @@ fn catch_up(master: &Member, replica: &Member) -> Option<NextAction> {
     if let Some(backlog) = &replica.backlog {
         return Some(NextAction::Wait(format!("pod {pod} {backlog}")));
     }
-    // Consumers keep committing, so their offsets come last.
+    // Copy the consumer offsets last, because consumers keep committing new ones.
     replica.lacks_offsets.then(|| {
         order(
             replica,

@@ -23,7 +23,8 @@ pub enum Role {
     Removed,
 }
 
-/// A temporary state that a hook has ordered. Only `Normal` receives clients.
+/// A temporary state of a node, which a hook Job sets through the node's agent. Only a node in
+/// `Normal` accepts client connections.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mode {
@@ -44,11 +45,11 @@ pub struct Record {
     pub volume: String,
     /// The membership state of the data on the volume.
     pub role: Role,
-    /// The mode that a hook has ordered.
+    /// The temporary state, such as leaving the cluster, that a hook Job has set.
     pub mode: Mode,
     /// The node name under which the data was written.
     pub node: String,
-    /// Identifies the cluster by the volume that founded it.
+    /// The cluster's ID, which is the volume identifier of the node that founded it.
     pub cluster: String,
     /// The last known members. For a joining node, the nodes to join.
     pub members: Vec<String>,
@@ -58,7 +59,7 @@ pub struct Record {
     pub join_limit: Option<u32>,
     /// Whether a restart of the server is pending.
     pub restart: bool,
-    /// The digest of the cookie to adopt at that restart.
+    /// The digest of the Erlang cookie to adopt at the pending restart.
     pub next_cookie: Option<String>,
 }
 
@@ -123,7 +124,8 @@ impl Report {
         !matches!(self.record.role, Role::Blank | Role::Removed)
     }
 
-    /// Whether this node may be a member although its join is not verified: its server has run, for example during a lock-out.
+    /// Whether this node may be a cluster member although its join is not verified. That is
+    /// possible once its server has run, for example while the server rejected the agent's login.
     pub(crate) fn may_have_joined(&self) -> bool {
         self.record.role == Role::Joining && !self.record.version.is_empty()
     }
@@ -163,7 +165,7 @@ pub enum AgentInstruction {
     /// Restarts the server with the mounted cookie, which must have this digest.
     AdoptCookie(String),
     /// Stops the server and gives up the data on the volume with this identifier. The identifier
-    /// keeps a late order from affecting a newer volume.
+    /// keeps a delayed instruction from affecting a newer volume.
     Abandon(String),
 }
 
@@ -171,7 +173,8 @@ pub enum AgentInstruction {
 pub use self::AgentInstruction as Order;
 
 impl Record {
-    /// Applies an order. `cookie` is the digest of the cookie on the volume.
+    /// Applies a hook's instruction to this record. `cookie` is the digest of the Erlang cookie on
+    /// the volume.
     pub fn obey(&mut self, order: &AgentInstruction, cookie: &str) {
         match order {
             AgentInstruction::LimitJoins(limit) => self.join_limit = *limit,
@@ -193,14 +196,17 @@ impl Record {
         }
     }
 
-    /// Stores the series of a server that rejects the internal user. It has written to the data, but does not report its version.
+    /// Stores the image's release series as the version that last ran on the data. This is for a
+    /// server that rejects the agent's login: it has written to the data, but its version cannot be
+    /// queried.
     pub fn remember_series(&mut self, image: Version) {
         if Version::of(&self.version) != Some(image) {
             image.name().clone_into(&mut self.version);
         }
     }
 
-    /// Stores a member's view, which hooks need when the server no longer starts.
+    /// Stores the version and member list that a running server reports. Hook Jobs need them if the
+    /// server no longer starts.
     pub fn remember(&mut self, server: &Server) {
         self.version.clone_from(&server.version);
         if matches!(self.role, Role::Founding | Role::Member) {

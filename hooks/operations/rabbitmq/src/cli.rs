@@ -66,7 +66,9 @@ impl Cli {
         const FORCE_LOCAL: &str = "[catch rabbit_quorum_queue:force_shrink_member_to_current_member(V, N) \
              || Q <- rabbit_amqqueue:list_local_quorum_queues(), \
              {resource, V, queue, N} <- [amqqueue:get_name(Q)]].";
-        // `member_deleted` touches no files. The placeholder keeps the coordinator from dropping a stream that has no other member.
+        // Demotes a stream's stopped leader by removing it and adding it back. `member_deleted`
+        // touches no files. A temporary placeholder replica keeps the coordinator from dropping a
+        // stream that has no other member.
         const DEMOTE: &str = "{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(_1, queue, _2)), \
              #{name := S} = amqqueue:get_type_state(Q), \
              {ok, M} = rabbit_stream_coordinator:members(S), P = placeholder@localhost, \

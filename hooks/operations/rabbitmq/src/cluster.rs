@@ -197,13 +197,13 @@ impl<'a> Cluster<'a> {
         report.is_some_and(|report| !report.has_data())
     }
 
-    /// Whether so many of the members report a blank volume that the rest can never be a majority.
+    /// Whether so many of the members report an empty volume that the rest can never be a majority.
     pub(crate) fn lost_majority(&self, members: &[String]) -> bool {
         let lost = members.iter().filter(|node| self.is_blank(node)).count();
         lost > 0 && 2 * lost >= members.len()
     }
 
-    /// Why a pod is not serving, and the remedy.
+    /// Explains why a pod is not serving, and how the user can fix that.
     pub(crate) fn explain(&self, report: &Report) -> String {
         let node = self.names.node(report.ordinal);
         let servers = self

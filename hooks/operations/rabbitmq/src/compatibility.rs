@@ -15,7 +15,8 @@ pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&st
         .map_or(decision, Decision::Hold)
 }
 
-/// The series that wrote the data. Without a record, the feature flags give a lower bound.
+/// The RabbitMQ release series that wrote the data. If the agent has recorded no version, the
+/// enabled feature flags give a lower bound.
 fn writer(record: &Record, flags: Option<&str>) -> Option<Version> {
     Version::of(&record.version).or_else(|| {
         let flags = flags.filter(|_| record.role == Role::Member && record.cluster.is_empty())?;

@@ -1,8 +1,8 @@
 //! Decides whether a pod's server may start, and whether it founds, joins or resumes a cluster.
 //!
-//! A missing response is never evidence. Founding a cluster needs a response from every pod.
-//! Joining needs one from a majority of the members, or from all of them if the decision rests on
-//! their stored records.
+//! No conclusion is drawn from a pod that does not respond. Founding a cluster needs a response
+//! from every pod. Joining needs one from a majority of the members, or from all of them if the
+//! decision rests on their stored records.
 
 use std::collections::BTreeMap;
 
@@ -38,11 +38,12 @@ pub enum Decision {
     Run(&'static str),
     /// Run the server and let clients in once it listens.
     Serve,
-    /// Store this role.
+    /// Store this membership state in the record on the data volume.
     Become(Role),
     /// Once the server has stopped, move any data aside, adopt the mounted cookie, store this record and start.
     Initialize(Record),
-    /// Once the server has stopped, adopt any ordered cookie and clear [`Record::restart`].
+    /// Once the server has stopped, adopt the new Erlang cookie if a hook has requested that, and
+    /// clear [`Record::restart`].
     Restart,
 }
 
@@ -86,8 +87,8 @@ impl FormationInputs<'_> {
         (0..self.replicas).find(|other| *other != self.ordinal && !self.peers.contains_key(other))
     }
 
-    /// An unresponsive pod that may hold this volume's cluster. That includes the last known
-    /// members, even if `replicas` is lower now.
+    /// An unresponsive pod that may have data of the same cluster as this pod's volume. The last
+    /// known members are considered too, even if `replicas` is lower now.
     fn silent_holder(&self) -> Option<u32> {
         let known = self.own.record.members.iter();
         let mut known = known.filter_map(|node| self.names.ordinal(node));
@@ -107,18 +108,22 @@ impl FormationInputs<'_> {
         (!self.is_listed()).then_some(peer)
     }
 
-    /// Finds a locked-out member of this volume's cluster, if the cluster has two members whose
-    /// records show that this node was removed.
+    /// Decides whether this node was removed from its cluster, when a member's server rejects its
+    /// agent's login. Returns that locked-out member if the cluster has two members and the stored
+    /// records of both omit this node.
     ///
-    /// A locked-out agent cannot read its server's members, so its record may be out of date. That is safe for a volume that has been in
-    /// the cluster, because a join is verified only once a member's record lists the node. It is not safe for a blank one.
+    /// A locked-out agent cannot read its server's member list, so its record may be out of date.
+    /// Trusting the record is safe for a volume that has been in the cluster, because a join is
+    /// verified only once a member's record lists the node. It is not safe for an empty volume.
     ///
-    /// Such a join is missing from the records, which a scale-in reads. It is therefore limited to a third node, without which neither
-    /// of two members can restart.
+    /// If this node then rejoins, the locked-out members cannot record that, and a scale-in relies
+    /// on their records. Rejoining this way is therefore limited to a third node, without which
+    /// neither of two members can restart.
     fn former_cluster(&self) -> Option<&Report> {
         let own = &self.own.record;
         let holders = || self.peers.values().filter(|peer| peer.has_data());
-        // A record whose two members are the two holders does not list this node.
+        // A peer confirms this node's removal if its record lists exactly the two other pods that
+        // have data.
         let confirms = |peer: &Report| {
             let record = &peer.record;
             let is_holder = |node: &String| holders().any(|other| other.record.node == *node);
@@ -154,7 +159,8 @@ impl FormationInputs<'_> {
 
     fn without_data(&self) -> Decision {
         let hold = |why: &str| Decision::Hold(why.to_owned());
-        // New data gets a new identifier, so that an order or a confirmation for the former data does not apply to it.
+        // New data gets a new volume identifier, so that a hook's instruction or a user's
+        // confirmation for the former data does not apply to it.
         let volume = || hash(&self.own.record.volume);
         let initialize = |role, cluster: &str, members| {
             Decision::Initialize(Record {
@@ -218,7 +224,8 @@ impl FormationInputs<'_> {
         let is_origin_lost = self.silent_holder().is_none() && !self.peers.values().any(is_origin);
         let has_run = self.own.may_have_joined();
         let has_failed = match &self.own.server {
-            // Peer discovery selects the node itself if its only peer restarted after it.
+            // The node has formed a cluster of its own. Peer discovery does that if the node's only
+            // peer restarted after it.
             Some(server) if server.members.len() == 1 => true,
             Some(_) if self.is_listed() || is_origin_lost => return Decision::Become(Role::Member),
             Some(_) => self.is_barred(),
@@ -260,7 +267,9 @@ impl FormationInputs<'_> {
             .is_some_and(|server| server.members.len() > 1 && server.has_majority());
         if let Some(peer) = self.cluster_without_this_node() {
             if peer.record.cluster == record.cluster {
-                // A node that was unreachable when it was forgotten keeps its old view. Once it has stopped, newer reports decide.
+                // If this node was unreachable when it was removed from the cluster, its server
+                // still has the old member list. Stop the server first, and then decide from newer
+                // reports.
                 return if is_clustered {
                     Decision::Hold("the other nodes no longer list this node".to_owned())
                 } else {

@@ -12,7 +12,8 @@ use crate::names::{listed, short};
 
 const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
 
-/// Why a node's management API does not respond, and the remedy. `view` is what another node knows about it.
+/// Explains why a node's management API does not respond, and how to fix that. `view` is what
+/// another node knows about the node.
 pub(crate) fn unresponsive_problem(
     report: &Report,
     pod: Option<&Pod>,
@@ -75,7 +76,8 @@ pub fn membership_problem(names: &Names, replicas: u32, server: &Server) -> Opti
     })
 }
 
-/// The first resource alarm in one node's view, with the field that resolves it.
+/// Describes the first memory or disk alarm that a server reports, and names the Helm value that
+/// resolves it.
 #[must_use]
 pub fn alarm(server: &Server) -> Option<String> {
     let member = server

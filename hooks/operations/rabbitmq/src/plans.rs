@@ -46,7 +46,8 @@ impl PlanContext<'_> {
         }
     }
 
-    /// Whether work on a pod must be left to the post-upgrade Job, because its server may need the new values to start.
+    /// Whether work on a pod must be left to the post-upgrade Job, because its server may need the
+    /// new Helm values to start.
     fn needs_apply(&self, ordinal: u32) -> bool {
         let cluster = &self.cluster;
         self.run == JobKind::Before

@@ -30,7 +30,8 @@ pub(crate) fn keeps_quorum<'a>(
     2 * remaining.count() >= queue.members.len()
 }
 
-/// The last offset of a stream's leader. Replicas always trail a busy one, so compare them with an offset that it had earlier.
+/// The last offset of a stream's leader. Replicas always trail a busy leader, so compare them with
+/// an offset that the leader had earlier.
 #[must_use]
 pub fn leader_offset(replicas: &[StreamReplica]) -> Option<i64> {
     Some(
@@ -41,7 +42,8 @@ pub fn leader_offset(replicas: &[StreamReplica]) -> Option<i64> {
     )
 }
 
-/// Whether enough replicas of a stream have reached `offset` to spare the one on `node`.
+/// Whether enough replicas of a stream have reached `offset` that the replica on `node` can be
+/// removed safely.
 #[must_use]
 pub fn can_spare(stream: &Queue, node: &str, replicas: &[StreamReplica], offset: i64) -> bool {
     let current = replicas.iter().filter(|replica| replica.offset >= offset);
@@ -54,7 +56,8 @@ pub fn retains_messages(plugins: &[String]) -> bool {
     plugins.iter().any(|plugin| plugin.contains("_mqtt"))
 }
 
-/// Describes the messages that plugins store only on the node that received them. `retained` is that node's count, unless it is 0.
+/// Describes the messages that plugins store only on the node that received them. `retained` is
+/// that node's number of MQTT retained messages, or `None` if it has none.
 #[must_use]
 pub fn unreplicated(plugins: &[String], retained: Option<&str>) -> Option<String> {
     let delays = plugins

@@ -15,7 +15,8 @@ use crate::{Desired, Query};
 
 type Planner = fn(&PlanContext<'_>) -> Plan;
 
-/// Nothing here waits for a pod that the new values may fix. Lost nodes are forgotten now, because with `helm --wait` the
+/// The operations of the pre-upgrade Job. None waits for a pod that the new values may fix. Nodes
+/// that lost their data are removed from the cluster here, because with `helm --wait` the
 /// post-upgrade Job starts only when all pods are ready.
 const BEFORE: &[(&str, Planner)] = &[
     ("check_immutable_fields", storage::check_immutable),
@@ -23,13 +24,15 @@ const BEFORE: &[(&str, Planner)] = &[
     ("check_inter_node_tls", rollout::check_inter_node_tls),
     ("check_topology", definitions::check_topology),
     ("limit_joins", membership::limit_joins),
-    // A recovery needs the internal user, and may in turn bring back the nodes that can grant it access.
+    // Access is granted both before and after a recovery. The recovery needs the hook's RabbitMQ
+    // user, and may itself bring back the nodes on which that user can be given access.
     ("grant_access", definitions::grant_access),
     ("force_recovery", recovery::force_recovery),
     ("rotate_cookie", rollout::rotate_cookie),
     ("grant_access", definitions::grant_access),
     ("replace_nodes", recovery::replace_nodes),
-    // A replaced node may be the only one that stays, and would let the removed nodes join again.
+    // Limit joins again after nodes were replaced. A replaced node may be the only one that a
+    // scale-in keeps, and without the limit it would let the removed nodes rejoin.
     ("limit_joins", membership::limit_joins),
     ("remove_nodes", membership::remove_nodes),
     ("enable_feature_flags", version::enable_flags),
@@ -67,7 +70,8 @@ const AFTER: &[(&str, Planner)] = &[
     ("verify_cluster", rollout::verify_cluster),
 ];
 
-/// A forced recovery or a cookie rotation is only finished here, never started.
+/// The operations of a scheduled self-healing run. It finishes an interrupted forced recovery or
+/// cookie rotation, but never starts one.
 const SCHEDULED: &[(&str, Planner)] = &[
     ("replace_pods", rollout::replace_pods),
     ("force_recovery", recovery::force_recovery),
@@ -102,7 +106,8 @@ pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
     bind(SCHEDULED, desired, JobKind::Scheduled)
 }
 
-/// Before the apply, all operations are planned first, so that a refusal changes nothing.
+/// When a phase's operations are planned. The pre-upgrade phase plans all of them before it runs
+/// any, so that a rejected upgrade changes nothing.
 #[must_use]
 pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {

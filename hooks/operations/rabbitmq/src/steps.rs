@@ -112,7 +112,9 @@ impl Step for RabbitmqStep {
     fn limits(&self) -> Limits {
         Limits {
             seconds: self.seconds.into(),
-            // Work is done in batches, so only time and consecutive failures limit a step.
+            // A step may need many batches of commands, and each counts as an attempt. The attempt
+            // limit is therefore high, so that only the timeout and consecutive failures end a
+            // step.
             attempts: self.seconds,
             failures: self.goal.condition().failures(),
             rounds: ROUNDS,

@@ -150,7 +150,8 @@ pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
     })
 }
 
-/// Whether removing the entry from the values deletes the definition. The others hold messages or receive them from publishers.
+/// Whether a definition is deleted from the cluster when it is removed from the Helm values. Those
+/// that hold messages, or receive them from publishers, are kept.
 pub(crate) fn is_pruned(id: &Id) -> bool {
     !matches!(id, Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..))
 }

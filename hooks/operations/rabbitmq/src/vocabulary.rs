@@ -52,7 +52,8 @@ pub enum PodQuery {
     Inspect(Inspection),
 }
 
-/// An extension of [`PodQuery`]. The response is [`Answer::Names`] unless noted.
+/// Additional queries to one pod, sent through [`PodQuery::Inspect`]. The response is
+/// [`Answer::Names`] unless noted.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
 #[non_exhaustive]
 pub enum Inspection {
@@ -77,13 +78,13 @@ pub enum Inspection {
     AccessAttempts,
 }
 
-/// An extension of [`PodCommand`].
+/// Additional commands for one pod, sent through [`PodCommand::Act`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Action {
     /// Reports queues that lose their messages, in Events and in the release's status.
     RecordLoss {
-        /// The pod that had them.
+        /// The pod that hosted the queues.
         pod: String,
         /// The cause of the loss on that pod, as a phrase such as "lost its data".
         cause: &'static str,
@@ -156,7 +157,8 @@ pub enum PodCommand {
     Order(AgentInstruction),
     /// Runs a CLI tool.
     Cli(Cli),
-    /// Creates or updates a definition. The adapter adds its password or URI.
+    /// Creates or updates a definition. The code that sends the command adds any password or URI
+    /// from its Secret.
     Declare(Id, Value),
     /// Deletes a definition.
     Delete(Id),

@@ -5,8 +5,9 @@
 //! volume has old messages, topics and offsets, which the new broker would serve as its own.
 //!
 //! A group counts as new if its master has no user topics, no user subscription groups and no
-//! messages, or if it has the mark of an interrupted addition. Other groups are never changed,
-//! because a topic may be limited to some groups on purpose.
+//! messages, or if it has the placeholder subscription group (the *mark*) that an interrupted
+//! addition leaves. Other groups are never changed, because a topic may be limited to some groups
+//! on purpose.
 //!
 //! Invariant: a topic becomes writable on a new group only after every subscription group exists
 //! there and has an offset for each queue. No message is skipped, even by consumers that are
@@ -45,7 +46,7 @@ use crate::view::{
 };
 use crate::vocabulary::{Answer, Query};
 
-/// The maximum number of PVCs that a refusal lists.
+/// The maximum number of PVCs that an error message lists.
 const NAMED: usize = 5;
 
 /// Copies topics, subscription groups and the order configuration to a release's new broker groups.
@@ -53,7 +54,8 @@ const NAMED: usize = 5;
 pub struct AddBrokers {
     desired: Desired,
     phase: Phase,
-    /// Whether to fill only masters with a lost volume or an interrupted copy.
+    /// Whether to copy topics only to masters that lost their volume or whose earlier copy was
+    /// interrupted.
     only_repairs: bool,
 }
 
@@ -64,7 +66,7 @@ enum MasterState {
     Used,
     /// It has no user data.
     Empty,
-    /// It has the mark of an unfinished addition.
+    /// The master has the placeholder subscription group that marks an unfinished scale-out.
     Marked,
 }
 
@@ -82,7 +84,8 @@ impl AddBrokers {
         }
     }
 
-    /// Fills only masters that lost their volume or were left half filled. Other groups may be empty on purpose.
+    /// Creates an operation that copies topics only to masters that lost their volume or whose
+    /// earlier copy was interrupted. Other groups may be empty on purpose.
     pub(crate) fn repairing(desired: Desired, phase: Phase) -> Self {
         Self {
             desired,
@@ -206,7 +209,8 @@ impl AddBrokers {
                 PlanningOutcome::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
             }
         };
-        // A rollback cannot change `keptVolumes`, and these are the volumes that its revision had.
+        // Allow retained PVCs in a rollback. It cannot change `keptVolumes`, and the PVCs are the
+        // ones that the restored revision used.
         if coming.is_empty() || self.reuses_volumes() || health::is_rollback(&self.desired, view) {
             return Ok(forgetting(format!(
                 "{} brokers will be added",
@@ -256,7 +260,8 @@ impl AddBrokers {
         let Some(source) = masters.find(|master| master.name == self.desired.source_group) else {
             return Ok(None);
         };
-        // A source that lost its volume is itself filled, from the first group that is in use.
+        // If the master to copy from has lost its volume, it needs the topics too. Copy from the
+        // first group that is in use instead.
         let mut used = found
             .iter()
             .filter(|(_, state)| *state == MasterState::Used)

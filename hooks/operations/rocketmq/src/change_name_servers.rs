@@ -324,7 +324,8 @@ impl ChangeNameServers {
         Ok(self.plan_leaving(view, &leaving, &settings, remaining))
     }
 
-    /// Whether every remaining name server is failing, and the removed ones hold no keys that would be lost.
+    /// Whether every name server that stays is failing, and those being removed hold no key-value
+    /// configuration that would be lost.
     fn only_new_values_help(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
         let health = Health::of(&self.desired.full_name, view);
         let namespaces = &self.desired.key_value_namespaces;

@@ -74,7 +74,8 @@ pub(crate) fn host_of(set: &StatefulSet) -> Option<&str> {
         .map(String::as_str)
 }
 
-/// The cluster of a StatefulSet's broker. The variable may refer to another one.
+/// The RocketMQ cluster name of a StatefulSet's broker. Its environment variable may be a `$(NAME)`
+/// reference to another variable.
 pub(crate) fn cluster_of(set: &StatefulSet) -> Option<&str> {
     let value = set.environment.get(CLUSTER_VARIABLE)?;
     let reference = value

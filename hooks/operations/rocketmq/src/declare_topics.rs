@@ -25,7 +25,8 @@ pub struct DeclareTopics {
     declaration: Declaration,
 }
 
-/// The refusal of a declared name that RocketMQ uses for itself.
+/// The error to report if the values declare a topic or consumer group with a name that RocketMQ
+/// reserves.
 #[must_use]
 pub fn reserved_name(desired: &Desired) -> Option<Problem> {
     let cluster = &desired.brokers.first()?.cluster;
@@ -123,7 +124,8 @@ impl DeclareTopics {
 
     /// Refuses a new queue count for an ordered topic. Servers that are down or not created yet must not block the upgrade.
     fn remapping(&self, view: View<'_>) -> Option<Problem> {
-        // A rollback cannot change its values. It leaves the queues as they are.
+        // Do not block a rollback, because the user cannot change its values. It leaves the topic's
+        // queues as they are.
         if health::is_rollback(&self.desired, view) {
             return None;
         }

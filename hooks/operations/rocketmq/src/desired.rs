@@ -31,7 +31,8 @@ const LONGEST_PATIENCE: u64 = 900;
 pub struct Broker {
     /// The pod that it runs in.
     pub pod: String,
-    /// The address of its Service, host and port. It registers this one unless it advertises an external host.
+    /// The `host:port` of the broker's Service. The broker registers this address with the name
+    /// servers, unless it advertises an external host.
     pub address: String,
     /// Its `brokerClusterName`.
     pub cluster: String,
@@ -49,14 +50,16 @@ impl Broker {
         self.pod.strip_suffix("-0").unwrap_or(&self.pod)
     }
 
-    /// The full name of its release, for steps that do not store it.
+    /// The full name of the broker's Helm release, derived from its pod name, for steps that do not
+    /// store it.
     pub(crate) fn release(&self) -> &str {
         self.pod
             .rsplit_once("-broker-")
             .map_or("", |(release, _)| release)
     }
 
-    /// The ID that its name gives it without controllers. None if it is named by number.
+    /// The `brokerId` that the `master` or `replica-N` suffix of the StatefulSet's name implies.
+    /// `None` if the name has a number instead of a role.
     pub(crate) fn fixed_id(&self) -> Option<i64> {
         let (_, name) = self.stateful_set().rsplit_once("-broker-")?;
         match name.split_once('-')? {
@@ -143,7 +146,8 @@ pub struct DeclaredMetadata {
     pub topics: Vec<Topic>,
     /// The entries of the `consumerGroups` value.
     pub groups: Vec<ConsumerGroup>,
-    /// Whether the release's own name servers give producers the order configuration.
+    /// Whether the release's own name servers send producers the queue lists of ordered topics
+    /// (`ORDER_TOPIC_CONFIG`).
     pub serves_order: bool,
 }
 
@@ -199,7 +203,7 @@ pub struct Desired {
     pub kept_volumes: KeptVolumes,
     /// How broker groups are drained during a scale-in.
     pub drain: Drain,
-    /// How the StatefulSets with HostPath volumes are pinned.
+    /// How the StatefulSets with HostPath volumes are pinned to the nodes that hold their data.
     #[serde(default)]
     pub host_paths: Vec<Policy>,
     /// Its declared topics and consumer groups.
@@ -345,21 +349,23 @@ impl Desired {
         Some((group.parse().ok()?, role))
     }
 
-    /// Whether a broker's StatefulSet is named by number, as only those with controllers are. None if it is no broker's.
+    /// Whether a broker StatefulSet's name ends in a number instead of a role, which happens only
+    /// in controller mode. `None` if the StatefulSet is not a broker's.
     #[must_use]
     pub fn is_elected_set(&self, set: &str) -> Option<bool> {
         let (_, role) = self.group_and_role(set)?;
         Some(role.parse::<u32>().is_ok())
     }
 
-    /// Whether the desired brokers are named by number.
+    /// Whether the names of the desired brokers end in a number instead of `master` or `replica-N`.
     pub(crate) fn is_numbered(&self) -> bool {
         self.brokers
             .iter()
             .any(|broker| self.is_elected_set(broker.stateful_set()) == Some(true))
     }
 
-    /// Whether it has controllers, and brokers that are named by role. Their volumes may not be converted yet.
+    /// Whether the release has controllers, but brokers that are named after fixed roles. Their
+    /// volumes may not be converted to controller mode yet.
     #[must_use]
     pub fn may_need_conversion(&self) -> bool {
         self.is_elected() && !self.is_numbered()
@@ -373,7 +379,8 @@ impl Desired {
             .any(|set| self.has_broker_set(&set.name) && has_controllers(set) != self.is_elected())
     }
 
-    /// The brokers of these groups as they run until their conversion.
+    /// A copy in which the brokers of these groups have fixed roles, as they do until their
+    /// conversion to controller mode.
     #[must_use]
     pub fn with_fixed_roles(&self, groups: &[String]) -> Self {
         let mut desired = self.clone();

@@ -19,7 +19,7 @@ use crate::desired::Desired;
 const FILE_SIZE_KEY: &str = "mappedFileSizeCommitLog=";
 const MEBIBYTE: u64 = 1_048_576;
 
-/// The refusal for the first create-only field that the new values change, if any.
+/// The error for the first create-only field that the new values change, if any.
 #[must_use]
 pub fn changed(
     desired: &Desired,
@@ -111,7 +111,7 @@ pub fn changed(
     })
 }
 
-/// The refusal of values that would give a broker another name, and so another volume.
+/// The error for values that would give a broker another name, and so another volume.
 fn renamed(desired: &Desired, set: &str) -> Problem {
     if desired.is_numbered() {
         Problem::new(
@@ -188,8 +188,8 @@ pub(crate) fn is_encryption_changing(desired: &Desired, pods: &[Pod]) -> bool {
     })
 }
 
-/// The refusal for a changed create-only field of the controllers, if any. Disabling the
-/// controllers is detected from the brokers instead.
+/// The error for a changed create-only field of the controllers, if any. Disabling the controllers
+/// is detected from the brokers instead.
 fn other_controllers(desired: &Desired, set: &StatefulSet) -> Option<Problem> {
     if !desired.is_elected() {
         return None;
@@ -208,14 +208,15 @@ fn other_controllers(desired: &Desired, set: &StatefulSet) -> Option<Problem> {
     }
 }
 
-/// The refusal to change the port that a broker was created with.
+/// The error for values that change the port that a broker was created with.
 fn other_port(set: &str, stands: u32, wanted: u32, first: u32) -> Problem {
     let usual = u32::from(BROKER_PORT);
     if stands == usual || wanted == usual {
         let has = |port: u32| (port != usual).to_string();
         return problem(set, "outside.nodePorts", &has(stands), &has(wanted));
     }
-    // Each port keeps its offset from the first one, which gives the original first port.
+    // A broker's port is a fixed distance from the first node port, so the original first port can
+    // be derived from its existing port.
     let stood = (first + stands).saturating_sub(wanted).to_string();
     problem(set, "outside.firstNodePort", &stood, &first.to_string())
 }
@@ -225,7 +226,7 @@ fn name_prefix(name: &str) -> &str {
     name.rsplit_once('-').map_or(name, |(prefix, _)| prefix)
 }
 
-/// The refusal for a changed create-only field of a component's storage, if any.
+/// The error for a changed create-only field of a component's storage, if any.
 pub(crate) fn changed_storage(
     set: &StatefulSet,
     wanted: &DesiredStorage,

@@ -1,4 +1,5 @@
-//! Which members are failing or have never served, so that the pre-upgrade phase does not wait for what only the new values can fix.
+//! Finds the pods that are failing or have never served. The pre-upgrade phase must not wait for
+//! them, because only the new values can fix them.
 
 use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::growth;
@@ -117,7 +118,8 @@ impl<'a> Health<'a> {
         match found.workload(broker.stateful_set())?.set.data {
             DataVolume::Claim { .. } => Some(found.volume(&broker.pod)?.created),
             DataVolume::EmptyDir => Some(found.member(&broker.pod)?.created),
-            // A directory has no timestamp. Once a node is declared lost, a recreated pod may have a new one.
+            // A HostPath directory has no known creation time. Once a node is declared lost, a
+            // recreated pod may have a new directory, so use the pod's creation time.
             DataVolume::HostPath { .. }
                 if desired
                     .host_paths

@@ -94,8 +94,8 @@ pub(crate) struct Lag {
     pub(crate) broadcast: BTreeSet<String>,
     /// The POP revive log entries that the broker has not processed.
     ///
-    /// The last ones may be acknowledgements, which it never moves past. They count as done once
-    /// the log stops changing and no timer message is pending.
+    /// The last entries may be acknowledgements, and the broker never advances its offset past
+    /// those. They count as done once the log stops changing and no timer message is pending.
     pub(crate) handed_out: Vec<UndeliveredMessages>,
     /// The sum of the revive log's end offsets and consumed offsets, to detect a change in any of
     /// them.
@@ -104,7 +104,7 @@ pub(crate) struct Lag {
     pub(crate) goes_by: bool,
 }
 
-/// The refusal if a master's settings make its undelivered messages impossible to count.
+/// The error to report if a master's settings make its undelivered messages impossible to count.
 pub(crate) fn check_countable(
     master: &Broker,
     view: View<'_>,
@@ -440,9 +440,10 @@ pub(crate) fn timed(
     let who = "scheduled delivery";
     let runtime = view.runtime(&master.address)?;
     let settings = view.settings(&master.address)?;
-    // A broker does not save its counts when it stops, so after a restart they can be too high until
-    // its daily recount. Only the revive log's is overruled, because a cancellation counts as -1 in
-    // the wheel and could hide an application's message.
+    // A broker does not save its per-topic timer counts when it stops, so after a restart they can
+    // be too high until its daily recount. If the timer wheel reports no messages, ignore only the
+    // count of the POP revive topic. Other topics' counts stay, because a cancellation counts as -1
+    // in the wheel's total and could hide an application's message.
     let is_wheel_empty = runtime.get(IN_WHEEL).is_some_and(|count| count == "0")
         && settings
             .properties
@@ -455,7 +456,8 @@ pub(crate) fn timed(
         .map(|(topic, timed)| remainder(master, who, topic, None, timed.count))
         .collect();
     let number = |key| runtime.get(key).and_then(|text| text.parse::<i64>().ok());
-    // For the same reason the counts can be too low. A message that none of them covers may be for any topic.
+    // After a restart, the per-topic timer counts can also be too low. A message in the timer wheel
+    // that they do not account for may belong to any topic.
     let counted: i64 = found.iter().map(|left| left.count).sum();
     let uncounted = (number(IN_WHEEL).unwrap_or(0) - counted).max(0);
     let count = number(UNTIMED).unwrap_or(0).max(0) + uncounted;
@@ -476,7 +478,8 @@ pub(crate) fn internal(master: &Broker, view: View<'_>, lag: &mut Lag) -> Result
         let is_half = group == HALF.1;
         for place in &view.topic_statistics(&master.address, &topic)?.queues {
             let offset = offsets.offset(group, &topic, place.queue);
-            // The offset is the next half message to read, but the last revive entry that was read.
+            // For half messages, the committed offset is the next entry to read. For the POP revive
+            // log, it is the last entry that was read.
             let from = match offset {
                 None => 0,
                 Some(next) if is_half => next,

@@ -14,7 +14,7 @@ use crate::metadata::{is_dead_letters, user_topics};
 use crate::view::{View, ask_log_end, settings_query};
 use crate::vocabulary::Query;
 
-/// The maximum number of topics that a refusal lists.
+/// The maximum number of topics that an error message lists.
 const NAMED: usize = 5;
 
 /// The conditions under which a scale-in was planned.
@@ -57,7 +57,7 @@ impl Safeguards {
         wanted
     }
 
-    /// The first condition that no longer holds.
+    /// Repeats the scale-in's checks against data loss, and returns the first one that fails.
     pub(crate) fn violation(
         &self,
         removed: &[Broker],
@@ -100,7 +100,8 @@ pub(crate) fn replica_queries(replica: &Broker, master: &Broker, view: View<'_>)
     wanted
 }
 
-/// Refuses to remove a replica that has messages which its master lacks. A replica that is down may be removed for that very reason.
+/// Refuses to remove a replica that has messages which its master lacks. A replica that is down is
+/// not checked, because the user may be removing it for being broken.
 pub(crate) fn replica_ahead(
     replica: &Broker,
     master: &Broker,
@@ -110,7 +111,8 @@ pub(crate) fn replica_ahead(
         return Ok(None);
     };
     let extent = |end: i64| LogRange::new(0, end.max(0).unsigned_abs());
-    // The Job has compared the contents of the logs before it runs the operations.
+    // Only the log ends are compared here. The hook Job has compared the contents of the logs
+    // before it runs the operations.
     let checked = discard::check(
         extent(end),
         extent(view.log_end(&master.address)?),
@@ -121,7 +123,7 @@ pub(crate) fn replica_ahead(
         .map(|risk| only_copy(replica, risk.against(&master.pod))))
 }
 
-/// The refusal to remove a replica that may hold the only copy of some messages.
+/// The error that blocks the removal of a replica that may hold the only copy of some messages.
 pub(crate) fn only_copy(replica: &Broker, why: String) -> Problem {
     Problem {
         object: format!("broker {}", replica.pod),

@@ -17,16 +17,16 @@ use crate::desired::Broker;
 use crate::metadata;
 use crate::view::{BrokerSettings, View};
 
-/// The subscription group that marks a new master while it is being filled. It survives the loss of
-/// the journal.
+/// The name of a placeholder subscription group that marks a new master while topics are copied to
+/// it. It is stored on the broker, so it survives the loss of the operation's journal.
 pub const MARK: &str = "MIDSHIPS_ADDITION_UNFINISHED";
 
 /// The subscription group that marks a master for removal. It is set before the master becomes
 /// read-only.
 pub const LEAVING_MARK: &str = "MIDSHIPS_REMOVAL_UNFINISHED";
 
-/// The subscription group that also marks such a master as drained. It is removed before the master
-/// is made read-only again, so it always refers to the latest drain.
+/// The name of a placeholder subscription group that marks a master being removed as drained. It is
+/// deleted before the master is made read-only again, so it always refers to the latest drain.
 pub const DRAINED_MARK: &str = "MIDSHIPS_REMOVAL_DRAINED";
 
 /// The name prefix of light message queues, which belong to another topic.
@@ -45,7 +45,8 @@ const FIFO: (&str, &str) = ("message.type", "FIFO");
 /// The field of a subscription group that holds its attributes.
 const ATTRIBUTES: &str = "attributes";
 
-/// The request that sets a mark on a master: a subscription group with consumption disabled.
+/// The request that marks a master by creating the placeholder subscription group `mark`, with
+/// consumption disabled.
 pub(crate) fn marking(mark: &str) -> Request {
     Request::PutSubscriptionGroup {
         group: SubscriptionGroup {
@@ -56,8 +57,9 @@ pub(crate) fn marking(mark: &str) -> Request {
     }
 }
 
-/// The request that removes a mark. A mark has no offsets, but 5.5.0 immediately recreates a group
-/// that is deleted without them.
+/// The request that deletes the placeholder subscription group `mark`. It deletes the group's
+/// offsets too, although there are none, because RocketMQ 5.5.0 otherwise recreates the group
+/// immediately.
 pub(crate) fn unmarking(mark: &str) -> Request {
     Request::DeleteSubscriptionGroup {
         group: mark.to_owned(),
@@ -65,7 +67,8 @@ pub(crate) fn unmarking(mark: &str) -> Request {
     }
 }
 
-/// Whether a subscription group belongs to RocketMQ itself, or is one of the marks.
+/// Whether a subscription group belongs to RocketMQ itself, or is a placeholder that marks an
+/// unfinished operation.
 #[must_use]
 pub fn is_system_group(name: &str) -> bool {
     [MARK, LEAVING_MARK, DRAINED_MARK].contains(&name) || system::is_system_group(name)
@@ -268,7 +271,8 @@ fn unordered(value: &Value) -> Value {
     }
 }
 
-/// A master's subscription groups, without system groups and marks.
+/// A master's subscription groups, without system groups and the placeholders that mark unfinished
+/// operations.
 pub(crate) fn user_groups<'a>(
     master: &Broker,
     view: View<'a>,

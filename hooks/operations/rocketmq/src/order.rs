@@ -7,7 +7,8 @@ use std::fmt;
 pub struct OrderEntry(pub Vec<(String, u32)>);
 
 impl OrderEntry {
-    /// Reads an entry, skipping what producers could not read either.
+    /// Parses a queue list such as `broker-0:8;broker-1:8`. Malformed elements are skipped, because
+    /// producers cannot read them either.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let groups = text.split(';').filter_map(|part| {
@@ -17,7 +18,7 @@ impl OrderEntry {
         Self(groups.collect())
     }
 
-    /// The queue count of a group, if the entry names it.
+    /// The queue count of a broker group, if the list names that group.
     #[must_use]
     pub fn queues(&self, group: &str) -> Option<u32> {
         self.0

@@ -43,8 +43,8 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     ordered(desired, desired, phase)
 }
 
-/// Like `operations`, but `brokers.discardUnreadMessages` covers only a scale-in, and not the data
-/// of the remaining brokers.
+/// Like `operations`, but `brokers.discardUnreadMessages` permits data loss only on brokers that a
+/// scale-in removes, and not on the remaining ones.
 #[must_use]
 pub fn operations_keeping_data(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     ordered(&keeping_data(desired), desired, phase)
@@ -91,7 +91,8 @@ fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOpera
     } else {
         operations.push(recovery(Task::CheckLostVolumes, desired, phase));
     }
-    // After the check for lost volumes: topics would let producers write to a master whose replica has the only copy.
+    // Declare topics only after the check for lost volumes. Otherwise producers could write to an
+    // empty master whose replica has the only copy of its messages.
     let declares = !desired.declared.topics.is_empty() || !desired.declared.groups.is_empty();
     if declares && !desired.brokers.is_empty() {
         operations.push(Box::new(DeclareTopics::new(desired.clone(), phase)));
@@ -121,7 +122,8 @@ pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
 /// The operations that give failing pods the template that lets them start.
 #[must_use]
 pub fn renewal(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
-    // Before any pod is replaced, so that it returns to its node.
+    // Pin HostPath pods to their nodes before any is replaced, so that each returns to the node
+    // with its data.
     let mut operations = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
     operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
     operations
@@ -135,8 +137,8 @@ fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<BoxedOperation
     (!desired.host_paths.is_empty()).then(|| recovery(task, desired, phase))
 }
 
-/// When a phase's operations are planned. The pre-upgrade phase plans all of them first, so that
-/// any refusal comes before any change.
+/// When a phase's operations are planned. The pre-upgrade phase plans all of them before it runs
+/// any, so that a rejected upgrade changes nothing.
 #[must_use]
 pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {

@@ -126,8 +126,9 @@ impl RemoveBrokers {
         leaving
     }
 
-    /// A group without exactly one master, during a scale-in with controllers. Its messages and
-    /// topics cannot be determined, whether it loses a broker or takes over the traffic.
+    /// Finds a broker group without exactly one master during a scale-in with controllers. Such a
+    /// group blocks the scale-in whether it loses a broker or takes over traffic, because its
+    /// messages and topics cannot be determined.
     fn without_master(&self, view: View<'_>) -> Option<String> {
         let leaving = self.leaving_brokers(view);
         if leaving.is_empty() || !self.desired.is_elected() {
@@ -336,8 +337,8 @@ impl RemoveBrokers {
         }
     }
 
-    /// Refuses to remove the last replica of a master that replicates synchronously until its
-    /// restart.
+    /// Refuses to remove the last replica of a master that currently replicates synchronously. The
+    /// master would keep waiting for a replica until it restarts.
     fn check_last_replica(&self, view: View<'_>) -> Option<Problem> {
         let keeps_replica = |master: &Broker| {
             let mut brokers = self.desired.brokers.iter();
@@ -381,8 +382,9 @@ impl RemoveBrokers {
                 }
             }
         }
-        // A master that is failing or also being removed cannot be compared byte for byte, but one
-        // that lost its volume is empty.
+        // A replica's log cannot be compared byte for byte with that of a master that is failing or
+        // also being removed. Still check for masters that are empty, as after the loss of a
+        // volume.
         let surplus = self
             .surplus(view)
             .into_iter()
@@ -591,7 +593,7 @@ impl RemoveBrokers {
     }
 }
 
-/// Plans to make marked masters writable again after a cancelled scale-in.
+/// Plans to make masters writable again that a cancelled scale-in had marked for removal.
 fn opening(marked: impl Iterator<Item = Broker>) -> PlanningOutcome<RocketmqStep> {
     let masters: Vec<Broker> = marked.collect();
     if masters.is_empty() {
@@ -636,7 +638,8 @@ fn all_drained(
     Ok(true)
 }
 
-/// Whether a master has both the removal mark and the drained mark.
+/// Whether a master has both placeholder subscription groups: the one that marks it for removal,
+/// and the one that marks it as drained.
 fn is_marked(master: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
     let groups = view.subscription_groups(&master.address)?;
     Ok(groups.contains_key(LEAVING_MARK) && groups.contains_key(DRAINED_MARK))

@@ -77,8 +77,9 @@ impl RestartBrokers {
         }
         let changing = self.changing(view);
         let health = Health::of(cluster, view);
-        // After a failed revision, a refusal here would also keep the failing pods from being replaced. The post-upgrade phase
-        // replaces them first, and then refuses to restart the healthy ones.
+        // After a failed revision, rejecting the upgrade here would also keep the failing pods from
+        // being replaced. The post-upgrade phase replaces them first, and then refuses to restart
+        // the healthy ones.
         let is_recovering = sets.iter().any(|set| {
             (0..set.replicas).any(|ordinal| {
                 let pod = format!("{}-{ordinal}", set.name);
@@ -87,7 +88,8 @@ impl RestartBrokers {
                         && (set.data != DataVolume::EmptyDir || self.desired.drain.discard_unread)
             })
         });
-        // Pods that never took the applied template may be on the desired one already.
+        // A pod that was never restarted for the StatefulSet's current template may already run the
+        // desired one, and then needs no restart.
         let mut restarted = changing.clone();
         restarted.retain(|(broker, set)| {
             set.template == self.desired.broker_template

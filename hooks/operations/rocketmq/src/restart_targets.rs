@@ -1,4 +1,4 @@
-//! The pods that the guard clears for a restart, as plans store them.
+//! The pods to restart, as plans store them. The `guard` module checks that each is safe to evict.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The planning queries, waits and refusals that several operations share.
+//! The queries and planning results that several operations share.
 
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Limits, PlanningOutcome, Problem, Unanswered};
@@ -33,8 +33,8 @@ pub(crate) fn naming_queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
         .collect()
 }
 
-/// The settings of all these brokers, or the wait or refusal if one is silent or has an unknown
-/// version.
+/// The settings of all these brokers. If one does not respond or has an unknown version, returns
+/// the result that postpones or rejects the operation.
 pub(crate) fn settings_of<'a>(
     desired: &'a Desired,
     brokers: &[&'a Broker],
@@ -143,7 +143,8 @@ pub(crate) fn release_absent() -> PlanningOutcome<RocketmqStep> {
     }
 }
 
-/// A wait for a problem to go away, and the refusal if it does not.
+/// A planning result that waits for a problem to go away, and rejects the operation with that
+/// problem if it persists.
 pub(crate) fn waiting(problem: Problem) -> PlanningOutcome<RocketmqStep> {
     PlanningOutcome::Wait {
         why: format!("{}: {}", problem.object, problem.why),

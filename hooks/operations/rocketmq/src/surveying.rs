@@ -40,7 +40,7 @@ pub fn names(planning: &PlanningOutcome<RocketmqStep>) -> Vec<String> {
     }
 }
 
-/// The text of a refusal, or of the refusal that ends a wait.
+/// The error message of a rejected plan, or the one that a waiting plan reports when it times out.
 pub fn refusal(planning: &PlanningOutcome<RocketmqStep>) -> String {
     match planning {
         PlanningOutcome::Refused(problem)

@@ -1,6 +1,7 @@
-//! The rule for discarding a copy of replicated data: another server provably holds everything.
+//! The rule for discarding a copy of replicated data: another server must provably hold all of it.
 //!
-//! A rebuild, the restore of a master, a scale-in and a full resync all decide with [`check`]. Each family supplies the evidence.
+//! A rebuild, the restore of a master, a scale-in and a full resync all decide with [`check`]. The
+//! code for each product supplies the log ranges and compares their contents.
 
 /// The part of a replication log that a server holds.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -37,7 +38,7 @@ pub enum Lineage {
     Shared,
     /// The content differs.
     Diverged,
-    /// There is no evidence.
+    /// It is not known whether the contents are equal.
     #[default]
     Unknown,
 }
@@ -52,7 +53,7 @@ pub enum Risk {
     Diverged,
     /// The copy has data from before the start of the other log.
     Older,
-    /// The logs may differ.
+    /// The logs could not be shown to have the same content.
     Unproven,
 }
 

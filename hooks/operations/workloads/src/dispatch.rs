@@ -1,4 +1,5 @@
-//! Generates a family's stored step enum together with its dispatch.
+//! Generates a product's serializable step enum, and the code that dispatches each variant to its
+//! implementation.
 
 /// Declares a step enum whose entries are `Variant { fields } as name => condition`.
 ///

@@ -1,6 +1,6 @@
-//! The decisions about Kubernetes workloads that all families share.
+//! The decisions about Kubernetes workloads that all products (Redis, RocketMQ and RabbitMQ) share.
 //!
-//! Each family keeps its own serialized steps, because journals store them, and delegates the
+//! Each product keeps its own serialized steps, because journals store them, and delegates the
 //! decisions to the pure functions here:
 //!
 //! - [`volumes`] expands PVCs, through [`volumes::Planner`].

@@ -62,10 +62,12 @@ pub fn needs_clean_template(
     workload: &Workload,
     template: Option<&String>,
 ) -> bool {
-    // For a missing pod, the StatefulSet has the only record of its HostPath node.
+    // Keep a HostPath StatefulSet that has a missing pod, because it holds the only record of the
+    // node with that pod's data.
     let loses_pin = matches!(workload.set.data, DataVolume::HostPath { .. })
         && workload.pods().any(|pod| inventory.member(&pod).is_none());
-    // The failing pod may belong to any component: it stops the upgrade before the other components try their templates.
+    // Look for a failing pod in every component, not only this one. One failing pod stops the
+    // upgrade before the pods of other components are restarted with their new templates.
     let has_failed = inventory
         .workloads
         .iter()

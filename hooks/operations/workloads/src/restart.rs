@@ -1,4 +1,5 @@
-//! The Kubernetes side of a rolling restart. Each family decides when a pod is safe to evict.
+//! The Kubernetes side of a rolling restart. The code for each product decides when a pod is safe
+//! to evict.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
 use midships_engine::step::Unanswered;

@@ -1,4 +1,5 @@
-//! Constructors for verdicts.
+//! Constructors for a step's `Verdict`, which tells the engine to wait, run commands or finish the
+//! step.
 
 use midships_engine::step::{Memory, Verdict};
 
@@ -14,7 +15,7 @@ pub fn remembering<C>(why: impl Into<String>, key: &str, value: i64) -> Verdict<
     wait_with(why, Memory::from([(key.to_owned(), value)]))
 }
 
-/// Waits and passes a memory to the next observation.
+/// Waits, and passes the values in `memory` to the step's next evaluation.
 #[must_use]
 pub fn wait_with<C>(why: impl Into<String>, memory: Memory) -> Verdict<C> {
     Verdict::Wait {
@@ -38,7 +39,7 @@ pub fn act<C>(commands: impl IntoIterator<Item = C>, why: impl Into<String>) -> 
     }
 }
 
-/// Converts the commands of a verdict to a family's own type.
+/// Converts the commands of a verdict to a product's own command type.
 #[must_use]
 pub fn map<A, B>(verdict: Verdict<A>, convert: impl FnMut(A) -> B) -> Verdict<B> {
     match verdict {

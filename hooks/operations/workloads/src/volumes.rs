@@ -41,9 +41,10 @@ pub fn has_bound_claim(set: &StatefulSet, claims: &[Claim]) -> bool {
         .any(|claim| claim.name.starts_with(&prefix) && claim.capacity.is_some())
 }
 
-/// Plans the growth of every family's volumes. A family supplies the sizes and its stored steps.
+/// Plans the expansion of a release's volumes. Each product implements it to supply the desired
+/// sizes and its own step type.
 pub trait Planner {
-    /// The family's steps.
+    /// The product's step type.
     type Step;
 
     /// The desired volume size of a StatefulSet in MiB, and the values field that sets it. Returns
@@ -68,7 +69,8 @@ pub trait Planner {
         all.collect()
     }
 
-    /// The plan for StatefulSets that no other operation resets. `applied` is the hook ConfigMap that `revision` replaces.
+    /// Plans the expansion of the StatefulSets that no other operation deletes and recreates.
+    /// `applied` is the hook ConfigMap of the Helm revision that `revision` replaces.
     fn grow<'a>(
         &self,
         sets: impl IntoIterator<Item = &'a StatefulSet>,

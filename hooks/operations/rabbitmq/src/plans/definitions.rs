@@ -18,11 +18,11 @@ pub(crate) fn grant_access(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
     if cluster.matching(|report| report.is_locked_out).is_empty() {
         match (context.run, cluster.entry()) {
-            // A lockout shows only once the servers have started, and `replace_nodes` cannot fix
-            // it.
+            // Wait for the servers to start. Only then is it known whether they reject the hook's
+            // login, which the later `replace_nodes` operation cannot fix.
             (JobKind::After, Err(starting)) if may_replace_nodes(cluster) => return Err(starting),
-            // Repairs grant the permissions that they need, so a new virtual host alone needs no
-            // repair.
+            // A scheduled run does not act just because the hook lacks permissions in a new virtual
+            // host. Each repair grants itself the permissions that it needs.
             (JobKind::Scheduled, _) | (_, Err(_)) => return NOTHING,
             _ => {}
         }
@@ -57,13 +57,14 @@ pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
     NOTHING
 }
 
-/// Plans only what differs, which keeps the journal small.
+/// Plans to apply the `wanted` definitions. Only those that differ from the cluster's go into the
+/// plan, which keeps the stored plan small.
 fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let entry = context.cluster.entry()?;
     let found = entry.objects(wanted.keys().cloned())?;
     let owned: BTreeSet<Id> = StoredList::OWNED
         .read(entry.bookkeeping()?)
-        // Without the list, nothing is deleted.
+        // If the list of definitions that the hook created is unreadable, delete nothing.
         .unwrap_or_default()
         .into_iter()
         .collect();
@@ -71,7 +72,8 @@ fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Pl
     let removed: Vec<Id> = owned
         .iter()
         .filter(|id| prunes && is_pruned(id) && !wanted.contains_key(id))
-        // A virtual host outlives its entry, so the administrator must still be able to reach its messages.
+        // Keep the administrator's permissions. A virtual host is not deleted when it is removed
+        // from the values, and its messages must stay reachable.
         .filter(|id| !matches!(id, Id::Permission(_, user) if user == administrator))
         .cloned()
         .collect();

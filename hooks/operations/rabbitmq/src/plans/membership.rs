@@ -54,7 +54,8 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
     let may_be_member = |ordinal: u32| {
         let node = cluster.names.node(ordinal);
         let witnesses = cluster.matching(Report::has_data);
-        // The records of locked-out members do not show a join, but the record of the new node shows that its server has run.
+        // Members that reject their agent's login cannot record that a node has joined. The new
+        // node's own record still shows that its server has run, so it counts as evidence too.
         let is_evidence = |report: &Report| {
             (report.has_data() && report.record.members.contains(&node))
                 || (report.ordinal == ordinal && report.may_have_joined())
@@ -82,7 +83,8 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
             "keep the current `replicas` until the cluster is running again, then scale in",
         );
     }
-    // An apply without hooks removes pods whose nodes remain members.
+    // If the manifests were applied without running the hooks, pods may be gone while their nodes
+    // are still cluster members.
     let witnesses = cluster.reports.values().filter(|report| report.has_data());
     match witnesses.map(|report| report.record.members.len()).min() {
         Some(members)

@@ -81,7 +81,8 @@ pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
     let recovering =
         cluster.matching(|report| report.has_data() && report.record.mode == Mode::Recovering);
     let candidates = match cluster.entry() {
-        // A recovery that has begun may already have changed its survivor.
+        // Stay with the node on which a forced recovery has begun, because its data may already
+        // have been changed.
         _ if !recovering.is_empty() => recovering.clone(),
         Ok(_) => Vec::new(),
         Err(_) => survivors(cluster),
@@ -157,8 +158,8 @@ pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
     ])
 }
 
-/// Whether an existing cluster has a blank pod. Only a running server knows whether that is a new
-/// node or a lost one.
+/// Whether an existing cluster has a pod with an empty volume. Only a running server knows whether
+/// that is a new node or a member that lost its data.
 pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
     let mut reports = cluster.reports.values();
     reports.clone().any(|report| !report.has_data())
@@ -232,7 +233,8 @@ pub(crate) fn replace_nodes(context: &PlanContext<'_>) -> Plan {
     ];
     steps.extend(lost.iter().map(|&ordinal| NodeForgotten { ordinal }.into()));
     steps.push(QueuesRestored {}.into());
-    // Before the apply, a pod may need the new values to start. Only a scale-in depends on it there.
+    // In the pre-upgrade Job, a replaced pod may be unable to start until Helm applies the new
+    // values. Wait for it there only if a scale-in depends on it.
     if context.run != JobKind::Before
         || entry
             .members()

@@ -23,8 +23,9 @@ pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
             .report(*ordinal)
             .is_ok_and(|report| report.is_locked_out || (pod.ready && report.server.is_none()))
     });
-    // Without a manageable node, no replicas can be added. A node that no queue needs is replaced
-    // first, and can then add the missing replicas.
+    // Queue replicas can be added only through a node whose management API the hook can use. So
+    // first replace a pod that no queue needs for its quorum; the missing replicas can then be
+    // added through it.
     let mut needed = Vec::new();
     if pods.len() > 1 && cluster.entry().is_err() {
         let obstacles = |ordinal| Query::Pod(ordinal, PodQuery::Inspect(Inspection::StopObstacles));

@@ -22,7 +22,8 @@ pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
             format!("set `{field}` to {old:?}, or install a new release and migrate the messages"),
         )
     };
-    // A reinstall may have applied a domain that the volumes do not have.
+    // After a reinstall, the last applied `clusterDomain` may differ from the one in the node names
+    // on the volumes. Check whether the desired domain matches those names.
     let is_original_domain = !cluster
         .matching(|report| report.record.node == cluster.names.node(report.ordinal))
         .is_empty();

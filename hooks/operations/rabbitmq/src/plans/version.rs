@@ -46,7 +46,7 @@ fn check_path(current: Version, target: Version) -> Result<()> {
     }
 }
 
-/// The series that have written the members' data, oldest first.
+/// The RabbitMQ release series that have written the members' data, oldest first.
 fn series(context: &PlanContext<'_>) -> Vec<Version> {
     let reports = context
         .cluster
@@ -61,7 +61,8 @@ fn series(context: &PlanContext<'_>) -> Vec<Version> {
     found
 }
 
-/// Also runs after the apply, so that values that bypassed the pre-upgrade Job restart no pod.
+/// Validates the change of RabbitMQ version. It also runs in the post-upgrade Job, so that no pod
+/// is restarted for values that bypassed the pre-upgrade Job.
 pub(crate) fn check_version(context: &PlanContext<'_>) -> Plan {
     for current in series(context) {
         check_path(current, context.desired.values.version)?;
@@ -101,7 +102,7 @@ fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Res
     Ok(())
 }
 
-/// The flags to enable before leaving the series `current`.
+/// The feature flags to enable before upgrading from the release series `current`.
 fn required_flags(flags: &[FeatureFlag], current: Version, values: &Values) -> Result<Vec<String>> {
     let has_khepri = flags
         .iter()

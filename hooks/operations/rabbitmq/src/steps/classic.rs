@@ -17,8 +17,8 @@ use crate::names::{listed, short};
 use crate::topology::StoredList;
 use crate::{Action, Command, PodCommand};
 
-/// The remedy when a node's messages cannot be counted. An upgrade restarts a node that an
-/// interrupted scale-in has stopped.
+/// The advice to the user when a node's messages cannot be counted. If an interrupted scale-in has
+/// stopped the node, an upgrade starts it again.
 pub(crate) const START_TO_COUNT: &str =
     "if the node is stopped, upgrade with the previous `replicas` first to start it";
 
@@ -42,7 +42,8 @@ fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, boo
 
 /// Refuses if removing the nodes could delete a message in a classic queue.
 pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
-    // Unlike the placement, this list includes Mnesia queues whose node has been down since the cluster started.
+    // Use the `depths` query. Unlike `queues`, it includes Mnesia queues whose node has been down
+    // since the cluster started.
     let entry = cluster.entry()?;
     let may_be_hosted = |queue: &&Queue| {
         nodes.contains(&queue.node) || (queue.node.is_empty() && !nodes.is_empty())
@@ -180,7 +181,8 @@ impl Condition for ClassicQueuesMoved {
         let entry = cluster.entry()?;
         require!(redeclare(entry)?);
         let saved = displaced(entry.bookkeeping()?)?;
-        // Each queue is tried once, because a leader locator can put it back. It is then recreated after its node is gone.
+        // Try to move each queue only once, because the queue leader locator can put it back on the
+        // same node. Such a queue is recreated after its node is gone.
         let mut queues = hosted(entry, &self.nodes)?;
         queues.retain(|(queue, is_idle)| {
             *is_idle && is_restorable(queue) && !saved.contains_key(&id(queue))

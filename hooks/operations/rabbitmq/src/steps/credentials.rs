@@ -14,8 +14,8 @@ use crate::cluster::{Broker, Cluster};
 use crate::topology::{difference, full_access};
 use crate::{Inspection, PodCommand};
 
-/// After this many attempts, a lockout is attributed to the configuration, which only a restart
-/// changes.
+/// If the server still rejects the hook's user after this many attempts to restore it, the cause is
+/// assumed to be the server's configuration, which only a restart changes.
 const ACCESS_ATTEMPTS: usize = 3;
 
 /// Recreates the internal user if it was deleted or its Secret was replaced.
@@ -59,7 +59,8 @@ impl Condition for AccessGranted {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         require!(restore_user(cluster)?);
-        // Waiting would hold back the values or the forced recovery that the cluster needs.
+        // Do not wait for a cluster that rejects the hook's login or has lost its majority. Waiting
+        // would delay the new values or the forced recovery that fix it.
         let is_blocked =
             |report: &Report| report.is_locked_out || cluster.lost_majority(&report.record.members);
         let is_failing = |pod: &Pod| cluster.inventory.is_failing(&pod.name);

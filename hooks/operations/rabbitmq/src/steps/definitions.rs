@@ -35,7 +35,9 @@ impl Condition for DefinitionsApplied {
         let entry = cluster.entry()?;
         let ids = self.declared.iter().map(|(id, _)| id).chain(&self.removed);
         let found = entry.objects(ids.cloned())?;
-        // Ownership is recorded first and released last, so that an interrupted run leaves nothing untracked.
+        // A definition is added to the list of hook-managed definitions before it is created, and
+        // removed from the list after it is deleted. An interrupted run therefore leaves nothing
+        // untracked.
         let mut owned: BTreeSet<Id> = StoredList::OWNED
             .read(entry.bookkeeping()?)
             .unwrap_or_default()

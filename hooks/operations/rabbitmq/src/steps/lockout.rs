@@ -15,18 +15,21 @@ use crate::cli::Cli;
 use crate::cluster::{Cluster, PendingReason};
 use crate::{Inspection, PodCommand};
 
-/// How long the lockout must persist, to rule out a slow node or a stale readiness status.
+/// How long a server must keep rejecting the hook before its pod is replaced, to rule out a slow
+/// node or a stale readiness status.
 const CONFIRMATION_SECONDS: i64 = 10;
 
-/// One pod responds to the hook or is on the current revision.
+/// The step that replaces a pod whose management API the hook cannot use. It is done once the API
+/// responds to the hook or the pod is on the current revision.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct UnmanagedPodReplaced {
     pub(crate) ordinal: u32,
     pub(crate) growth: ReplicasAdded,
 }
 
-/// A node that is joining two running members, and that the hook may be able to manage. With replicas on it, neither member is
-/// quorum-critical.
+/// Finds a node that is joining a cluster of two running members, and whose management API the hook
+/// may be able to use. Once it has queue replicas, either member can restart without a loss of
+/// quorum.
 fn third_node(cluster: &Cluster<'_>, members: &[String], joining: &[u32]) -> Option<u32> {
     let running = cluster.matching(|report| {
         members.contains(&report.record.node) && (report.is_locked_out || report.server.is_some())
@@ -58,7 +61,8 @@ impl Condition for UnmanagedPodReplaced {
             _ => return Err(PendingReason::Wait(cluster.explain(report))),
         };
         require!(restore_user(cluster)?);
-        // Replacing a lost member and verifying a join need the management API, so waiting for a spare replica would never end.
+        // Do not wait for queues to gain another replica if that needs a lost member replaced or a
+        // join verified. Both need the management API, so the wait would never end.
         let joining = cluster.matching(|other| other.record.role == Role::Joining);
         let third = third_node(cluster, members, &joining);
         // A pod that has never been a member joins two members only if both confirm that they do not list it.
@@ -73,7 +77,8 @@ impl Condition for UnmanagedPodReplaced {
                 .inspect(self.ordinal, Inspection::StopObstacles)?
                 .first()
         {
-            // The lock-out may have interrupted a scale-out before the queues had their replicas.
+            // The loss of management API access may have interrupted a scale-out before the queues
+            // got their new replicas.
             if cluster.entry().is_ok() {
                 require!(self.growth.assess(cluster)?);
             } else if let Some(third) = third {

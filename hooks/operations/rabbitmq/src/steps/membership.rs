@@ -15,7 +15,8 @@ use crate::cluster::{Cluster, PendingReason};
 use crate::names::short;
 use crate::{Command, PodCommand, PodQuery};
 
-/// The members admit only ordinals below a limit, and no desired node is leaving.
+/// The step that lets only pods below an ordinal limit join the cluster, and cancels the removal of
+/// any node that the values keep.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct JoinsLimited {
     pub(crate) limit: Option<u32>,
@@ -116,7 +117,8 @@ impl Condition for NodeRemoved {
                 format!("stopping {}", short(node)),
             ));
         }
-        // One of two members has no quorum to remove the other, but it does have every committed entry.
+        // In a cluster of two, the remaining member has no quorum to remove the stopped one.
+        // Forcing the removal is safe, because it has every committed Raft entry.
         let commands = is_last
             .then_some(Cli::ForceStreamCoordinator)
             .into_iter()

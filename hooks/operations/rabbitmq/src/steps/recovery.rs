@@ -102,7 +102,9 @@ impl Condition for LostReplicasRemoved {
             .iter()
             .filter(|queue| lost_quorum(queue, is_lost))
         {
-            // A replica that is down may have the newest messages, or may be another loss. The last leader has all of them.
+            // Force a queue only when all its surviving replicas are online: one that is down may
+            // have the newest messages, or may turn out to be lost too. Prefer the last leader,
+            // which has every message.
             let surviving = || queue.members.iter().filter(|node| !is_lost(node));
             let is_complete = surviving().all(|node| queue.online.contains(node));
             let survivor = surviving()
@@ -135,7 +137,8 @@ impl Condition for LostReplicasRemoved {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct MajorityForced {
     pub(crate) survivor: u32,
-    /// The volumes with data that the confirmation covers, by ordinal, including that of the survivor.
+    /// The pod ordinal and ID of each volume that had data when the user confirmed the forced
+    /// recovery, including the volume of the node that is kept.
     #[serde(default)]
     pub(crate) volumes: Vec<(u32, String)>,
 }
@@ -184,7 +187,8 @@ impl MajorityForced {
         )
     }
 
-    /// Removes every trace of the other nodes from the running survivor.
+    /// Removes every trace of the other nodes from the one running node that the forced recovery
+    /// keeps.
     fn shrink(&self, cluster: &Cluster<'_>, broker: Broker<'_>) -> Assessment {
         let node = cluster.names.node(self.survivor);
         require!(grant_permissions(broker)?);
@@ -236,8 +240,8 @@ impl Condition for MajorityForced {
                 "restarting the survivor without its peers",
             ));
         }
-        // The other survivors' data would conflict with the forced state. The confirmation covers
-        // their volumes, and their agents move the data aside.
+        // The data of the other surviving nodes would conflict with that of the node that is kept.
+        // The user's confirmation includes their volumes, so their agents move the data aside.
         let others = cluster
             .reports
             .iter()
@@ -262,7 +266,8 @@ impl Condition for MajorityForced {
                 "forcing the metadata store to continue from the survivor",
             ));
         };
-        // The stream coordinator's members cannot be observed, and stream commands hang while it has no quorum.
+        // Force the stream coordinator onto this node before each batch of commands. Its members
+        // cannot be observed, and stream commands hang while it has no quorum.
         let mut verdict = self.shrink(cluster, broker)?;
         if let Verdict::Act { commands, .. } = &mut verdict
             && let Some(Command::Pod(_, writes)) = commands.first_mut()

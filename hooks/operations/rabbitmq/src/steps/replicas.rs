@@ -274,7 +274,8 @@ impl Condition for CoordinatorGrown {
         match cluster.inspect(entry.ordinal, Inspection::UncoordinatedNodes) {
             Ok([]) => Ok(Verdict::Done),
             Err(queries @ PendingReason::Queries(_)) => Err(queries),
-            // The server keeps trying by itself, so this must not block Helm.
+            // Wait only for a limited time. The stream coordinator keeps adding nodes by itself, so
+            // a delay must not block Helm.
             _ => Ok(pause(
                 cluster,
                 75,

@@ -35,7 +35,8 @@ pub(crate) fn outdated<'a>(cluster: &Cluster<'a>) -> Result<Vec<(u32, &'a Pod)>>
     Ok(pods)
 }
 
-/// Waits with the reason why a node must not stop, and the remedy.
+/// Returns a wait whose message says why a node must not stop yet, and what the user can do about
+/// it.
 pub(super) fn explain_critical(
     cluster: &Cluster<'_>,
     ordinal: u32,
@@ -151,7 +152,7 @@ impl Condition for NodeRestarted {
         ))
     }
 
-    /// Replicas on the previous node need time to catch up.
+    /// The timeout allows for the queue replicas on the previously restarted node to catch up.
     fn seconds(&self, values: &Values) -> u32 {
         values.restart_seconds().saturating_mul(2)
     }

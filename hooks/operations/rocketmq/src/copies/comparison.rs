@@ -1,4 +1,5 @@
-//! How a replica would respond differently from its master. Every decision to discard, promote or seed a broker reads this.
+//! The differences that clients would notice between a replica and its master. Every decision to
+//! discard a broker, promote it or copy files to it is based on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
 pub enum Mismatch {
-    /// The replica fetches it from the master within a minute.
+    /// The replica lacks something that it will fetch from the master within a minute.
     Lagging,
     /// The replica needs the master's files.
     Stale,
@@ -16,7 +17,7 @@ pub enum Mismatch {
     Surplus,
     /// The replica is too far behind to be compared.
     Unproven,
-    /// RocketMQ cannot keep it on a replica.
+    /// The master has data that RocketMQ cannot keep on a replica.
     Unreplicated,
 }
 
@@ -24,17 +25,18 @@ pub enum Mismatch {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// The first description and the count, by whether the differences are latent and by their kind.
+    /// The differences, grouped by whether clients would notice them only later and by kind. Each
+    /// group has its first description and its count.
     found: BTreeMap<(bool, Mismatch), (String, usize)>,
     /// The directories of the [`Mismatch::Leftover`] queues, as `TOPIC/ID`.
     pub leftovers: BTreeSet<String>,
     /// Why the volumes could not be listed, so that only the brokers' responses were compared.
     pub unlisted: Option<String>,
-    /// Whether that is because `pods/exec` is forbidden.
+    /// Whether the volumes could not be listed because `pods/exec` is forbidden.
     pub is_listing_denied: bool,
     /// Whether the master retains timer messages.
     pub has_timers: bool,
-    /// Whether the replica has just started, and has not fetched the master's tables yet.
+    /// Whether the replica has just started, and has not fetched the master's metadata yet.
     pub is_fetching: bool,
 }
 
@@ -70,16 +72,18 @@ impl Comparison {
         self.summarize(&[kind], true)
     }
 
-    /// Describes what a seed would repair.
+    /// Describes the differences that copying the master's files to the replica would repair.
     #[must_use]
     pub fn repairable(&self, with_latent: bool) -> Option<String> {
         self.summarize(&[Mismatch::Stale, Mismatch::Leftover], with_latent)
     }
 
-    /// Describes why the replica cannot take the place of its master, even after it has fetched the tables.
+    /// Describes why the replica cannot take the place of its master, even after it has fetched the
+    /// master's metadata.
     #[must_use]
     pub fn obstacle(&self) -> Option<String> {
-        // Where a policy denies `pods/exec`, a switchover must remain possible. It discards nothing.
+        // Tolerate volumes that cannot be listed because a policy denies `pods/exec`. A switchover
+        // must remain possible there, and it discards no data.
         if let Some(why) = self.unlisted.as_ref().filter(|_| !self.is_listing_denied) {
             return Some(format!("cannot be compared with its master: {why}"));
         }

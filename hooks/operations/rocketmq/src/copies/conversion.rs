@@ -1,6 +1,8 @@
-//! `enable_controllers`: converts the broker groups that run with fixed roles, one at a time.
+//! `enable_controllers`: converts broker groups from fixed master and replica roles to controller
+//! mode, one group at a time.
 //!
-//! The conversion is a registration whose master is the fixed one. This module adds the checks before it, and the drain.
+//! The `registration` module registers the group with the controllers, and keeps its current
+//! master. This module adds the checks before that, and moves producers away from the master.
 
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
@@ -11,7 +13,9 @@ use crate::desired::Broker;
 
 const CLOSED_SINCE: &str = "closedSince";
 
-/// Whether a broker of the group may have a fixed role. For one that does not respond, the controllers' record then decides.
+/// Whether a broker of the group may still have a fixed role and need conversion to controller
+/// mode. A broker that does not respond counts too; the caller then decides from the controllers'
+/// record.
 pub(super) fn is_due(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_none_or(|it| it.has_fixed_role) {
@@ -21,7 +25,8 @@ pub(super) fn is_due(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, Mis
     Ok(false)
 }
 
-/// Whether a volume is converted. Its broker does not start without controllers, so nothing may keep them from being enabled again.
+/// Whether any volume of the group has been converted to controller mode. Its broker cannot start
+/// without controllers, so no check may block an upgrade that enables them again.
 pub(super) fn has_begun(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_some_and(|it| !it.has_fixed_role) {
@@ -63,7 +68,8 @@ pub(super) fn other_version(
     Ok(None)
 }
 
-/// The refusal to disable the controllers, unless the conversion has not touched this broker.
+/// The error for an upgrade that disables the controllers, unless this broker's conversion to
+/// controller mode has not begun.
 pub(super) fn irreversible(
     broker: &Broker,
     facts: CopyView<'_>,
@@ -84,7 +90,9 @@ pub(super) fn irreversible(
     }))
 }
 
-/// The held replicas of an unconverted group whose master has lost its volume. Only they can restore it, with their fixed roles.
+/// The replicas that a conversion to controller mode keeps stopped, in an unconverted group whose
+/// master has lost its volume. They must start with their fixed roles again, because only they can
+/// restore the master.
 pub(super) fn needed_for_restore<'a>(
     group: &[&'a Broker],
     facts: CopyView<'_>,
@@ -103,7 +111,7 @@ pub(super) fn needed_for_restore<'a>(
     Ok(held)
 }
 
-/// Lets a held broker start with its fixed role.
+/// Lets a broker that was kept stopped for the conversion start again with its fixed role.
 pub(super) fn cancel_hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
     let volume = facts.volume(broker)?;
     if volume.held.is_none() || !volume.has_fixed_role {

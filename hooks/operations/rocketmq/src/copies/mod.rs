@@ -1,7 +1,8 @@
-//! Operations that keep each broker of a group a usable copy of its messages.
+//! Operations that keep each broker of a group a usable copy of the group's messages.
 //!
-//! They share one journal section, which older hooks ignore. Every step can be abandoned, because the next plan continues from what it
-//! finds on the volumes.
+//! They store their plans in one section of the release's journal, which the hooks of older chart
+//! versions ignore. Every step can be abandoned, because the next plan continues from what it finds
+//! on the volumes.
 
 pub mod comparison;
 mod conversion;

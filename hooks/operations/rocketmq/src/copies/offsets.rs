@@ -1,6 +1,7 @@
 //! `rewind_offsets`: moves each consumer group whose offset is beyond the end of a queue to the start of that queue.
 //!
-//! Nothing records which of the queue's messages arrived after its offsets went back, so any later position could skip some.
+//! This happens when a queue loses its newest messages and reuses their offsets. Nothing records
+//! which messages arrived after that, so any position but the start could skip some.
 
 use midships_operations_workloads::verdict::act;
 

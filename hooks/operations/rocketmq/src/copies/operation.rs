@@ -1,4 +1,5 @@
-//! Plans a task for each broker or group, so that one's obstacle does not hold up the others.
+//! Plans a task separately for each broker or group, so that a problem with one does not delay the
+//! others.
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict};
 
@@ -16,8 +17,8 @@ use crate::restore_masters::restorable;
 pub enum Task {
     /// Each replica has everything that its master retains.
     SeedReplicas,
-    /// Like `SeedReplicas`, but does not restart a replica that an earlier chart version left
-    /// partial.
+    /// Like `SeedReplicas`, but does not restart a replica that has lacked older messages since an
+    /// earlier chart version created it.
     SeedNewReplicas,
     /// Before the restore of a master, its most advanced replica has the older messages of the others.
     MergeReplicas,
@@ -38,7 +39,8 @@ pub enum Task {
     /// Every broker is ready for an upgrade that enables or disables the controllers. This task
     /// only validates.
     CheckMode,
-    /// No interrupted conversion holds the replicas of a fixed master that has lost its volume.
+    /// The replicas of a fixed master that has lost its volume are no longer kept stopped by an
+    /// interrupted conversion to controller mode.
     CancelHolds,
 }
 
@@ -51,7 +53,7 @@ pub struct CopyOperation {
 
 type PlanResult = Result<Result<Vec<CopyStep>, Problem>, MissingInput>;
 
-/// Plans a seed, unless it would fail at once.
+/// Plans the copy of a donor broker's files to a replica, unless that would fail at once.
 fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: CopyView<'_>) -> PlanResult {
     if let Some(Verdict::Fail(problem)) = available(seed::assess(replica, donor, 1, facts))? {
         return Ok(Err(problem));

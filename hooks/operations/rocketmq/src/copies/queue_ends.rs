@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The most entries that are added to a queue with messages. Each repeats its last message for groups that have not reached it.
+/// The maximum number of padding entries that are appended to a non-empty consume queue. Each
+/// points to the queue's last message, so a consumer group that is behind receives that message
+/// again.
 const MAX_REPEATS: u64 = 100_000;
 /// How many groups or topics a report names.
 const NAMED: usize = 5;
@@ -21,7 +23,7 @@ pub struct Position {
     pub queue: Queue,
     /// The offset of the message that the group reads next.
     pub offset: u64,
-    /// The offsets in the queue, read after the committed one.
+    /// The range of offsets that the queue holds, read after the group's committed offset.
     pub stored: Range<u64>,
 }
 
@@ -48,9 +50,11 @@ impl Position {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Continuation {
-    /// The entries to add to each queue.
+    /// The offsets of the padding entries to append to each consume queue, so that it reaches the
+    /// committed offsets.
     pub padded: BTreeMap<Queue, Range<u64>>,
-    /// The new positions of the groups whose offsets no padding reaches.
+    /// The lowered offsets of the consumer groups whose queue cannot be padded up to their
+    /// committed offset.
     pub lowered: Vec<Position>,
 }
 
@@ -62,7 +66,8 @@ impl Continuation {
         let mut plan = Self::default();
         for position in positions.iter().filter(|it| it.is_beyond_end()) {
             let end = position.stored.end;
-            // The entries of an empty queue must look expired, so they have to point before the start of the log.
+            // Padding entries in an empty queue must look like expired messages, so they have to
+            // point before the start of the commit log. That is impossible if the log starts at 0.
             let can_pad = if end == 0 {
                 log_start > 0
             } else {
@@ -88,7 +93,8 @@ impl Continuation {
         plan
     }
 
-    /// Whether replicas need the master's queues afterwards.
+    /// Whether the adjustment pads any of the master's consume queues, so that its replicas need a
+    /// new copy of them.
     #[must_use]
     pub fn outdates_replicas(&self) -> bool {
         !self.padded.is_empty()
@@ -101,7 +107,8 @@ fn listed(items: impl ExactSizeIterator<Item = String>) -> String {
     items.take(NAMED).chain(rest).collect::<Vec<_>>().join(", ")
 }
 
-/// Describes the unread messages that precede the log of a partial replica.
+/// Describes the unread messages that a replica lacks because they are older than the start of its
+/// commit log.
 #[must_use]
 pub fn describe_unread(positions: &[Position]) -> String {
     let (mut queues, mut groups, mut unknown) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());

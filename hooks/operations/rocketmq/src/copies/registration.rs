@@ -11,7 +11,7 @@ use midships_operations_workloads::verdict::act;
 use super::vocabulary::{Assessment, Command, CopyView, Log, MissingInput, Volume};
 use crate::desired::Broker;
 
-/// A broker that is running or held.
+/// The observed state of a broker that is running, or that its start script keeps stopped.
 struct Member<'a> {
     broker: &'a Broker,
     volume: &'a Volume,
@@ -48,12 +48,13 @@ impl<'a> Member<'a> {
             && known.any(|it| Some(it.id) == self.volume.id && self.broker.is_at(&it.address))
     }
 
-    /// The risk of data loss if this copy becomes a replica of `holder`.
+    /// The risk of data loss if this broker becomes a replica of the broker `holder`.
     fn risk(&self, holder: &Self, facts: CopyView<'_>) -> Result<Option<Risk>, MissingInput> {
         if self.broker == holder.broker || self.log.end == 0 {
             return Ok(None);
         }
-        // With the ID of a fixed master, the comparison also notices a replica that diverged long ago.
+        // Give a fixed master its broker ID, 0. The log comparison then also detects a replica that
+        // diverged long ago.
         let mut other = holder.broker.clone();
         if holder.is_fixed_master && holder.is_master && !self.is_held() {
             other.id = Some(0);
@@ -82,7 +83,7 @@ fn refusal(broker: &Broker, why: &str) -> Problem {
 pub(super) struct Recovery<'a> {
     /// The broker whose log the group keeps.
     pub master: &'a Broker,
-    /// Whether an earlier run has registered it.
+    /// Whether an earlier run has already registered the master with the controllers.
     pub is_registered: bool,
     /// Whether a broker still has its fixed role.
     pub is_conversion: bool,
@@ -114,7 +115,8 @@ fn members<'a>(
     Ok(members)
 }
 
-/// The refusal of a conversion if a replica has messages that its fixed master lacks. It needs no controller.
+/// The error that blocks a conversion to controller mode if a replica has messages that its fixed
+/// master lacks. The check works without a running controller.
 pub(super) fn sole_copy(
     brokers: &[&Broker],
     facts: CopyView<'_>,
@@ -139,7 +141,8 @@ fn is_complete(record: &Election, brokers: &[&Broker]) -> bool {
     record.master.is_some() && brokers.iter().all(|broker| broker.is_known_to(record))
 }
 
-/// Chooses the copy that holds everything that the others do.
+/// Plans a group's registration with the controllers. The master is the broker whose log has every
+/// message that the others have.
 pub(super) fn plan<'a>(
     brokers: &[&'a Broker],
     accepts_loss: bool,
@@ -185,7 +188,7 @@ pub(super) fn plan<'a>(
             (risks.is_empty(), holder.is_master && is_electable(holder));
         let is_durable = is_whole && !facts.pod(holder.broker)?.is_claim_deleted;
         let (epoch, end) = (holder.volume.epoch, holder.log.end);
-        // A fixed master also has the newest topics and consumer offsets.
+        // Prefer a fixed master as well, because it has the newest topics and consumer offsets.
         let is_first = is_registered || holder.is_fixed_master;
         let rank = (is_whole, is_durable, end > 0, is_first, epoch, end);
         candidates.push((rank, holder.broker, is_registered, risks));
@@ -219,7 +222,7 @@ pub(super) fn hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
     Ok(act([command], format!("stopping {}", broker.pod)))
 }
 
-/// Waits until a broker that is no longer held is ready and in sync.
+/// Waits until a broker that was allowed to start again is ready and in sync.
 fn await_sync(member: &Member<'_>, facts: CopyView<'_>) -> Assessment {
     let is_in_sync = facts
         .record(member.broker)?

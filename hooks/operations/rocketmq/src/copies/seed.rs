@@ -20,7 +20,8 @@ use crate::restore_masters::steps::next_parts;
 /// The store file that records the time up to which the consume queues are complete.
 pub const CHECKPOINT: &str = "checkpoint";
 
-/// Which replicas are seeded. Each scope includes the ones before it.
+/// Which replicas get a copy of their master's files. Each variant includes the replicas of the
+/// variants before it.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum SeedScope {
     /// New replicas that joined a group which already had messages.
@@ -37,7 +38,8 @@ fn file_offset(part: &str) -> Option<u64> {
     part.strip_prefix("commitlog/")?.parse().ok()
 }
 
-/// The comparison with the master, if that is the donor and the replica's scripts can act on the result.
+/// The differences between the replica and its master. `None` if the files come from another
+/// replica, or if the replica's start scripts are too old to repair differences.
 fn comparison<'a>(
     seed: &Seed,
     facts: CopyView<'a>,
@@ -52,14 +54,14 @@ fn comparison<'a>(
     }
 }
 
-/// Whether a replica needs the donor's files.
+/// Whether a replica needs store files from the donor, which is its master or another replica.
 fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
     let Seed { replica, donor, .. } = seed;
     let (log, volume) = (facts.log(replica)?, facts.volume(replica)?);
     if log.retained_start > facts.log(donor)?.start || volume.has_stale_queues {
         return Ok(true);
     }
-    // A copy that has begun is finished without a comparison before each part.
+    // Finish a copy that has begun, without comparing the brokers again before each batch of files.
     if volume.can_align
         && volume.has_stage
         && !facts
@@ -69,7 +71,9 @@ fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
         return Ok(true);
     }
     if let Some(found) = comparison(seed, facts)? {
-        // A timer wheel that is rebuilt from the log repeats the messages that were queued again for a long delay.
+        // A replica that joined late needs the master's timer files too. Rebuilding the timer wheel
+        // from the commit log would deliver messages with a long delay twice, because the broker
+        // queues those repeatedly.
         let lacks_history = found.has_timers || log.start > facts.log(donor)?.start;
         return Ok(
             found.describe(Mismatch::Stale).is_some() || (volume.has_joined_late && lacks_history)
@@ -79,8 +83,9 @@ fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
     Ok(volume.is_new && log.start > 0 && !queues(donor)?.is_subset(queues(replica)?))
 }
 
-/// Checks that the seed would lose nothing: the donor's queues must describe the replica's
-/// messages. A donor that is itself a replica may end earlier, because its log no longer grows.
+/// Checks that copying the donor's files to the replica would lose nothing: the donor's consume
+/// queues must describe the replica's messages. A donor that is itself a replica may have a shorter
+/// log, because its log no longer grows.
 fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
     let Seed { replica, donor, .. } = seed;
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
@@ -95,7 +100,8 @@ fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, Missing
     let lineage = facts.lineage([(replica, log), (donor, source)])?;
     let why = match discard::check(log.extent(), held, lineage) {
         Err(risk) => Some(risk.against(&donor.pod)),
-        // A seed replaces the replica's queues and metadata, so those must hold nothing that the master has lost.
+        // The copy replaces the replica's consume queues and metadata, so those must hold nothing
+        // that the master has lost.
         Ok(()) => comparison(seed, facts)?
             .and_then(|found| found.describe(Mismatch::Surplus))
             .map(|text| format!("it {text}")),
@@ -113,7 +119,8 @@ fn copy(seed: Box<Seed>, facts: CopyView<'_>) -> Assessment {
     let (replica, donor) = (&seed.replica, &seed.donor);
     let parts = facts.paths(Query::Parts(donor.clone()))?;
     let staged = facts.paths(Query::Staged(seed.clone()))?;
-    // Newest first, so that a file which expires meanwhile leaves no gap. The checkpoint must be older than the queues.
+    // Copy the newest commit log files first, so that a file which expires meanwhile leaves no gap.
+    // Copy the checkpoint before the consume queues, because it must not be newer than they are.
     let files = parts
         .iter()
         .rev()
@@ -167,7 +174,8 @@ pub(super) fn assess(
     log_end: u64,
     facts: CopyView<'_>,
 ) -> Assessment {
-    // Read the volume before the log: if the seed is gone and the broker then responds, it has merged the seed.
+    // Read the volume before the log. If the staged files are gone and the broker then responds, it
+    // has merged them into its store.
     let (volume, log) = (facts.volume(replica)?, facts.log(replica)?);
     // After a failover, the next plan starts from the new roles.
     if donor.id.is_none() && (facts.is_master(replica)? || !facts.is_master(donor)?) {
@@ -230,7 +238,8 @@ pub(super) fn assess(
 }
 
 fn is_unsettled(volume: &Volume, log: Log) -> bool {
-    // A replica from the first install keeps its mark. The expiry of its first file is no reason to restart it.
+    // A replica from the first install stays flagged as new (`is_new`). Its log start also moves
+    // when its first file expires, which is no reason to restart it.
     volume.has_stage
         || volume.has_joined_late
         || (!volume.can_align && volume.is_new && log.start > 0)
@@ -260,8 +269,8 @@ pub(super) fn master_of<'a>(
     })
 }
 
-/// Returns the master's log end if the replica needs a seed step. Brokers that do not respond are
-/// skipped, because other operations report them.
+/// Returns the end of the master's commit log if the replica needs a copy of the master's files.
+/// Brokers that do not respond are skipped, because other operations report them.
 pub(super) fn due(
     replica: &Broker,
     master: &Broker,
@@ -280,7 +289,8 @@ pub(super) fn due(
     }
     if scope >= SeedScope::Inconsistent {
         let found = facts.comparison(replica, master)?;
-        // Only an operator can choose between two copies that both lack something. Until then, `doctor` reports them.
+        // If the replica and its master each have data that the other lacks, only a person can
+        // choose between them. Until then, the `doctor` command reports them.
         let is_successor = scope == SeedScope::Successors;
         if let Some(text) = found
             .repairable(is_successor)
@@ -312,7 +322,8 @@ pub(super) fn due(
     Ok((is_due || volume.has_stale_queues || volume.has_seed).then_some(source.end))
 }
 
-/// For a master that does not respond: its most advanced replica, and another one whose log leads up to that one's.
+/// For a master that does not respond, finds two replicas whose logs can be merged: the most
+/// advanced one, and one with older messages that adjoin or overlap its log.
 pub(super) fn mergeable_replicas<'a>(
     master: &'a Broker,
     desired: &'a Desired,

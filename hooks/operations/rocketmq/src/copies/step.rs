@@ -8,7 +8,8 @@ use super::{conversion, offsets, registration, seed};
 use crate::desired::Broker;
 use crate::restore_masters::steps::{COPY_SECONDS, await_pod};
 
-/// An evaluation sends one query per round, and compares each pair of a group's brokers.
+/// The maximum number of query rounds in one observation. It is high because an evaluation sends
+/// one query per round, and compares each pair of a group's brokers.
 pub(super) const ROUNDS: u32 = 100;
 
 /// The condition that a step establishes.

@@ -40,31 +40,37 @@ impl Log {
 pub struct Volume {
     /// Whether the pod's scripts support these operations. The kubelet updates them up to two minutes after an upgrade.
     pub has_scripts: bool,
-    /// Whether they also load a master's metadata and drop leftover queues, as since chart 0.6.0.
+    /// Whether the pod's scripts can also load a master's metadata and drop the queues of deleted
+    /// topics. They can since chart 0.6.0.
     pub can_align: bool,
     /// Whether the replica is new, and has a message that is older than its first start.
     pub has_joined_late: bool,
-    /// Whether a replica started on it empty, and has not been found complete since.
+    /// Whether a replica started on this volume when it was empty, and has not been verified as a
+    /// complete copy since.
     pub is_new: bool,
-    /// Whether the restore of its master has extended queues that this replica also has.
+    /// Whether restoring the master has padded consume queues that this replica also has, so that
+    /// the replica's copies are outdated.
     pub has_stale_queues: bool,
-    /// Whether files of a seed are staged on the volume.
+    /// Whether files copied from another broker are staged on the volume.
     pub has_stage: bool,
-    /// Whether it has a complete seed, which the next start merges into the store.
+    /// Whether the staged copy of another broker's files is complete. The next start merges it into
+    /// the store.
     pub has_seed: bool,
-    /// How many bytes can be added before the broker considers it full.
+    /// How many bytes can be added before the broker considers the volume full.
     pub room: u64,
     /// The ID that controllers have granted.
     pub id: Option<i64>,
     /// The last master epoch in its log.
     pub epoch: u64,
-    /// If the start script holds the broker back: its log when it was stopped.
+    /// The extent of the broker's commit log when it was stopped, if the start script is keeping it
+    /// from starting.
     pub held: Option<Log>,
-    /// Whether its broker is named by role, and has not been converted for controllers.
+    /// Whether the broker has a fixed master or replica role, and has not been converted to
+    /// controller mode.
     pub has_fixed_role: bool,
     /// Whether the volume has no message store.
     pub is_empty: bool,
-    /// Whether the pod has the scripts and the settings for the conversion for controllers.
+    /// Whether the pod has the scripts and the settings for the conversion to controller mode.
     pub can_convert: bool,
     /// The RocketMQ version that has last run on it, if that is recorded.
     pub version: String,
@@ -86,9 +92,11 @@ pub struct Pod {
 pub struct Seed {
     /// The broker that receives the files.
     pub replica: Broker,
-    /// Its master or, while that is lost, another replica.
+    /// The broker that supplies the files: the replica's master or, while that is lost, another
+    /// replica.
     pub donor: Broker,
-    /// Where the replica's own log starts. The staged files are usable for as long as it does.
+    /// The offset at which the replica's own commit log starts. The staged files are usable only
+    /// while that is unchanged.
     pub start: u64,
     /// The replica's last master epoch. After an election, staged queues may point to messages that were truncated.
     pub epoch: u64,
@@ -118,7 +126,7 @@ pub enum Query {
     Lineage(Box<[(Broker, Log); 2]>),
     /// The commit log files, index files and topic directories of a store.
     Parts(Broker),
-    /// The parts of a seed that have arrived completely.
+    /// The files and directories that have been completely copied to a replica's staging directory.
     Staged(Box<Seed>),
     /// The directories of the queues that have ever had a message.
     Queues(Broker),
@@ -126,7 +134,7 @@ pub enum Query {
     Record(String),
     /// The committed offsets on a broker.
     Positions(Broker),
-    /// How a replica differs from its master, each with the time of its start.
+    /// How a replica differs from its master. Each broker is given with its start time.
     Comparison(Box<[(Broker, u64); 2]>),
     /// Whether the name servers route producers to a running master.
     IsOpen(Broker),
@@ -144,7 +152,7 @@ pub enum Answer {
     Volume(Volume),
     /// The state of the pod.
     Pod(Pod),
-    /// The result of a comparison.
+    /// Whether two commit logs have the same content at the offsets that both hold.
     Lineage(Lineage),
     /// The store paths, for [`Query::Parts`], [`Query::Staged`] and [`Query::Queues`].
     Paths(BTreeSet<String>),
@@ -165,23 +173,28 @@ pub enum Answer {
 pub enum Command {
     /// Stages parts of the donor's store on the replica's volume.
     Copy(Box<Seed>, Vec<String>),
-    /// Marks the staged parts as a complete seed, if they include the checkpoint.
+    /// Marks the files staged on a replica as complete and ready to merge, if they include the
+    /// checkpoint.
     Seal(Box<Seed>),
-    /// Restarts a replica's container, if it has a complete seed.
+    /// Restarts a replica's container, if the files staged on its volume are complete.
     Restart(Broker),
-    /// Restarts a replica without the queues of deleted topics, if it has run since this time.
+    /// Restarts a replica without the given consume queues of deleted topics. The number is the
+    /// start time that the replica had when it was observed; nothing happens if it has restarted
+    /// since.
     Prune(Box<Seed>, u64, BTreeSet<String>),
-    /// Removes the staged files and the mark of a new replica.
+    /// Removes a replica's staged files and the marker file that flags it as new.
     Settle(Broker),
-    /// Stops a broker that has run since this time, and keeps it from starting.
+    /// Stops a broker and keeps it from starting. The number is the start time that the broker had
+    /// when it was observed; nothing happens if it has restarted since.
     Hold(Broker, u64),
-    /// Lets a held broker start again, if it still has its fixed role.
+    /// Lets a broker that [`Command::Hold`] stopped start again, if it still has its fixed role.
     CancelHold(Broker),
     /// Makes the controllers forget these IDs of a broker's group, unless one is alive.
     Forget(Broker, BTreeSet<i64>),
-    /// Starts a held broker with its messages, but without its ID and epochs.
+    /// Starts a broker that [`Command::Hold`] stopped. It keeps its messages, but not its broker ID
+    /// and master epochs.
     Register(Broker),
-    /// Starts a held broker with an empty store.
+    /// Starts a broker that [`Command::Hold`] stopped, with an empty store.
     Empty(Broker),
     /// Moves a consumer group to the start of a queue, if its offset is unchanged.
     Rewind(Broker, Position),
@@ -193,7 +206,8 @@ pub(super) type Observation = Responses<Query, Answer>;
 
 /// Why an evaluation cannot continue.
 pub(super) enum MissingInput {
-    /// It needs this query next. Queries are therefore sent in the order in which an evaluation reads them.
+    /// The evaluation needs the response to this query next. Queries are therefore sent in the
+    /// order in which an evaluation reads them.
     Unasked(Box<Query>),
     /// A server does not respond, or has not reached the required state.
     Pending(Unanswered),

@@ -9,7 +9,8 @@ use crate::survey::{self, PlanningResult, steps_or};
 use crate::view::{View, ask_pods, ask_stateful_sets, list_of, settings_query};
 use crate::vocabulary::Query;
 
-/// The refusal of a first install, if this name server already lists one of the release's broker names.
+/// The error that blocks a first install if this name server already lists one of the release's
+/// broker names.
 #[must_use]
 pub fn taken(desired: &Desired, server: &str, info: &ClusterInfo) -> Option<Problem> {
     desired.brokers.iter().find_map(|broker| {
@@ -35,7 +36,9 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
 pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
     let (sets, pods) = view.sets_and_pods(&desired.full_name)?;
     let exists = |broker: &Broker| {
-        // With another `brokers.naming`, the group's StatefulSets have other names. A later check explains that refusal.
+        // If `brokers.naming` has changed, the group's existing StatefulSets have other names. They
+        // still count as this release's, because a later check rejects that change with a clearer
+        // message.
         let is_of_group = |set| {
             desired
                 .standing_broker(set)

@@ -45,7 +45,8 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<Rocketm
             namespaces: namespaces.clone(),
             sources,
             targets: Vec::new(),
-            // Foreign targets only gain keys: nothing is overwritten or deleted.
+            // List the servers as `foreign_targets`, for which the step only adds keys and never
+            // overwrites or deletes any.
             foreign_targets: empty,
         }
     });

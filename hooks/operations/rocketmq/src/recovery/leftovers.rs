@@ -72,8 +72,8 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
                 || view.log_end(&broker.address) == Ok(0)
         }
     };
-    // Replicas sort after their master and are deleted first, because the master's mark is the
-    // evidence that their group is drained.
+    // Replicas sort after their master and are deleted first, because only the master records, in a
+    // placeholder subscription group, that their group is drained.
     let cleared = found.iter().rev().filter(|(_, broker)| is_cleared(broker));
     let cleanups = cleared.map(|(set, broker)| Cleanup::DeleteLeftover {
         uid: set.uid.clone(),

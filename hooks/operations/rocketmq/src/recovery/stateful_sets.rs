@@ -14,7 +14,7 @@ use crate::survey::{PlanningResult, steps_or};
 use crate::view::{View, ask_config_map, ask_inventory};
 use crate::vocabulary::Query;
 
-/// How old the unused annotation of a PVC may be before it is renewed, in milliseconds.
+/// The age, in milliseconds, after which the annotation that records a PVC as unused is renewed.
 const FRESH: Moment = 30_000;
 
 /// The desired storage of a StatefulSet; none if the new values remove it.
@@ -49,7 +49,8 @@ pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &State
         && (is_unbound || place.mode != StorageMode::StorageClass)
 }
 
-/// The StatefulSets against which create-only fields are validated. Members that never served impose nothing.
+/// The StatefulSets against which create-only fields are validated. One whose pods never served is
+/// left out, unless its storage changes and it cannot be recreated.
 pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -> Vec<StatefulSet> {
     let mut sets = sets.to_vec();
     let Ok(inventory) = view.inventory(&desired.full_name) else {
@@ -114,7 +115,8 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningRe
     for workload in &inventory.workloads {
         let (set, uid) = (&workload.set, workload.set.uid.clone());
         let place = place(desired, &set.name);
-        // The Role only names the objects of components that the new values have.
+        // The hook's RBAC Role grants access only to the objects of components that the new values
+        // have.
         if place.is_none()
             && (desired.brokers.is_empty()
                 || desired.is_elected_set(&set.name) != Some(desired.is_numbered()))

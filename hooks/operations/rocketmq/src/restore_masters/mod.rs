@@ -27,7 +27,8 @@ pub struct RestoreMasters {
     desired: Desired,
     phase: Phase,
     is_patient: bool,
-    /// The pods that `brokers.discardUnreadMessages` covers, if not all.
+    /// The pods whose data `brokers.discardUnreadMessages` allows to be discarded. `None` means all
+    /// pods.
     covered: Option<BTreeSet<String>>,
     /// The value of `brokers.discardGroups`.
     named: Vec<u32>,
@@ -132,9 +133,10 @@ impl RestoreMasters {
                 || (facts.is_empty(master) == Ok(true) && self.source(master, facts).is_err()))
     }
 
-    /// Whether the user's consent covers the loss of this group's unrestorable messages.
+    /// Whether the user has accepted the loss of this group's unrestorable messages.
     ///
-    /// It must identify the group unambiguously: by number, or as the only possible candidate.
+    /// The values must identify the group unambiguously: by its number, or because it is the only
+    /// group that they can refer to.
     fn is_loss_accepted(&self, master: &Broker, facts: RestoreView<'_>) -> bool {
         let is_meant = if self.named.is_empty() {
             let mut others = self.desired.masters().filter(|other| *other != master);
@@ -320,7 +322,8 @@ impl RestoreMasters {
                 ));
             }
             let bytes = facts.unreadable(replica).unwrap_or(0);
-            // Even a replica that can serve nothing shows that the group had messages.
+            // Count at least one byte for a replica whose whole log is unreadable, because it still
+            // shows that the group had messages.
             let served = LogRange::new(
                 0,
                 log_end
@@ -420,11 +423,13 @@ impl Operation for RestoreMasters {
                 Err(problem) => drop(obstacle.get_or_insert(problem)),
             }
         }
-        // A copy can take hours, in which a replica may return. Groups are therefore given up only in a plan without lossless restores.
+        // Discard a group's data only once no lossless restore is left to run. Such a restore can
+        // take hours, during which the group's missing replica may return.
         if groups.iter().any(|(is_lossless, _)| *is_lossless) {
             groups.retain(|(is_lossless, _)| *is_lossless);
         }
-        // A master that fails to load its copy does not hold up another's copy.
+        // Run all copies before waiting for any master to start, so that a master that fails to
+        // load its store does not delay another's copy.
         let mut steps: Vec<_> = groups.into_iter().flat_map(|(_, steps)| steps).collect();
         steps.sort_by_key(|step| matches!(step, RestoreStep::MasterStarted { .. }));
         // One group's obstacle does not hold up the others. The next plan reports it.

@@ -10,7 +10,8 @@ use crate::desired::Broker;
 
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
 const TOPICS_PER_COPY: usize = 200;
-/// A copy is bounded by the Job's deadline.
+/// The timeout of a store copy, in seconds. It is so long that in practice the Job's deadline
+/// applies.
 pub(crate) const COPY_SECONDS: u64 = 24 * 3600;
 /// How long a pod may be unavailable during a copy. Kubernetes restarts a container within five minutes.
 const SILENCE_MILLISECONDS: i64 = 15 * 60 * 1000;
@@ -57,7 +58,7 @@ pub enum RestoreStep {
 
 type Assessment = Result<Verdict<Command>, Unanswered>;
 
-/// The first of the missing parts, as many as share one copy.
+/// The first batch of missing store files or directories: as many as one copy command transfers.
 pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
     let topics = missing
         .iter()
@@ -67,7 +68,8 @@ pub(crate) fn next_parts(mut missing: Vec<String>) -> Vec<String> {
     missing
 }
 
-/// Waits for a pod. With a `remedy`, it fails after [`SILENCE_MILLISECONDS`].
+/// Waits for a pod. If `remedy` gives advice for the user, the wait fails with that advice after
+/// [`SILENCE_MILLISECONDS`].
 pub(crate) fn await_pod<Q: Ord, A, C>(
     seen: &Responses<Q, A>,
     Unanswered { object, why }: Unanswered,
@@ -234,7 +236,8 @@ impl Step for RestoreStep {
         false
     }
 
-    /// Staged parts are kept for the next plan, and no server reads them.
+    /// The step is safe to abandon: the files copied so far stay staged for the next plan, and no
+    /// server reads them.
     fn severable(&self) -> bool {
         true
     }

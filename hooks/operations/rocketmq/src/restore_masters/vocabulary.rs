@@ -32,7 +32,8 @@ pub enum Query {
     IsEmpty(Broker),
     /// The parts of a broker's store: its commit log files, its index files and the consume queues of each topic.
     Parts(Broker),
-    /// The parts that a master has completely received from a source.
+    /// The store files and directories that have been completely copied from a replica to the
+    /// master's staging directory.
     Staged(Broker, SourceReplica),
     /// The topics whose messages reached a replica before their configuration did.
     UnsyncedTopics(Broker),
@@ -57,7 +58,7 @@ pub enum Answer {
     Unreadable {
         /// Where its commit log ends.
         log_end: i64,
-        /// How many bytes before that it cannot serve.
+        /// The number of bytes at the end of the log that the broker cannot serve.
         bytes: u64,
     },
     /// The response to [`Query::LogEnd`] from a broker whose log starts within the retention
@@ -101,7 +102,8 @@ pub enum Command {
         master: Broker,
         /// The replica that sends them.
         source: SourceReplica,
-        /// Staged parts that the source has deleted since. They could leave a gap in the commit log.
+        /// The staged store files that the source replica has deleted since they were copied.
+        /// Keeping them could leave a gap in the commit log.
         expired: Vec<String>,
         /// The topics to add to the copied configuration.
         topics: BTreeMap<String, u32>,

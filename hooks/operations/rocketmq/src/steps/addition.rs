@@ -33,11 +33,13 @@ pub struct ScaleOutCopy {
     pub spread: bool,
 }
 
-/// A part of an addition: a condition that one step establishes.
+/// One step of copying topics and subscription groups to new broker groups, named after the
+/// condition that it establishes.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AdditionPart {
-    /// The empty masters of these groups have the mark that identifies an unfinished addition.
+    /// The empty masters of these groups have the placeholder subscription group that marks an
+    /// unfinished scale-out.
     GroupsMarked(Vec<String>),
     /// The new master of this group has the subscription groups.
     SubscriptionGroupsCopied(String),
@@ -51,7 +53,8 @@ pub enum AdditionPart {
     TopicsEqual,
     /// The order configuration of every name server names the new groups wherever it names the source.
     OrderConfigurationExtended,
-    /// No new master has the mark.
+    /// No new master still has the placeholder subscription group that marks an unfinished
+    /// scale-out.
     MarksRemoved,
 }
 
@@ -123,14 +126,15 @@ impl CopyStage {
     }
 }
 
-/// Performs one part of an addition.
+/// Performs one step of copying topics and subscription groups to new broker groups.
 pub(crate) struct GroupsAdded<'a> {
     pub addition: &'a ScaleOutCopy,
     pub part: &'a AdditionPart,
 }
 
 impl Condition for GroupsAdded<'_> {
-    /// Thousands of topics are each written to a broker's disk and registered with the name servers.
+    /// The timeout is long because there may be thousands of topics, each of which is written to a
+    /// broker's disk and registered with the name servers.
     fn seconds(&self) -> u64 {
         900
     }
@@ -461,7 +465,8 @@ fn without_groups(entry: &str, addition: &ScaleOutCopy) -> String {
     places.collect::<Vec<_>>().join(";")
 }
 
-/// An entry with the new groups at its end; none if it does not name the source.
+/// An ordered topic's queue list with the new broker groups appended. `None` if the list does not
+/// name the source group.
 fn with_groups(entry: &str, queues: u32, addition: &ScaleOutCopy) -> Option<String> {
     let mut places = entry.split(';');
     places

@@ -27,8 +27,8 @@ use crate::vocabulary::{Command, Query};
 /// itself, even if the hook crashes.
 const REFUSAL_SECONDS: Moment = 120;
 
-/// How much of that time must remain when the successor is elected, in seconds. This allows for
-/// clock skew.
+/// How many seconds the master must still be going to reject sends when its successor is elected.
+/// This allows for clock skew.
 const REFUSAL_LEFT_SECONDS: Moment = 60;
 
 /// How long to wait for a master's in-flight writes to be stored, in seconds. They normally take
@@ -55,7 +55,8 @@ pub(crate) struct BrokerRestarted<'a> {
 }
 
 impl Condition for BrokerRestarted<'_> {
-    /// The drain, the stop and the start, and a wait of 10 minutes for other brokers.
+    /// The timeout covers the broker's drain, stop and start, plus 10 minutes of waiting for other
+    /// brokers.
     fn seconds(&self) -> u64 {
         2 * self.scene.route_refresh_seconds + SETTLE_SECONDS + STILL_PATIENCE_SECONDS + 900
     }
@@ -380,8 +381,8 @@ impl BrokerObservation<'_> {
         }
     }
 
-    /// A topic or consumer group that the successor lacks. Replicas of 5.3.2 to 5.4.0 briefly drop
-    /// them all at each fetch.
+    /// Finds a topic or consumer group that the future master lacks. Replicas on RocketMQ 5.3.2 to
+    /// 5.4.0 briefly drop all of them each time they fetch the master's metadata.
     fn unfetched(&self, successor: &Broker) -> Result<Option<String>, Unanswered> {
         let (view, own, other) = (self.view, &self.broker.address, &successor.address);
         let (topics, groups) = (
@@ -425,7 +426,8 @@ impl BrokerObservation<'_> {
             let until = now + 1_000 * REFUSAL_SECONDS;
             let properties = [
                 (REFUSE_UNTIL_SETTING, until.to_string()),
-                // Only the permission blocks messages that consumers send back for a retry.
+                // Also make the broker read-only. The setting above does not block messages that
+                // consumers send back for a retry.
                 (PERMISSION_SETTING, READ_ONLY.to_owned()),
                 (ALL_IN_SYNC_SETTING, true.to_string()),
             ];
@@ -470,8 +472,8 @@ impl BrokerObservation<'_> {
         Ok(self.wait_for_route_refresh().unwrap_or(Verdict::Done))
     }
 
-    /// The topics that are writable only on this master. A read-only master has already passed this
-    /// check.
+    /// The topics that are writable only on this master. The check is skipped for a read-only
+    /// master, which passed it before it was made read-only.
     fn written_only_at(&self, master: &Broker, open: bool) -> Result<Vec<String>, Unanswered> {
         if !open {
             return Ok(Vec::new());
@@ -532,7 +534,8 @@ impl BrokerObservation<'_> {
             .filter(|other| other.name == self.broker.name && !other.is_master());
         for replica in replicas {
             if let Some((why, progress, mut memory)) = self.behind(self.broker, replica)? {
-                // Keep the drain's timers running.
+                // Keep the start times that the drain has remembered, so that its waits do not
+                // begin again.
                 memory.extend(self.seen.memory.clone());
                 return Ok(Some(Verdict::Wait {
                     why,
@@ -658,7 +661,8 @@ fn close(scene: &PlanContext, master: &Broker) -> Command {
     update(master, permission(scene, READ_ONLY, true))
 }
 
-/// Whether a broker is read-only, or still has the acknowledgement setting of a drain.
+/// Whether a broker is read-only, or still waits for all in-sync replicas (`allAckInSyncStateSet`)
+/// because a drain enabled that.
 fn is_lowered(scene: &PlanContext, settings: BrokerSettings<'_>) -> bool {
     let waits = settings.properties.get(ALL_IN_SYNC_SETTING);
     let waits_for_all = waits.map(String::as_str) == Some("true");

@@ -43,7 +43,8 @@ struct Master<'a> {
 }
 
 impl Condition for Declaration {
-    /// There may be thousands of topics. A broker that rejects one will reject it again.
+    /// The timeout allows for thousands of topics. Failures are limited, because a broker that
+    /// rejects a topic will reject it again.
     fn limits(&self) -> Limits {
         Limits {
             failures: 20,
@@ -80,7 +81,8 @@ impl Declaration {
     pub(crate) fn commands(&self, view: View<'_>) -> Result<Vec<Command>, Unanswered> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
-        // The order entry of a new topic comes first: it records the topic's groups for a run that resumes halfway.
+        // Write a new ordered topic's queue list to the name servers first. It records the topic's
+        // broker groups, which an interrupted run needs to resume.
         let (mut first, mut last) = (Vec::new(), Vec::new());
         for master in &masters {
             let groups = self.declared.groups.iter();
@@ -89,7 +91,8 @@ impl Declaration {
         }
         let mut requests = vec![Vec::new(); masters.len()];
         for topic in &self.declared.topics {
-            // A transfer closes and deletes the topic on its source, which must not be undone meanwhile.
+            // Skip a topic that is being transferred. The transfer makes it read-only and deletes
+            // it on the source brokers, which declaring it would undo.
             if self.longest_value(CLAIMS, topic, view)?.is_some() {
                 continue;
             }
@@ -116,7 +119,8 @@ impl Declaration {
         Ok(stages.find(|stage| !stage.is_empty()).unwrap_or_default())
     }
 
-    /// The first declared topic whose keys would move to other queues without permission, and its current queue list.
+    /// The first declared ordered topic whose message keys would map to other queues although the
+    /// values do not allow that, with its current queue list.
     pub(crate) fn remapped(
         &self,
         view: View<'_>,
@@ -211,7 +215,8 @@ impl Declaration {
     }
 }
 
-/// The masters, sorted as producers sort them, so that a first order entry moves no key.
+/// The masters in the order in which producers sort them, so that creating a topic's first queue
+/// list maps no message key to another queue.
 fn masters<'a>(scene: &'a PlanContext, view: View<'a>) -> Result<Vec<Master<'a>>, Unanswered> {
     if let Some(group) = without_one_master(&scene.brokers.iter()) {
         return Err(Unanswered {

@@ -112,7 +112,8 @@ impl Condition for NameServerListReloaded<'_> {
         }
         let (passed, started) = since(&seen.memory, "since", seen.now);
         if passed >= self.seconds {
-            // Helm deletes the other name servers next.
+            // Check that every broker is registered with the name servers that stay, because Helm
+            // deletes the others next.
             for server in list_of(list) {
                 let info = view.cluster_info(server);
                 if let Some(broker) = brokers

@@ -143,7 +143,7 @@ steps! {
         GroupsAdded {
             /// The source and the new groups.
             addition: ScaleOutCopy,
-            /// The part of the addition that this step performs.
+            /// The part of the copy to the new broker groups that this step performs.
             part: AdditionPart,
         } as part.name() => &addition::GroupsAdded { addition, part },
         /// One part of the preparation for a scale-in is complete.
@@ -162,7 +162,7 @@ steps! {
         } as part.name() => &transfer::TopicTransferred { transfer, part: *part },
         /// The masters of a cancelled scale-in are writable again.
         MastersOpened {
-            /// The masters that have the removal mark.
+            /// The masters that the scale-in had marked for removal.
             masters: Vec<Broker>,
         } as "masters_opened" => &reopening::MastersOpened(masters),
         /// A pod that did not serve is on the current revision, or has started to serve.

@@ -24,7 +24,8 @@ const TOPICS_TOLD_SECONDS: u64 = 70;
 pub(crate) struct NameServerRestarted<'a>(pub &'a NameServerRestart);
 
 impl Condition for NameServerRestarted<'_> {
-    /// The stop and the start, and a wait of 10 minutes for other name servers.
+    /// The timeout covers the stop and the start, plus 10 minutes of waiting for other name
+    /// servers.
     fn seconds(&self) -> u64 {
         900
     }
@@ -64,8 +65,8 @@ impl Condition for NameServerRestarted<'_> {
         )?;
         if let Stage::Outdated(pod) = stage {
             let why = format!("name server {} is on an outdated revision", pod.name);
-            // Copy its keys to the others first, because they may have lost theirs in their own
-            // restarts.
+            // Before the restart, copy this name server's key-value configuration to the others,
+            // which may have lost theirs in their own restarts.
             if renewal.ephemeral && pod.ready {
                 let copy = KeyValuesCopied {
                     namespaces: &renewal.key_value_namespaces,

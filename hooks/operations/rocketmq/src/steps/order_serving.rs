@@ -1,5 +1,8 @@
-//! Name servers give producers the order configuration. The start script sets this too, but name servers that differed until
-//! their next restart would give producers different queue lists.
+//! Enables `orderMessageEnable` on running name servers, so that they send producers the queue
+//! lists of ordered topics.
+//!
+//! The start script sets it too, but only at the next restart. Until then, name servers with
+//! different settings would give producers different queue lists.
 
 use midships_client_rocketmq::Request;
 use midships_engine::step::Unanswered;
@@ -11,7 +14,7 @@ use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
-/// Enables the setting on the name servers at these addresses.
+/// Enables `orderMessageEnable` on the name servers at these addresses.
 pub(crate) struct OrderConfigurationEnabled<'a>(pub &'a [String]);
 
 impl Condition for OrderConfigurationEnabled<'_> {

@@ -12,11 +12,12 @@ use crate::restart_targets::UnresponsivePod;
 use crate::view::{View, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
-/// Replaces a pod that did not serve when the plan was made. One that serves by now is left to the operations that drain.
+/// Replaces a pod that did not serve when the plan was made. If it serves by now, it is left to the
+/// rolling restart, which moves clients away first.
 pub(crate) struct PodRenewed<'a>(pub &'a UnresponsivePod);
 
 impl Condition for PodRenewed<'_> {
-    /// Includes the termination grace period.
+    /// The timeout includes the pod's termination grace period.
     fn seconds(&self) -> u64 {
         300
     }

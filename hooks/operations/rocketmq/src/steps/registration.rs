@@ -74,7 +74,8 @@ pub(crate) fn missing(scene: &PlanContext, view: View<'_>) -> (Vec<String>, usiz
 pub(crate) struct BrokersRegistered<'a>(pub &'a PlanContext);
 
 impl Condition for BrokersRegistered<'_> {
-    /// A broker reloads its list every 120 s where the period cannot be set, then registers within 30 s (4.9.4 to 5.3.0).
+    /// The timeout allows for the slowest case, RocketMQ 4.9.4 to 5.3.0: a broker reloads its name
+    /// server list every 120 s, and then registers within 30 s.
     fn seconds(&self) -> u64 {
         300
     }

@@ -36,12 +36,12 @@ const REVIVE_STILL_SECONDS: u64 = 60;
 /// The drain's poll interval, in milliseconds. It is long because each poll queries every topic.
 const DRAIN_POLL_MILLISECONDS: u64 = 5_000;
 
-/// An order configuration entry before and after a scale-in.
+/// An ordered topic's queue list (its `ORDER_TOPIC_CONFIG` entry) before and after a scale-in.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct ShortenedEntry {
-    /// The entry when the plan was created.
+    /// The topic's queue list when the plan was created.
     pub previous: String,
-    /// The entry without the removed groups.
+    /// The topic's queue list without the removed broker groups.
     pub wanted: String,
 }
 
@@ -73,11 +73,13 @@ pub struct BrokerRemoval {
 pub enum RemovalPart {
     /// No name server's order configuration names the groups.
     OrderConfigurationShortened,
-    /// The groups' masters have the removal mark and are read-only.
+    /// The groups' masters are read-only, and have the placeholder subscription group that marks
+    /// them for removal.
     MastersClosed,
     /// Producers have had time to switch to other groups, and no more messages arrive.
     ClientsTurned,
-    /// The groups have no undelivered messages, and their masters have the drained mark.
+    /// The groups have no undelivered messages, and their masters have the placeholder subscription
+    /// group that marks them as drained.
     GroupsDrained,
 }
 
@@ -125,7 +127,8 @@ impl Condition for GroupsRemoved<'_> {
         let masters = removal.masters.iter();
         let safeguards = &removal.safeguards;
         match part {
-            // These only wait, or set a mark that the undo of `MastersClosed` removes.
+            // These steps have nothing to undo. They only wait, or mark a master as drained, which
+            // undoing `MastersClosed` reverts.
             RemovalPart::ClientsTurned | RemovalPart::GroupsDrained if undoing => Vec::new(),
             RemovalPart::OrderConfigurationShortened => order_queries(&removal.name_servers),
             RemovalPart::MastersClosed => {
@@ -180,7 +183,8 @@ impl Condition for GroupsRemoved<'_> {
     }
 }
 
-/// The queries for the masters' permissions and marks.
+/// The queries for the masters' permissions, and for the placeholder subscription groups that mark
+/// them for removal.
 pub(super) fn marked_queries(masters: &[Broker]) -> Vec<Query> {
     let ask = |master: &Broker| {
         [
@@ -231,7 +235,8 @@ fn with_heirs(removal: &BrokerRemoval, wanted: bool, view: View<'_>) -> Verdict<
     }
 }
 
-/// Marks the masters and makes them read-only if `wanted`, and reverses both otherwise.
+/// If `wanted`, marks the masters for removal with a placeholder subscription group and makes them
+/// read-only. Otherwise reverses both.
 ///
 /// The mark is set before a master becomes read-only, and removed after it is writable again. A
 /// read-only master without the mark was therefore changed by something else.
@@ -244,8 +249,8 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
             if wanted {
                 stays.clone()?;
             } else if stays.is_err() && !settings.is_open() {
-                // This broker is no longer the master. The marks are now the new master's, but this broker
-                // must not stay read-only.
+                // This broker is no longer the master. The new master now has the subscription
+                // groups that mark the removal, so only make this broker writable again.
                 commands.push(set(&master.address, PERMISSION_SETTING, OPEN));
             }
             let groups = view.subscription_groups(&master.address)?;
@@ -253,7 +258,8 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
         });
         let (is_open, is_master, groups) = match found {
             Ok(found) => found,
-            // A master that is down is writable when it restarts, and the next run removes its marks.
+            // Skip a master that is down. It is writable when it restarts, and the next run deletes
+            // the subscription groups that mark it for removal.
             Err(_) if !wanted && view.is_down(master) => continue,
             Err(unanswered) => {
                 silent.push(format!("broker {}: {}", master.pod, unanswered.why));
@@ -266,8 +272,9 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
                 commands.push(marking(master, LEAVING_MARK));
             }
             if is_open {
-                // An earlier drain is void once the master has been writable. Remove its mark
-                // unconditionally, because a stale observation may not show it.
+                // An earlier drain is void once the master has been writable. Always delete the
+                // subscription group that marks it as drained, because a stale observation may not
+                // show that group.
                 commands.push(unmarking(master, DRAINED_MARK));
                 commands.push(set(&master.address, PERMISSION_SETTING, READ_ONLY));
             }

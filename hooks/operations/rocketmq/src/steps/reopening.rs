@@ -14,8 +14,9 @@ use crate::vocabulary::{Query, set};
 
 /// How long a master must stay read-only before that counts as a fault, in seconds.
 const GRACE_SECONDS: u64 = 10;
-/// The grace period of a master marked for removal. No Job holds the lease while Helm applies, and
-/// Helm may be about to delete it.
+/// How long a master that is marked for removal may stay read-only, in seconds. It is long because
+/// Helm may be about to delete the master: between the pre-upgrade and post-upgrade Jobs, no Job
+/// holds the release's Lease to keep a repair from running.
 const REMOVAL_GRACE_SECONDS: u64 = 300;
 
 /// Makes a master writable after a grace period.

@@ -85,7 +85,8 @@ fn evaluate(
     of_many(commands, "need their settings updated", &silent, "", total)
 }
 
-/// An undo skips brokers that are down, which it recognizes by their pods: they reread their configuration when they start.
+/// The pod query that a rollback needs to recognize brokers that are down. It skips those, because
+/// they reread their configuration when they start.
 pub(super) fn pods_for_undo(undoing: bool, broker: Option<&Broker>) -> Option<Query> {
     broker
         .filter(|_| undoing)

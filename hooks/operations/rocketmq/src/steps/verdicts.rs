@@ -20,7 +20,8 @@ pub(super) fn acting(mut commands: Vec<Command>, what: &str) -> Verdict<Command>
     Verdict::Act { commands, why }
 }
 
-/// The memory key that records that the previous observation found a server outdated.
+/// The key under which a step remembers, between polls, that the previous observation found a
+/// server outdated.
 pub(super) const OUTDATED: &str = "outdated";
 
 /// Waits and records that the server looked outdated. A second observation must confirm that,
@@ -34,7 +35,8 @@ pub(super) fn was_seen_outdated(seen: &Observation) -> bool {
     seen.memory.contains_key(OUTDATED)
 }
 
-/// Evicts the pod if the guard approved it, and otherwise waits with the guard's reason.
+/// Evicts the pod if the safety check in `guard` approved it. Otherwise waits, and reports why the
+/// check failed.
 pub(super) fn evicting(cleared: Result<EvictionPermit, String>, why: String) -> Verdict<Command> {
     match cleared {
         Ok(clearance) => act([Command::Restart(clearance)], why),
@@ -83,7 +85,8 @@ pub(super) fn since(memory: &Memory, key: &str, now: Moment) -> (u64, i64) {
     (u64::try_from((now - started) / 1_000).unwrap_or(0), started)
 }
 
-/// Waits while some of a total number of seconds have passed, and remembers the start for [`since`].
+/// Returns a wait that reports how many of the total seconds have passed, and remembers its start
+/// time for [`since`].
 pub(super) fn countdown(
     why: impl Into<String>,
     (done, total): (u64, u64),

@@ -19,7 +19,8 @@ pub(crate) struct ClaimsGrown<'a> {
 }
 
 impl Condition for ClaimsGrown<'_> {
-    /// A file system grows in seconds, a cloud volume in minutes.
+    /// The timeout allows for a cloud volume, which takes minutes to grow, whereas a file system
+    /// takes seconds.
     fn seconds(&self) -> u64 {
         900
     }

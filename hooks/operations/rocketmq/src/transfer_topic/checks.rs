@@ -103,8 +103,8 @@ impl TransferTopic {
         })
     }
 
-    /// The result when the source lacks the topic: nothing to do if the target has it, else a
-    /// refusal.
+    /// The planning result when the source lacks the topic: nothing to do if the target has it, and
+    /// an error otherwise.
     fn missing_on_source(&self, found: &DiscoveredServers<'_>) -> NoTransfer {
         let there = self.masters_with_topic(&found.target, found.view);
         if there.len() == found.target.len() {
@@ -122,8 +122,8 @@ impl TransferTopic {
         )
     }
 
-    /// The result when the topic is read-only on the source: nothing to do if it was already
-    /// transferred, else a refusal.
+    /// The planning result when the topic is read-only on the source: nothing to do if it was
+    /// already transferred, and an error otherwise.
     fn read_only_on_source(
         &self,
         found: &DiscoveredServers<'_>,
@@ -423,8 +423,8 @@ impl TransferTopic {
         Ok(())
     }
 
-    /// The stages of the topic's order entry, if it has one. Refuses an ordered topic unless the
-    /// values allow moving it.
+    /// The queue lists of an ordered topic before, during and after the transfer. Refuses an
+    /// ordered topic unless the values allow moving it.
     pub(super) fn entry(
         &self,
         found: &DiscoveredServers<'_>,

@@ -85,7 +85,7 @@ impl TransferTopic {
             .collect()
     }
 
-    /// Plans a requested rollback when no plan is open.
+    /// Plans a requested rollback when the journal has no unfinished transfer.
     fn plan_rollback(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
         for server in &self.wish.name_servers {
             // A name server that is gone holds no lock to roll back.

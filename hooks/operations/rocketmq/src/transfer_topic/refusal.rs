@@ -5,10 +5,10 @@ use midships_engine::step::{PlanningOutcome, Problem, Unanswered};
 use crate::steps::RocketmqStep;
 use crate::survey::wait_for_unresponsive;
 
-/// The maximum number of items that a refusal lists.
+/// The maximum number of items that an error message lists.
 const NAMED: usize = 8;
 
-/// Why there is no transfer: a refusal, a wait, or nothing to do.
+/// A planning result without a transfer: the request is rejected, has to wait, or needs no change.
 pub(super) struct NoTransfer(pub(super) Box<PlanningOutcome<RocketmqStep>>);
 
 pub(super) type CheckResult<T> = Result<T, NoTransfer>;

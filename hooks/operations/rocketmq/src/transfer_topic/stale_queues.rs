@@ -14,8 +14,10 @@ use crate::steps::transfer::{consuming, replicas};
 use crate::view::View;
 use crate::vocabulary::Query;
 
-/// How to remove stale queues. A broker that starts indexes the end of its log again, so that must belong to another topic.
-/// `mqadmin deleteTopic` would act on a whole cluster, which may include the source.
+/// The advice to the user on how to remove stale queues. It includes sending a message to another
+/// topic, because a starting broker indexes the end of its log again, which could recreate the
+/// queues. It avoids `mqadmin deleteTopic`, which acts on a whole cluster and so may affect the
+/// source.
 pub(super) const REMEDY: &str = "for a master, run `mqadmin cleanUnusedTopic -b ADDRESS`. For a replica, run `kubectl midships rebuild \
     RELEASE POD`; if midships did not install it, send a message to another topic of its group, stop it, and delete the topic's \
     directory in `store/consumequeue`. Then retry the transfer";
@@ -74,7 +76,9 @@ pub(super) fn target_queues<'a>(
     Ok(queues)
 }
 
-/// Names each topic and broker with stale queues. The ends of a queue that is in use say nothing, so `doctor` compares its messages.
+/// Names each topic and broker with stale queues. Queues that are in use on the master are skipped,
+/// because their offsets do not show whether they are stale. The `doctor` command compares their
+/// messages instead.
 pub(super) fn stale(queues: &[TargetQueue<'_>], view: View<'_>) -> Result<Vec<String>, Unanswered> {
     let mut found = BTreeSet::new();
     for queue in queues {

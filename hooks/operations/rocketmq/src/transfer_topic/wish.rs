@@ -76,8 +76,8 @@ impl Selection {
     }
 
     fn means(&self, name: &str, cluster: &str) -> bool {
-        // A number must follow. Anything else belongs to a release whose name starts with this
-        // one's.
+        // The prefix must be followed by a group number. Otherwise the broker belongs to another
+        // release whose name starts with this release's name.
         let is_of_release = self.prefix.as_ref().is_none_or(|prefix| {
             let number = name.strip_prefix(prefix);
             number.is_some_and(|number| number.parse::<u32>().is_ok())

@@ -103,8 +103,8 @@ pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &transfer.name_servers {
         if held(server, &transfer.topic, view)?.is_none() {
-            // Serialization cannot fail for data that came from JSON. The owner alone would still
-            // be a valid lock.
+            // Serialization cannot fail for data that came from JSON. If it did, the owner's name
+            // alone would still be a valid lock value.
             let value = serde_json::to_string(transfer).unwrap_or_else(|_| transfer.owner.clone());
             commands.push(put_command(server, CLAIMS, &transfer.topic, &value));
         }
@@ -115,7 +115,8 @@ pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
     ))
 }
 
-/// The commands that set or remove the key which records that the source was writable again. No topic name contains a colon.
+/// The commands that set or remove a name server key which records that the topic was made writable
+/// on the source again. The key contains a colon, so it cannot collide with a topic name.
 pub(super) fn mark_reopened(
     transfer: &Transfer,
     wanted: bool,

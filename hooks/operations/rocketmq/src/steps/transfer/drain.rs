@@ -183,7 +183,8 @@ pub(super) fn count_backlog(
             pops_any |= connections.is_none_or(|found| found.consume_type.as_deref() == Some(POP))
                 || pops.iter().any(|name| topics.contains_key(name));
             consumed.extend(pops.iter().filter_map(|name| topics.get(name)));
-            // A group that consumes other topics stays and still gets its retries. Retries of those
+            // Wait for a group's retry messages only if it consumes no other topic. Otherwise the
+            // group stays on this broker and still receives them, and the retries of its other
             // topics might never end.
             if transfer.messages.retry == Retried::Wait
                 && !is_used_elsewhere(transfer, group, master, view)?

@@ -17,7 +17,7 @@ use crate::vocabulary::{Command, Query, tell};
 /// How long the target must be unavailable before that counts as an outage, in seconds.
 const OUTAGE_SECONDS: u64 = 5;
 
-/// Whether a part runs while the source is read-only.
+/// Whether this step of a transfer runs while the topic is read-only on the source.
 pub(super) fn applies(part: TransferPart) -> bool {
     matches!(
         part,
@@ -143,7 +143,8 @@ pub(super) fn target_outage(
                 why: format!("making the source writable again: {why}"),
             })
         } else {
-            // Any command of this step would pass the point of no return. A failure rolls the transfer back instead.
+            // This step deletes data on the source, after which the transfer cannot be undone. Fail
+            // before its first command, which rolls the transfer back.
             Some(Verdict::Fail(Problem {
                 object: format!("topic {}", transfer.topic),
                 why,
@@ -153,8 +154,9 @@ pub(super) fn target_outage(
     }))
 }
 
-/// Repeats `source_closed` in a later step if the source has been writable since. A key on the name servers remembers that
-/// producers still need time to switch, because a step's memory does not survive a command or a crash.
+/// Makes the topic read-only on the source again, and waits for producers to switch, if an outage
+/// of the target had reopened it. The pending wait is recorded in a key on the name servers,
+/// because a step's in-memory state does not survive a command or a crash.
 pub(super) fn reclosing(
     transfer: &Transfer,
     seen: &Observation,

@@ -70,7 +70,8 @@ impl Condition for TopicTransferred<'_> {
         let (source, target) = (&transfer.source, &transfer.target);
         let source_drain = || drain::queries(transfer, &Vec::from_iter(source), view);
         let mut wanted: Vec<Query> = transfer.all_masters().map(settings_query).collect();
-        // Once the deletion has begun, no other release can hold the lock.
+        // Check the transfer lock only in the steps that can be undone. Once the deletion of the
+        // source topic has begun, no other release can hold the lock.
         let claimed = !undoing && part.undoable();
         if claimed
             || matches!(
@@ -150,7 +151,8 @@ impl Condition for TopicTransferred<'_> {
 
     fn assess(&self, seen: &Observation) -> Assessment {
         let Self { transfer, part } = *self;
-        // First, so that the source is reopened even if a name server went down together with the target.
+        // Check for an outage of the target first, so that the source becomes writable again even
+        // if a name server went down together with the target.
         if fallback::applies(part)
             && let Some(verdict) = fallback::target_outage(transfer, part, seen)
         {
@@ -235,11 +237,11 @@ impl Condition for TopicTransferred<'_> {
     }
 }
 
-/// Checks that no planned master has been replaced by an election.
+/// Checks that no master in the plan has been replaced by an election.
 ///
-/// Its responses would not describe the new master, so the plan waits for its re-election or for a
-/// new plan. Other groups' masters are only queried for their topics, which their replicas have
-/// too.
+/// A former master's responses would not describe the new one, so the plan waits until it is
+/// re-elected or a new plan is made. Groups outside the transfer are not checked: they are only
+/// asked for their topics, which their replicas have too.
 fn masters_stay(transfer: &Transfer, view: View<'_>) -> Result<(), Unanswered> {
     let mut masters = transfer.source.iter().chain(&transfer.target);
     masters.try_for_each(|master| match view.settings(&master.address) {

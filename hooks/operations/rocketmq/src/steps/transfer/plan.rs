@@ -1,4 +1,5 @@
-//! A transfer as the journal and the lock store it, with its parts and their limits.
+//! A topic transfer with its steps and their limits, as stored in the release's journal and in the
+//! transfer lock on the name servers.
 
 use std::collections::BTreeSet;
 
@@ -49,7 +50,7 @@ pub struct Transfer {
     pub makes_groups: BTreeSet<String>,
     /// The subscription groups that consume the topic.
     pub groups: Vec<MovedGroup>,
-    /// Its entry in the order configuration, where it has one.
+    /// The topic's queue list in `ORDER_TOPIC_CONFIG`, if it is an ordered topic.
     pub entry: Option<MovedEntry>,
     /// The policies for delayed, transactional, retry and dead-letter messages.
     pub messages: Messages,
@@ -66,12 +67,12 @@ pub struct Transfer {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UnreadMessagePolicy {
-    /// They block the transfer.
+    /// Unread messages block the transfer.
     #[default]
     Block,
-    /// They stay readable on the source. Known consumer groups must still catch up.
+    /// Unread messages stay readable on the source. Known consumer groups must still catch up.
     Keep,
-    /// They are deleted. Only connected consumers must catch up.
+    /// Unread messages are deleted. Only connected consumers must catch up.
     Discard,
 }
 
@@ -80,11 +81,11 @@ pub enum UnreadMessagePolicy {
 pub struct MovedGroup {
     /// The group's configuration on the source.
     pub configuration: SubscriptionGroup,
-    /// The target's masters that did not have it.
+    /// The target's masters that did not have this subscription group.
     pub new_at: BTreeSet<String>,
     /// Its retry topic, if it has one.
     pub retry: Option<TopicConfiguration>,
-    /// The target's masters that did not have that topic.
+    /// The target's masters that did not have the group's retry topic.
     pub retry_new_at: BTreeSet<String>,
 }
 
@@ -94,14 +95,15 @@ impl MovedGroup {
     }
 }
 
-/// A topic's order configuration entry at each stage of a transfer.
+/// An ordered topic's queue list (its `ORDER_TOPIC_CONFIG` entry) at each stage of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct MovedEntry {
-    /// The entry before the transfer.
+    /// The topic's queue list before the transfer.
     pub previous: String,
-    /// The entry with both the source and the target.
+    /// The topic's queue list during the transfer, with both the source and the target broker
+    /// groups.
     pub both: String,
-    /// The final entry, with the target and without the source.
+    /// The topic's final queue list, with the target broker groups and without the source ones.
     pub wanted: String,
 }
 
@@ -226,8 +228,8 @@ impl Transfer {
         (2 * self.route_refresh_seconds).max(self.turn_seconds())
     }
 
-    /// The attempt limit of a step. Past the point of no return, it is high enough to retry until
-    /// the timeout.
+    /// The attempt limit of a step. For a step that cannot be undone, it is high enough to retry
+    /// until the timeout.
     fn attempts(&self, undoable: bool) -> u32 {
         let queues = self
             .configuration

@@ -16,7 +16,8 @@ use crate::steps::verdicts::acting;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
-/// 5.1.4. Older replicas reject the deletion of a topic, or also delete the queues of topics whose settings have not reached them yet.
+/// RocketMQ 5.1.4, the first version whose replicas can delete a topic safely. Older ones reject
+/// the deletion, or also delete the queues of topics whose settings have not reached them yet.
 const REPLICAS_DELETE: ProductVersion = ProductVersion(441);
 
 /// The masters that have a topic, each with its configuration there.
@@ -88,10 +89,12 @@ pub(super) fn replica_queries(
         .collect()
 }
 
-/// Deletes a topic from a group. A replica would keep its queues, and serve their messages if the topic is created again.
+/// Deletes a topic from a group's master and replicas. A replica would otherwise keep its queues,
+/// and serve their messages if the topic is created again.
 ///
-/// The master is last, because its topic tells a later attempt that the deletion is unfinished. A replica that does not respond, or is
-/// too old, is left to `doctor` and `reconcile`.
+/// The master is last, so that a later attempt still finds the topic there if the deletion is
+/// interrupted. A replica that does not respond, or is too old, is left to the `doctor` and
+/// `reconcile` commands.
 pub(super) fn deletions(
     transfer: &Transfer,
     master: &Broker,
