@@ -216,7 +216,7 @@ const PRESETS: [(&str, [&str; 4]); 7] = [
 
 /// The Helm release that is being imported.
 pub(crate) struct Release<'a> {
-    pub context: &'a Context<'a>,
+    pub context: &'a ImportContext<'a>,
     /// The prefix of its object names, with `RELEASE` for an unknown release name.
     pub full_name: String,
     chart: &'static str,
@@ -229,8 +229,8 @@ impl<'a> Release<'a> {
     /// values. If the input states no version, the fallback is `assumed`, which callers pass when
     /// the keys reveal an old chart, or else the last version that the chart shipped.
     pub fn new(
-        draft: &mut Draft,
-        context: &'a Context<'a>,
+        draft: &mut ValuesDraft,
+        context: &'a ImportContext<'a>,
         chart: &'static str,
         assumed: Option<Series>,
     ) -> Self {
@@ -280,8 +280,8 @@ impl<'a> Release<'a> {
     /// Like `new`, for a chart that is not Bitnami's. `assumed` is the major and minor server
     /// version to use if the image tag states none.
     pub fn other(
-        draft: &mut Draft,
-        context: &'a Context<'a>,
+        draft: &mut ValuesDraft,
+        context: &'a ImportContext<'a>,
         chart: &'static str,
         assumed: Series,
     ) -> Self {
@@ -316,7 +316,7 @@ impl<'a> Release<'a> {
         Self::named(context, chart)
     }
 
-    fn named(context: &'a Context<'a>, chart: &'static str) -> Self {
+    fn named(context: &'a ImportContext<'a>, chart: &'static str) -> Self {
         let root = context.root();
         let names = [
             root.child("nameOverride").text(),
@@ -343,7 +343,7 @@ impl<'a> Release<'a> {
     }
 
     /// Maps the section of the input values that describes the server pods.
-    pub fn workload(&self, draft: &mut Draft, section: &Key) {
+    pub fn workload(&self, draft: &mut ValuesDraft, section: &Key) {
         let default = match self.chart {
             _ if !self.has_presets => "none",
             "rabbitmq" => "micro",
@@ -358,7 +358,7 @@ impl<'a> Release<'a> {
     /// Secret that Bitnami's chart created.
     pub fn password(
         &self,
-        draft: &mut Draft,
+        draft: &mut ValuesDraft,
         password: &Key,
         secret: &Key,
         secret_key: &Key,
@@ -385,7 +385,7 @@ impl<'a> Release<'a> {
 
     /// Maps the top-level keys that all Bitnami charts have. Call it after applying the mapping
     /// tables of the specific chart.
-    pub fn common(&self, draft: &mut Draft) {
+    pub fn common(&self, draft: &mut ValuesDraft) {
         self.network_policy(draft, &self.context.root().child("networkPolicy"));
         apply(draft, self.context.root(), ROOT, "");
         let is_external = draft.assignments.iter().any(|one| {
@@ -407,7 +407,7 @@ impl<'a> Release<'a> {
         }
     }
 
-    fn network_policy(&self, draft: &mut Draft, policy: &Key) {
+    fn network_policy(&self, draft: &mut ValuesDraft, policy: &Key) {
         draft.copy("networkPolicy.enabled", &policy.child("enabled"));
         if draft.get("networkPolicy.enabled") == false {
             return;
@@ -502,7 +502,7 @@ fn follows_latest(chart: &str, major: u32) -> bool {
 }
 
 /// Applies a section's `resourcesPreset`, unless it has `resources`.
-pub(crate) fn preset(draft: &mut Draft, section: &Key, component: &str, default: &str) {
+pub(crate) fn preset(draft: &mut ValuesDraft, section: &Key, component: &str, default: &str) {
     let key = section.child("resourcesPreset").or(default);
     if !section.child("resources").fields().is_empty() {
         key.not_needed("resources takes precedence");
@@ -535,7 +535,7 @@ pub(crate) fn preset(draft: &mut Draft, section: &Key, component: &str, default:
 }
 
 /// Maps a section's `persistence` and its PVC retention policy.
-pub(crate) fn persistence(draft: &mut Draft, section: &Key, group: &str) {
+pub(crate) fn persistence(draft: &mut ValuesDraft, section: &Key, group: &str) {
     const RETENTION: Table = &[
         ("persistentVolumeClaimRetentionPolicy", Optional),
         (
@@ -565,7 +565,7 @@ pub(crate) fn persistence(draft: &mut Draft, section: &Key, group: &str) {
     apply(draft, section, RETENTION, group);
 }
 
-fn registry(draft: &mut Draft, key: &Key, field: &str) {
+fn registry(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if is_one_of(
         &key.text(),
         "docker.io *.docker.io public.ecr.aws* quay.io ghcr.io *bitnami* REGISTRY_NAME",
@@ -581,7 +581,7 @@ fn registry(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn repository(_: &mut Draft, key: &Key, _: &str) {
+fn repository(_: &mut ValuesDraft, key: &Key, _: &str) {
     if is_one_of(&key.text(), "*redis *valkey *-cluster *rabbitmq") {
         key.changed(image::OFFICIAL);
     }
@@ -589,14 +589,14 @@ fn repository(_: &mut Draft, key: &Key, _: &str) {
 }
 
 /// `global.storageClass` overrides the class of a volume, while `global.defaultStorageClass` yields to it.
-fn default_class(draft: &mut Draft, key: &Key, field: &str) {
+fn default_class(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if draft.assigned(field).is_none() || key.path().ends_with(".storageClass") {
         draft.copy(field, key);
     }
     key.not_needed("the volume has its own storage class");
 }
 
-fn cluster_domain(draft: &mut Draft, key: &Key, field: &str) {
+fn cluster_domain(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if draft.default_of(field).is_null() {
         key.not_needed("a single server needs no cluster domain");
     } else {
@@ -604,15 +604,15 @@ fn cluster_domain(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn connection_secret(draft: &mut Draft, key: &Key, field: &str) {
+fn connection_secret(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.change(field, true, key, "the Secret is named FULLNAME-connection");
 }
 
-fn alerts(draft: &mut Draft, key: &Key, field: &str) {
+fn alerts(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.change(field, true, key, "enables the chart's own alert rules");
 }
 
-fn service_account(draft: &mut Draft, key: &Key, _: &str) {
+fn service_account(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let (create, name) = (key.child("create"), key.child("name"));
     if !create.switch(true) && !name.is_empty() {
         draft.copy("serviceAccount.name", &name);
@@ -638,7 +638,7 @@ fn service_account(draft: &mut Draft, key: &Key, _: &str) {
     );
 }
 
-fn environment_source(draft: &mut Draft, key: &Key, kind: &str) {
+fn environment_source(draft: &mut ValuesDraft, key: &Key, kind: &str) {
     draft.change(
         "server.pod.envFrom[]",
         json!({kind: {"name": key.text()}}),
@@ -650,7 +650,7 @@ fn environment_source(draft: &mut Draft, key: &Key, kind: &str) {
     }
 }
 
-fn monitor(draft: &mut Draft, key: &Key, group: &str) {
+fn monitor(draft: &mut ValuesDraft, key: &Key, group: &str) {
     let endpoints = [key.clone(), key.child("default")];
     let Some(enabled) = endpoints
         .iter()
@@ -670,7 +670,7 @@ fn monitor(draft: &mut Draft, key: &Key, group: &str) {
     }
 }
 
-fn interval(draft: &mut Draft, key: &Key, field: &str) {
+fn interval(draft: &mut ValuesDraft, key: &Key, field: &str) {
     match crate::units::seconds(&key.text()) {
         Some(seconds) => draft.set(field, seconds, key),
         None => key.unsupported("expected a duration such as 30s"),

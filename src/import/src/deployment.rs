@@ -3,14 +3,14 @@
 
 use snafu::ensure;
 
-use crate::draft::Draft;
+use crate::draft::ValuesDraft;
 use crate::error::{Error, InvalidOptionSnafu};
 use crate::key::Key;
 use crate::options::{Options, Source};
 use crate::version::{Product, Series, numbers};
 
 /// The values of one release, or one custom resource.
-pub(crate) struct Deployment {
+pub(crate) struct SourceDeployment {
     pub source: Source,
     /// The value of `--key` that selects it.
     pub id: String,
@@ -31,7 +31,7 @@ pub(crate) struct Deployment {
     pub is_subchart: bool,
 }
 
-impl Deployment {
+impl SourceDeployment {
     pub fn is_disabled(&self) -> bool {
         self.root.at("enabled install deploy").boolean() == Some(false)
     }
@@ -82,8 +82,8 @@ pub(crate) const NOT_IN_INPUT: &str = "not in the input";
 
 /// Everything that an import reads: the selected release or resource, the other objects in the
 /// input files, and the options.
-pub(crate) struct Context<'a> {
-    pub deployment: &'a Deployment,
+pub(crate) struct ImportContext<'a> {
+    pub deployment: &'a SourceDeployment,
     pub objects: &'a [Key],
     pub options: &'a Options,
     /// The server version from `--source-version`, or empty.
@@ -108,9 +108,9 @@ fn kubectl(namespace: &str) -> String {
     }
 }
 
-impl<'a> Context<'a> {
+impl<'a> ImportContext<'a> {
     pub fn new(
-        deployment: &'a Deployment,
+        deployment: &'a SourceDeployment,
         objects: &'a [Key],
         options: &'a Options,
     ) -> Result<Self, Error> {
@@ -210,7 +210,7 @@ impl<'a> Context<'a> {
 
     /// Adds a step to the report that asks the user to copy a Secret, because uninstalling the old
     /// deployment deletes it. Returns the name of the copy.
-    pub fn copy_secret(&self, draft: &mut Draft, secret: &str) -> String {
+    pub fn copy_secret(&self, draft: &mut ValuesDraft, secret: &str) -> String {
         let copy = format!("{}-imported", secret.trim_start_matches("RELEASE-"));
         let command = self.copy_command(&self.deployment.namespace, secret, &copy);
         draft.step(format!(
@@ -220,7 +220,7 @@ impl<'a> Context<'a> {
     }
 
     /// Asks the user to copy a Secret of another namespace. The name of the copy is distinct for each namespace.
-    pub fn fetch_secret(&self, draft: &mut Draft, namespace: &str, secret: &str) -> String {
+    pub fn fetch_secret(&self, draft: &mut ValuesDraft, namespace: &str, secret: &str) -> String {
         let copy = format!("{secret}.{namespace}");
         if is_name(&copy) {
             let command = self.copy_command(namespace, secret, &copy);
@@ -244,7 +244,7 @@ impl<'a> Context<'a> {
     /// Returns that major and minor version.
     pub fn set_version(
         &self,
-        draft: &mut Draft,
+        draft: &mut ValuesDraft,
         product: Product,
         key: &Key,
         stated: Option<Series>,

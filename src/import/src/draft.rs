@@ -63,7 +63,7 @@ impl Assignment {
 }
 
 /// The values for one chart, before validation.
-pub(crate) struct Draft {
+pub(crate) struct ValuesDraft {
     pub chart: &'static str,
     /// The name of the source's release or resource, or else of the chart.
     pub name: String,
@@ -78,7 +78,7 @@ pub(crate) struct Draft {
     steps: Vec<String>,
 }
 
-impl Draft {
+impl ValuesDraft {
     pub fn new(chart: &'static str, name: Option<&str>) -> Result<Self, Error> {
         let model = models().find(|model| model.chart == chart);
         let model = model.ok_or_else(|| ValidateError::NoChart {

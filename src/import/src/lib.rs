@@ -9,7 +9,7 @@
 //! An import passes through these modules:
 //!
 //! - `input` parses the files into trees of `Key`s, and finds the deployments in them.
-//! - The source's mapping tables (see `table`) turn keys into the assignments of a `Draft`, and
+//! - The source's mapping tables (see `table`) turn keys into the assignments of a `ValuesDraft`, and
 //!   record a verdict on each key.
 //! - `repair` adjusts or removes assignments until the chart's own validation passes.
 //! - `protection` ensures that no step leaves a protected server without a password. Together with
@@ -42,7 +42,7 @@ pub use error::Error;
 pub use options::{Options, Source};
 pub use report::{DefaultEntry, KeyEntry, Report, Status};
 
-use deployment::Context;
+use deployment::ImportContext;
 use input::Input;
 
 /// The result of an import.
@@ -72,7 +72,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
             key: key::printable(&deployment.id)
         }
     );
-    let context = Context::new(deployment, &input.objects, options)?;
+    let context = ImportContext::new(deployment, &input.objects, options)?;
     let mut draft = match deployment.source {
         Source::RocketmqOperator => rocketmq::import(&context),
         Source::BitnamiRedis | Source::BitnamiValkey => redis::bitnami::import(&context),

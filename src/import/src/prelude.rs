@@ -2,8 +2,8 @@
 
 pub(crate) use serde_json::{Value, json};
 
-pub(crate) use crate::deployment::Context;
-pub(crate) use crate::draft::Draft;
+pub(crate) use crate::deployment::ImportContext;
+pub(crate) use crate::draft::ValuesDraft;
 pub(crate) use crate::error::Error;
 pub(crate) use crate::key::Key;
 pub(crate) use crate::table::Rule::{

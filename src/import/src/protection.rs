@@ -6,9 +6,9 @@
 
 use snafu::ensure;
 
-use crate::deployment::{Deployment, NOT_IN_INPUT};
+use crate::deployment::{NOT_IN_INPUT, SourceDeployment};
 use crate::directives::{self, TEMPLATED};
-use crate::draft::Draft;
+use crate::draft::ValuesDraft;
 use crate::error::{Error, IncompleteSnafu};
 use crate::input::Input;
 use crate::key::{Key, UNKNOWN};
@@ -65,7 +65,7 @@ fn hides_settings(key: &Key, note: &str) -> bool {
 
 /// Looks for signs that the imported deployment requires authentication although no password was
 /// mapped. Call it before the keys of other deployments in the input get their report status.
-pub(crate) fn inspect(draft: &mut Draft, deployment: &Deployment, input: &Input) {
+pub(crate) fn inspect(draft: &mut ValuesDraft, deployment: &SourceDeployment, input: &Input) {
     let open = draft.assigned(SOURCE).filter(|one| one.value == "None");
     let Some(switch) = open.map(|one| one.key.clone()) else {
         return;
@@ -95,7 +95,7 @@ pub(crate) struct IntendedAuthentication {
 }
 
 impl IntendedAuthentication {
-    pub fn of(draft: &Draft) -> Self {
+    pub fn of(draft: &ValuesDraft) -> Self {
         Self {
             has_secret: draft.get(SOURCE) == "Secret",
             has_access_control: draft.get("accessControl.enforced") == true,
@@ -105,7 +105,7 @@ impl IntendedAuthentication {
     /// Makes the validated values require a password if the imported deployment was protected, and
     /// adds report steps about the credentials that clients need. Fails if validation removed the
     /// imported ACL.
-    pub fn keep(&self, draft: &mut Draft) -> Result<(), Error> {
+    pub fn keep(&self, draft: &mut ValuesDraft) -> Result<(), Error> {
         ensure!(
             !self.has_access_control || draft.get("accessControl.enforced") == true,
             IncompleteSnafu {

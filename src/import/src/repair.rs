@@ -7,7 +7,7 @@ use midships_generate::{Finding, rejected_directives, validate, without_effect, 
 use midships_model::redis::directives::DIRECTIVE_IS_KNOWN;
 use serde_json::json;
 
-use crate::draft::Draft;
+use crate::draft::ValuesDraft;
 use crate::error::{Error, IncompleteSnafu};
 use crate::key::Key;
 use crate::rabbitmq::definitions::TOO_LARGE;
@@ -25,7 +25,7 @@ const ADVISORIES: &str =
     "configuration-key-is-known configuration-value-parses image-matches-version values-fit-helm";
 
 /// Removes the values that may hold a password, or that only the source's tooling can evaluate.
-pub(crate) fn remove_unsafe_values(draft: &mut Draft, passwords: &Passwords) {
+pub(crate) fn remove_unsafe_values(draft: &mut ValuesDraft, passwords: &Passwords) {
     let mut steps = Vec::new();
     draft.assignments.retain(|assignment| {
         // Do not treat these variables as unresolved placeholders: RabbitMQ expands them itself in
@@ -66,7 +66,7 @@ pub(crate) fn remove_unsafe_values(draft: &mut Draft, passwords: &Passwords) {
 
 /// Adjusts or removes assignments until validation passes, and corrects the report entries of their
 /// input keys.
-pub(crate) fn until_valid(draft: &mut Draft) -> Result<(), Error> {
+pub(crate) fn until_valid(draft: &mut ValuesDraft) -> Result<(), Error> {
     for round in 0.. {
         let mut values = json!({});
         let paths: BTreeMap<String, usize> = draft
@@ -130,7 +130,7 @@ pub(crate) fn until_valid(draft: &mut Draft) -> Result<(), Error> {
 
 /// Changes a size, such as a memory limit or a volume size, by one step toward satisfying the
 /// validation rule that failed.
-fn adjust(draft: &mut Draft, finding: &Finding) -> Option<()> {
+fn adjust(draft: &mut ValuesDraft, finding: &Finding) -> Option<()> {
     let size = |field: &str| mebibytes(draft.get(field));
     let raised = |field: &str, step: u64| {
         let size = size(field)?;
@@ -217,7 +217,7 @@ fn assignments_at(paths: &BTreeMap<String, usize>, path: &str) -> Vec<usize> {
 }
 
 fn remove(
-    draft: &mut Draft,
+    draft: &mut ValuesDraft,
     paths: &BTreeMap<String, usize>,
     findings: &[Finding],
 ) -> Result<(), Error> {

@@ -1,6 +1,6 @@
 //! The format of the mapping tables, and their interpreter.
 
-use crate::draft::Draft;
+use crate::draft::ValuesDraft;
 use crate::key::{Key, UNKNOWN};
 
 /// A mapping table: each row has paths of input keys, and the rule that imports them. The first row
@@ -19,7 +19,7 @@ pub(crate) enum Rule {
     /// Set a field by looking up the value in `(source, target)` pairs, ignoring case.
     Choice(&'static str, &'static [(&'static str, &'static str)]),
     /// Call a function with the key and a field.
-    With(fn(&mut Draft, &Key, &str), &'static str),
+    With(fn(&mut ValuesDraft, &Key, &str), &'static str),
     /// Apply a nested mapping table, whose relative fields are below the given path in the chart's
     /// values.
     Group(Table, &'static str),
@@ -51,7 +51,7 @@ pub(crate) fn is_one_of(name: &str, patterns: &str) -> bool {
 }
 
 /// Applies a table to the keys below `root`.
-pub(crate) fn apply(draft: &mut Draft, root: &Key, table: Table, group: &str) {
+pub(crate) fn apply(draft: &mut ValuesDraft, root: &Key, table: Table, group: &str) {
     for (paths, rule) in table {
         for path in paths.split(' ') {
             let mut keys = vec![root.clone()];
@@ -71,7 +71,7 @@ pub(crate) fn apply(draft: &mut Draft, root: &Key, table: Table, group: &str) {
 }
 
 /// Applies the first row that matches a flat name, such as a directive. Returns whether there is one.
-pub(crate) fn apply_named(draft: &mut Draft, name: &str, key: &Key, table: Table) -> bool {
+pub(crate) fn apply_named(draft: &mut ValuesDraft, name: &str, key: &Key, table: Table) -> bool {
     let row = table.iter().find(|row| is_one_of(name, row.0));
     row.inspect(|row| row.1.apply(draft, key, "")).is_some()
 }
@@ -90,7 +90,7 @@ pub(crate) fn finish(root: &Key) {
 }
 
 impl Rule {
-    fn apply(self, draft: &mut Draft, key: &Key, group: &str) {
+    fn apply(self, draft: &mut ValuesDraft, key: &Key, group: &str) {
         let resolve = |field: &str| {
             let prefix = if field.starts_with('.') { group } else { "" };
             format!("{prefix}{field}").trim_matches('.').to_owned()

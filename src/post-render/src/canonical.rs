@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use granit_parser::ScalarStyle;
 use snafu::{OptionExt, Snafu, ensure};
 
-use crate::document::{Content, Document, MERGE, MOST_LEVELS, Node, NodeId, TagKind};
+use crate::document::{Document, MERGE, MOST_LEVELS, Node, NodeContent, NodeId, TagKind};
 use crate::scalar;
 
 /// The size limit of a document with its aliases expanded. Kubernetes accepts objects of less than
@@ -80,7 +80,7 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
         for _ in 0..MOST_LEVELS {
             let node = self.document.node(id).context(AliasSnafu)?;
             match node.content {
-                Content::Alias(anchor) => {
+                NodeContent::Alias(anchor) => {
                     id = self.document.anchored(anchor).context(AliasSnafu)?;
                 }
                 _ => return Ok((id, node)),
@@ -128,12 +128,12 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
         let document = self.document;
         let (id, node) = self.resolved(id)?;
         match &node.content {
-            Content::Scalar { text, style } => {
+            NodeContent::Scalar { text, style } => {
                 let written = scalar_text(text, *style, node.tag.is_some());
                 self.text.push_str(separator);
                 self.text.push_str(&written);
             }
-            Content::Sequence { .. } => {
+            NodeContent::Sequence { .. } => {
                 if document.items(id).next().is_none() {
                     self.text.push_str(separator);
                     self.text.push_str("[]");
@@ -149,7 +149,7 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
                     self.value(item, indent + 2, level + 1, ValuePosition::Item, " ")?;
                 }
             }
-            Content::Mapping { .. } => {
+            NodeContent::Mapping { .. } => {
                 let entries = self.entries(id, level)?;
                 if entries.is_empty() {
                     self.text.push_str(separator);
@@ -173,14 +173,14 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
                     self.value(value, indent + 2, level + 1, ValuePosition::Entry, " ")?;
                 }
             }
-            Content::Alias(_) => return AliasSnafu.fail(),
+            NodeContent::Alias(_) => return AliasSnafu.fail(),
         }
         Ok(())
     }
 
     fn key(&mut self, key: NodeId) -> Result<(), Error> {
         let (_, node) = self.resolved(key)?;
-        let Content::Scalar { text, style } = &node.content else {
+        let NodeContent::Scalar { text, style } = &node.content else {
             return KeySnafu.fail();
         };
         // Real merge keys are gone by now, so this `<<` is a string and must stay one.
@@ -220,14 +220,17 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
         for (position, (_, value)) in merges {
             let (value, node) = self.resolved(value)?;
             let sources = match node.content {
-                Content::Mapping { .. } => vec![value],
-                Content::Sequence { .. } => self.document.items(value).collect(),
+                NodeContent::Mapping { .. } => vec![value],
+                NodeContent::Sequence { .. } => self.document.items(value).collect(),
                 _ => return MergeSnafu.fail(),
             };
             for (order, source) in sources.into_iter().enumerate() {
                 let rank = (position, Reverse(order));
                 let (source, node) = self.resolved(source)?;
-                ensure!(matches!(node.content, Content::Mapping { .. }), MergeSnafu);
+                ensure!(
+                    matches!(node.content, NodeContent::Mapping { .. }),
+                    MergeSnafu
+                );
                 for (key, value) in self.entries(source, level + 1)? {
                     self.visit(level)?;
                     let (index, best) = winners

@@ -8,7 +8,7 @@ use crate::document::{Document, NodeId};
 use crate::field::Field;
 use crate::image::Reference;
 use crate::object::Object;
-use crate::policy::{Check, Deny, ImageCheck, Policy};
+use crate::policy::{DenyRule, FieldCheck, ImageCheck, Policy};
 
 /// One rule failure in an object, before its position in the stream is added.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -90,7 +90,7 @@ pub(crate) fn evaluate_rules(
     faults
 }
 
-impl Deny {
+impl DenyRule {
     pub(crate) fn checks_images(&self) -> bool {
         !self.images.allowed.is_empty() || !self.images.forbidden.is_empty()
     }
@@ -101,7 +101,7 @@ impl Deny {
 }
 
 fn check_images(
-    rule: &Deny,
+    rule: &DenyRule,
     has_mirrors: bool,
     document: &Document<'_>,
     object: &Object<'_>,
@@ -147,7 +147,7 @@ pub(crate) fn image_faults(check: &ImageCheck, image: &str) -> Vec<String> {
 }
 
 fn check_fields(
-    rule: &Deny,
+    rule: &DenyRule,
     document: &Document<'_>,
     object: &Object<'_>,
     found: &mut Vec<String>,
@@ -189,7 +189,7 @@ fn check_fields(
 
 /// The path and the value, if any, of each field in the object that a deny rule's check applies to.
 pub(crate) fn places(
-    check: &Check,
+    check: &FieldCheck,
     document: &Document<'_>,
     object: &Object<'_>,
 ) -> Vec<(String, Option<NodeId>)> {

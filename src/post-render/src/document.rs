@@ -27,7 +27,7 @@ pub(crate) struct NodeId(usize);
 
 /// The kind of a YAML node, with its data.
 #[derive(Clone, Debug)]
-pub(crate) enum Content<'t> {
+pub(crate) enum NodeContent<'t> {
     /// A string, number, Boolean or null.
     Scalar {
         /// The text, after unescaping and line folding.
@@ -95,7 +95,7 @@ impl TagKind {
 /// A YAML node and its position in the source text.
 #[derive(Clone, Debug)]
 pub(crate) struct Node<'t> {
-    pub(crate) content: Content<'t>,
+    pub(crate) content: NodeContent<'t>,
     /// The byte offset of the content, after any tag and anchor.
     pub(crate) start: usize,
     /// The byte offset after the content. A block collection ends with its last child.
@@ -115,7 +115,7 @@ impl Node<'_> {
 
     /// Whether Helm treats this node as a merge key. An alias of `<<` is an ordinary key.
     pub(crate) fn is_merge_key(&self) -> bool {
-        matches!(&self.content, Content::Scalar { text, .. } if text == MERGE)
+        matches!(&self.content, NodeContent::Scalar { text, .. } if text == MERGE)
             && (self.is_open() || self.tag_kind() == Some(&TagKind::Merge))
     }
 
@@ -123,7 +123,7 @@ impl Node<'_> {
     pub(crate) fn is_open(&self) -> bool {
         matches!(
             self.content,
-            Content::Scalar {
+            NodeContent::Scalar {
                 style: ScalarStyle::Plain,
                 ..
             }
@@ -156,7 +156,7 @@ impl<'t> Document<'t> {
     }
 
     /// Adds a node that has no tag, anchor or parent yet.
-    pub(crate) fn push(&mut self, content: Content<'t>, start: usize, end: usize) -> NodeId {
+    pub(crate) fn push(&mut self, content: NodeContent<'t>, start: usize, end: usize) -> NodeId {
         let id = NodeId(self.nodes.len());
         self.nodes.push(Node {
             content,
@@ -206,11 +206,11 @@ impl<'t> Document<'t> {
     pub(crate) fn shape(&self) -> Vec<String> {
         let shape = |node: &Node<'_>| {
             let place = match node.content {
-                Content::Scalar {
+                NodeContent::Scalar {
                     style: ScalarStyle::Literal,
                     ..
                 } => (0, 0),
-                Content::Mapping { flow: false } | Content::Sequence { flow: false } => {
+                NodeContent::Mapping { flow: false } | NodeContent::Sequence { flow: false } => {
                     (node.start, 0)
                 }
                 _ => (node.start, node.end),
@@ -247,7 +247,7 @@ impl<'t> Document<'t> {
     pub(crate) fn entries(&self, id: NodeId) -> Entries<'_, 't> {
         let mapping = matches!(
             self.node(id).map(|node| &node.content),
-            Some(Content::Mapping { .. })
+            Some(NodeContent::Mapping { .. })
         );
         let mut children = self.children(id);
         if !mapping {
@@ -269,7 +269,7 @@ impl<'t> Document<'t> {
     pub(crate) fn is_sequence(&self, id: NodeId) -> bool {
         matches!(
             self.node(id).map(|node| &node.content),
-            Some(Content::Sequence { .. })
+            Some(NodeContent::Sequence { .. })
         )
     }
 
@@ -291,7 +291,7 @@ impl<'t> Document<'t> {
         let node = self.node(id)?;
         match (&node.content, node.tag_kind()) {
             (_, Some(TagKind::Binary(decoded))) => Some(decoded),
-            (Content::Scalar { text, .. }, _) => Some(text),
+            (NodeContent::Scalar { text, .. }, _) => Some(text),
             _ => None,
         }
     }
@@ -316,18 +316,18 @@ impl<'t> Document<'t> {
             return Value::Null;
         };
         match &node.content {
-            Content::Scalar { text, .. } if node.is_open() => scalar::resolve(text),
-            Content::Scalar { text, .. } => match node.tag_kind() {
+            NodeContent::Scalar { text, .. } if node.is_open() => scalar::resolve(text),
+            NodeContent::Scalar { text, .. } => match node.tag_kind() {
                 None | Some(TagKind::Text) => Value::String(text.clone().into_owned()),
                 Some(TagKind::Binary(decoded)) => Value::String(decoded.clone()),
                 Some(_) => scalar::resolve(text),
             },
-            Content::Sequence { .. } => self.items(id).map(|item| self.value(item)).collect(),
-            Content::Mapping { .. } => {
+            NodeContent::Sequence { .. } => self.items(id).map(|item| self.value(item)).collect(),
+            NodeContent::Mapping { .. } => {
                 let named = |(key, value)| Some((self.text(key)?.to_owned(), self.value(value)));
                 Value::Object(self.entries(id).filter_map(named).collect::<Map<_, _>>())
             }
-            Content::Alias(_) => Value::Null,
+            NodeContent::Alias(_) => Value::Null,
         }
     }
 }
@@ -423,19 +423,19 @@ impl<'t> Reader<'t> {
                 }
                 Event::Scalar(text, style, anchor, tag) => {
                     let tag = tag.map(|tag| TagKind::of(&tag, &text));
-                    let content = Content::Scalar { text, style };
+                    let content = NodeContent::Scalar { text, style };
                     self.add(&mut document, content, &span, anchor, tag);
                 }
                 Event::Alias(anchor) => {
                     document.refers = true;
-                    self.add(&mut document, Content::Alias(anchor), &span, 0, None);
+                    self.add(&mut document, NodeContent::Alias(anchor), &span, 0, None);
                 }
                 Event::SequenceStart(style, anchor, tag) => {
                     let flow = matches!(style, StructureStyle::Flow);
                     let tag = tag.map(|_| TagKind::Other);
                     let id = self.add(
                         &mut document,
-                        Content::Sequence { flow },
+                        NodeContent::Sequence { flow },
                         &span,
                         anchor,
                         tag,
@@ -445,7 +445,13 @@ impl<'t> Reader<'t> {
                 Event::MappingStart(style, anchor, tag) => {
                     let flow = matches!(style, StructureStyle::Flow);
                     let tag = tag.map(|_| TagKind::Other);
-                    let id = self.add(&mut document, Content::Mapping { flow }, &span, anchor, tag);
+                    let id = self.add(
+                        &mut document,
+                        NodeContent::Mapping { flow },
+                        &span,
+                        anchor,
+                        tag,
+                    );
                     self.open.push((id, None));
                 }
                 _ => {}
@@ -459,7 +465,7 @@ impl<'t> Reader<'t> {
         parent.is_some_and(|node| {
             matches!(
                 node.content,
-                Content::Sequence { flow: true } | Content::Mapping { flow: true }
+                NodeContent::Sequence { flow: true } | NodeContent::Mapping { flow: true }
             )
         })
     }
@@ -467,7 +473,7 @@ impl<'t> Reader<'t> {
     fn add(
         &mut self,
         document: &mut Document<'t>,
-        content: Content<'t>,
+        content: NodeContent<'t>,
         span: &Span,
         anchor: usize,
         tag_kind: Option<TagKind>,
@@ -476,7 +482,7 @@ impl<'t> Reader<'t> {
             span.start.byte_offset().unwrap_or_default(),
             span.end.byte_offset().unwrap_or_default(),
         );
-        if let Content::Scalar {
+        if let NodeContent::Scalar {
             text,
             style: ScalarStyle::Plain,
         } = &content
@@ -536,7 +542,7 @@ impl<'t> Reader<'t> {
         let Some(node) = document.nodes.get_mut(id.0) else {
             return;
         };
-        if !matches!(node.content, Content::Sequence { .. }) {
+        if !matches!(node.content, NodeContent::Sequence { .. }) {
             return;
         }
         let (before, rest) = self.text.split_at_checked(node.start).unwrap_or_default();
@@ -556,7 +562,7 @@ impl<'t> Reader<'t> {
         let flow = document.node(id).is_some_and(|node| {
             matches!(
                 node.content,
-                Content::Sequence { flow: true } | Content::Mapping { flow: true }
+                NodeContent::Sequence { flow: true } | NodeContent::Mapping { flow: true }
             )
         });
         if !flow && document.end_with(id, last).is_some() {

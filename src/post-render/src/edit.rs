@@ -3,7 +3,7 @@
 use granit_parser::ScalarStyle;
 use serde_json::{Map, Value};
 
-use crate::document::{Content, Document, Node, NodeId, TagKind};
+use crate::document::{Document, Node, NodeContent, NodeId, TagKind};
 use crate::scalar;
 
 /// A replacement of a byte range. An empty range is an insertion.
@@ -77,12 +77,12 @@ impl<'d, 't> Editor<'d, 't> {
     fn merge_value(&mut self, id: NodeId, value: &Value) -> Result<(), UneditableLayout> {
         let node = self.document.node(id).ok_or(UneditableLayout)?;
         match (value, &node.content) {
-            (Value::Object(patch), Content::Mapping { .. }) => self.merge(id, patch),
-            (Value::Array(items), Content::Sequence { .. }) => self.insert_items(id, items),
+            (Value::Object(patch), NodeContent::Mapping { .. }) => self.merge(id, patch),
+            (Value::Array(items), NodeContent::Sequence { .. }) => self.insert_items(id, items),
             (Value::Object(_) | Value::Array(_), _) if self.document.is_null(id) => {
                 self.replace(node, flow(value))
             }
-            (Value::String(text), Content::Scalar { .. }) => self.set_text(id, text),
+            (Value::String(text), NodeContent::Scalar { .. }) => self.set_text(id, text),
             _ => Ok(()),
         }
     }
@@ -95,7 +95,7 @@ impl<'d, 't> Editor<'d, 't> {
         }
         let plain = matches!(
             node.content,
-            Content::Scalar {
+            NodeContent::Scalar {
                 style: ScalarStyle::Plain,
                 ..
             }
@@ -110,7 +110,7 @@ impl<'d, 't> Editor<'d, 't> {
 
     /// Replaces a scalar. Omitted values and block scalars cannot be replaced in place.
     fn replace(&mut self, node: &Node<'_>, text: String) -> Result<(), UneditableLayout> {
-        let Content::Scalar { style, .. } = node.content else {
+        let NodeContent::Scalar { style, .. } = node.content else {
             return Err(UneditableLayout);
         };
         let block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
@@ -134,14 +134,14 @@ impl<'d, 't> Editor<'d, 't> {
     ) -> Result<(), UneditableLayout> {
         let node = self.document.node(id).ok_or(UneditableLayout)?;
         match node.content {
-            Content::Mapping { flow: true } => {
+            NodeContent::Mapping { flow: true } => {
                 let mut parts = Vec::new();
                 for (key, value) in entries {
                     parts.push(format!("{}: {}", scalar::quoted(key), flow(value)));
                 }
                 self.insert_in_brackets(id, node, '{', &parts.join(", "))
             }
-            Content::Mapping { flow: false } => {
+            NodeContent::Mapping { flow: false } => {
                 let first = self.document.children(id).next().ok_or(UneditableLayout)?;
                 let key = self.document.node(first).ok_or(UneditableLayout)?;
                 let (start, column) = self.line_start(key)?;
@@ -162,11 +162,11 @@ impl<'d, 't> Editor<'d, 't> {
         }
         let node = self.document.node(id).ok_or(UneditableLayout)?;
         match node.content {
-            Content::Sequence { flow: true } => {
+            NodeContent::Sequence { flow: true } => {
                 let parts: Vec<String> = items.iter().map(flow).collect();
                 self.insert_in_brackets(id, node, '[', &parts.join(", "))
             }
-            Content::Sequence { flow: false } => {
+            NodeContent::Sequence { flow: false } => {
                 if !self.rest(node.start).starts_with('-') {
                     return Err(UneditableLayout);
                 }

@@ -40,11 +40,17 @@ mod yaml;
 pub use deny::Violation;
 pub use image::Mirror;
 pub use lock::{Lock, LockError};
+/// The former name of [`DenyRule`].
+pub use policy::DenyRule as Deny;
+/// The former name of [`DigestPinning`].
+pub use policy::DigestPinning as Digests;
+/// The former name of [`FieldCheck`].
+pub use policy::FieldCheck as Check;
 /// The former name of [`UnlockedImagePolicy`].
 pub use policy::UnlockedImagePolicy as Unlocked;
 pub use policy::{
-    Annotations, Check, Deny, Digests, ImageCheck, Images, Labels, Placement, Policy, PolicyError,
-    PullSecrets, Selector, Toleration, UnlockedImagePolicy,
+    Annotations, DenyRule, DigestPinning, FieldCheck, ImageCheck, Images, Labels, Placement,
+    Policy, PolicyError, PullSecrets, Selector, Toleration, UnlockedImagePolicy,
 };
 pub use schema::schema;
 /// The former name of [`DocumentError`].

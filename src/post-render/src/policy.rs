@@ -106,7 +106,7 @@ pub struct Policy {
     /// Objects to annotate with `helm.sh/resource-policy: keep`, so that Helm never deletes them.
     pub keep: Vec<Selector>,
     /// Rules that fail the release.
-    pub deny: Vec<Deny>,
+    pub deny: Vec<DenyRule>,
 }
 
 /// Container image rewrites.
@@ -116,13 +116,14 @@ pub struct Images {
     /// Registry mirrors. The longest matching prefix wins.
     pub mirrors: Vec<Mirror>,
     /// Digest pinning from the lock file (`--lock`).
-    pub digests: Digests,
+    pub digests: DigestPinning,
 }
 
 /// Digest pinning from the lock file (`--lock`).
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Digests {
+#[schemars(rename = "Digests")]
+pub struct DigestPinning {
     /// How to handle an image that has no digest and is not in the lock file.
     pub unlocked: UnlockedImagePolicy,
 }
@@ -233,7 +234,8 @@ pub struct Toleration {
 /// Rules are evaluated after all rewrites.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Deny {
+#[schemars(rename = "Deny")]
+pub struct DenyRule {
     /// Unique rule name, shown in error messages.
     pub name: String,
     /// Suggested fix, shown in error messages.
@@ -247,10 +249,10 @@ pub struct Deny {
     pub images: ImageCheck,
     /// Fields that must be absent or, with `values`, must not have those values.
     #[serde(default)]
-    pub forbidden: Vec<Check>,
+    pub forbidden: Vec<FieldCheck>,
     /// Fields that must be present and, with `values`, must have one of those values.
     #[serde(default)]
-    pub required: Vec<Check>,
+    pub required: Vec<FieldCheck>,
 }
 
 /// Image patterns. Images and patterns are compared by their full names: `docker.io/library/nginx` for `nginx`.
@@ -266,7 +268,8 @@ pub struct ImageCheck {
 /// A check on one field.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Check {
+#[schemars(rename = "Check")]
+pub struct FieldCheck {
     /// Field path: `spec.replicas`, `metadata.labels["example.org/team"]`, `spec.ports[*].nodePort`. A leading `pod`
     /// refers to the pod spec of any workload kind, and `container` to each of its containers.
     pub path: String,

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 
 use granit_parser::ScalarStyle;
 
-use crate::document::{Content, Document, NodeId};
+use crate::document::{Document, NodeContent, NodeId};
 
 /// Documents that nest deeper are left to the full parser.
 const MOST_LEVELS: usize = 64;
@@ -133,7 +133,7 @@ impl<'t> FastReader<'_, 't> {
             };
         };
         self.key(place, column, length)?;
-        let content = Content::Scalar {
+        let content = NodeContent::Scalar {
             text: Cow::Borrowed(text),
             style,
         };
@@ -161,7 +161,7 @@ impl<'t> FastReader<'_, 't> {
             None if self.document.root().is_some() => return None,
             _ => {}
         }
-        self.open(Content::Sequence { flow: false }, place, column, true)?;
+        self.open(NodeContent::Sequence { flow: false }, place, column, true)?;
         self.levels.last_mut()?.pending = true;
         Some(())
     }
@@ -187,14 +187,14 @@ impl<'t> FastReader<'_, 't> {
             }
             Some(level) if !level.pending || level.column >= column => return None,
             None if self.document.root().is_some() => return None,
-            _ => self.open(Content::Mapping { flow: false }, place, column, false)?,
+            _ => self.open(NodeContent::Mapping { flow: false }, place, column, false)?,
         }
         Some(())
     }
 
     fn open(
         &mut self,
-        content: Content<'t>,
+        content: NodeContent<'t>,
         place: usize,
         column: usize,
         sequence: bool,
@@ -244,7 +244,7 @@ impl<'t> FastReader<'_, 't> {
     }
 
     /// Adds a scalar, either as a key or as the pending value.
-    fn add(&mut self, content: Content<'t>, start: usize, end: usize) -> Option<()> {
+    fn add(&mut self, content: NodeContent<'t>, start: usize, end: usize) -> Option<()> {
         let level = self.levels.last()?;
         let is_key = !level.sequence && !level.pending;
         if level.sequence && !level.pending {
@@ -275,7 +275,7 @@ impl<'t> FastReader<'_, 't> {
                 if text.contains(": ") || text.ends_with(':') {
                     return None;
                 }
-                let content = Content::Scalar {
+                let content = NodeContent::Scalar {
                     text: Cow::Borrowed(text),
                     style: ScalarStyle::Plain,
                 };
@@ -296,7 +296,7 @@ impl<'t> FastReader<'_, 't> {
         if inner.contains('\\') || !is_end(after) {
             return None;
         }
-        let content = Content::Scalar {
+        let content = NodeContent::Scalar {
             text: Cow::Borrowed(inner),
             style,
         };
@@ -307,9 +307,9 @@ impl<'t> FastReader<'_, 't> {
     fn flow_collection(&mut self, place: usize, text: &'t str) -> Option<usize> {
         let sequence = text.starts_with('[');
         let (content, end) = if sequence {
-            (Content::Sequence { flow: true }, ']')
+            (NodeContent::Sequence { flow: true }, ']')
         } else {
-            (Content::Mapping { flow: true }, '}')
+            (NodeContent::Mapping { flow: true }, '}')
         };
         self.open(content, place, 0, sequence)?;
         let mut at = 1 + spaces(text.get(1..)?);
@@ -320,7 +320,7 @@ impl<'t> FastReader<'_, 't> {
                 } else {
                     let rest = text.get(at..)?;
                     let (name, style, length) = key(rest)?;
-                    let content = Content::Scalar {
+                    let content = NodeContent::Scalar {
                         text: Cow::Borrowed(name),
                         style,
                     };
@@ -359,7 +359,7 @@ impl<'t> FastReader<'_, 't> {
         {
             return None;
         }
-        let content = Content::Scalar {
+        let content = NodeContent::Scalar {
             text: Cow::Borrowed(inner),
             style,
         };
@@ -420,7 +420,7 @@ impl<'t> FastReader<'_, 't> {
             "|+" => text.extend(std::iter::repeat_n('\n', breaks)),
             _ => {}
         }
-        let content = Content::Scalar {
+        let content = NodeContent::Scalar {
             text: Cow::Owned(text),
             style: ScalarStyle::Literal,
         };

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::deny::{image_faults, places};
 use crate::document::{Document, Reader};
 use crate::object::{Object, objects};
-use crate::policy::{Deny, Policy};
+use crate::policy::{DenyRule, Policy};
 use crate::simple;
 use crate::warnings::has_custom_kind;
 
@@ -16,7 +16,7 @@ pub(crate) fn of<'a>(
     namespace: Option<&str>,
     chunks: impl Iterator<Item = &'a str>,
 ) -> Vec<String> {
-    let checks_images = policy.deny.iter().any(Deny::checks_images);
+    let checks_images = policy.deny.iter().any(DenyRule::checks_images);
     let requires = policy.deny.iter().any(|rule| !rule.required.is_empty());
     // This check parses documents in addition to the rendering pass. To save time, skip those that
     // can have neither an empty required field nor an image in a custom resource.
@@ -59,7 +59,7 @@ pub(crate) fn of<'a>(
     warnings
 }
 
-fn problems(rule: &Deny, document: &Document<'_>, object: &Object<'_>) -> Vec<String> {
+fn problems(rule: &DenyRule, document: &Document<'_>, object: &Object<'_>) -> Vec<String> {
     let mut found = Vec::new();
     for place in object.other_images(document) {
         let image = document.text(place.id).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::field::Field;
 use crate::image::{Mirror, Reference, has_registry};
 use crate::pattern::{is_regex, matches, nearest};
-use crate::policy::{Deny, Policy, Selector};
+use crate::policy::{DenyRule, Policy, Selector};
 
 /// The built-in kinds that have pods.
 const WORKLOADS: [&str; 9] = [
@@ -103,7 +103,7 @@ pub(crate) fn of(policy: &Policy, has_namespace: bool, stream: &[u8]) -> Vec<Str
 }
 
 /// Returns one message for each check of a rule that can never match.
-fn of_checks(rule: &Deny, mirrors: &[Mirror]) -> Vec<String> {
+fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<String> {
     let mut problems = Vec::new();
     if checks_absent_pods(rule) {
         problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
@@ -228,7 +228,7 @@ fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
     }
 }
 
-fn checks_absent_pods(rule: &Deny) -> bool {
+fn checks_absent_pods(rule: &DenyRule) -> bool {
     let kinds = &rule.selector.kinds;
     let mut paths = rule
         .forbidden

@@ -12,11 +12,11 @@ pub struct Entry<'a> {
     /// Relative, slash-separated path.
     pub path: &'a str,
     /// The file type and data.
-    pub content: Content<'a>,
+    pub content: EntryContent<'a>,
 }
 
 /// The file type of an entry, which determines its mode, and its data.
-pub enum Content<'a> {
+pub enum EntryContent<'a> {
     /// A directory, mode 0755.
     Directory,
     /// A regular file, mode 0644.
@@ -33,9 +33,9 @@ pub fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
     let mut archive = Builder::new(Vec::new());
     for entry in entries {
         let (kind, mode, bytes) = match entry.content {
-            Content::Directory => (EntryType::Directory, 0o755, &[][..]),
-            Content::File(bytes) => (EntryType::Regular, 0o644, bytes),
-            Content::Executable(bytes) => (EntryType::Regular, 0o755, bytes),
+            EntryContent::Directory => (EntryType::Directory, 0o755, &[][..]),
+            EntryContent::File(bytes) => (EntryType::Regular, 0o644, bytes),
+            EntryContent::Executable(bytes) => (EntryType::Regular, 0o755, bytes),
         };
         let mut header = Header::new_ustar();
         header.set_path(entry.path)?;
@@ -79,15 +79,15 @@ mod tests {
         let entries = [
             Entry {
                 path: "etc",
-                content: Content::Directory,
+                content: EntryContent::Directory,
             },
             Entry {
                 path: "etc/a",
-                content: Content::File(b"one"),
+                content: EntryContent::File(b"one"),
             },
             Entry {
                 path: "b",
-                content: Content::Executable(b"two"),
+                content: EntryContent::Executable(b"two"),
             },
         ];
         let bytes = tar(&entries, Timestamp::DEFAULT).unwrap();
@@ -128,7 +128,7 @@ mod tests {
         let path = "a".repeat(101);
         let entry = Entry {
             path: &path,
-            content: Content::File(b""),
+            content: EntryContent::File(b""),
         };
         assert!(tar(&[entry], Timestamp::DEFAULT).is_err());
     }

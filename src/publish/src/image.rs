@@ -7,7 +7,7 @@ use flate2::Compression;
 use serde_json::{Value, json};
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
-use crate::archive::{self, Content, Entry};
+use crate::archive::{self, Entry, EntryContent};
 use crate::artifact::digest;
 use crate::{Artifact, Blob, Timestamp};
 
@@ -221,16 +221,16 @@ impl Image {
             &[
                 Entry {
                     path: "etc",
-                    content: Content::Directory,
+                    content: EntryContent::Directory,
                 },
                 // The C library reads this file to resolve hostnames.
                 Entry {
                     path: "etc/nsswitch.conf",
-                    content: Content::File(b"hosts: files dns\n"),
+                    content: EntryContent::File(b"hosts: files dns\n"),
                 },
                 Entry {
                     path: program.name(),
-                    content: Content::Executable(binary),
+                    content: EntryContent::Executable(binary),
                 },
             ],
             created,
@@ -355,11 +355,11 @@ impl Image {
             .into_iter()
             .map(|path| Entry {
                 path,
-                content: Content::Directory,
+                content: EntryContent::Directory,
             })
             .chain(files.iter().map(|(path, bytes)| Entry {
                 path,
-                content: Content::File(bytes),
+                content: EntryContent::File(bytes),
             }))
             .collect();
         archive::tar(&entries, created).context(ArchiveSnafu)

@@ -157,7 +157,7 @@ impl BaseAddress {
 
 /// One version of a chart.
 #[derive(Clone, Debug)]
-struct Entry {
+struct ChartVersionEntry {
     version: String,
     /// The archive's SHA-256 in hexadecimal. Empty if the entry has no digest.
     digest: String,
@@ -167,7 +167,7 @@ struct Entry {
 /// The index of a chart repository.
 #[derive(Clone, Debug, Default)]
 pub struct Index {
-    charts: BTreeMap<String, Vec<Entry>>,
+    charts: BTreeMap<String, Vec<ChartVersionEntry>>,
 }
 
 /// The fields that are read from an `index.yaml`.
@@ -202,7 +202,7 @@ impl Index {
                     problem: "an entry has no `version` string",
                 })?;
                 let digest = text("digest").unwrap_or_default();
-                let entry = Entry {
+                let entry = ChartVersionEntry {
                     digest: digest.trim_start_matches("sha256:").to_owned(),
                     version,
                     fields,
@@ -254,7 +254,7 @@ impl Index {
             fields.insert("created".to_owned(), json!(created.rfc3339()));
             fields.insert("digest".to_owned(), json!(digest));
             fields.insert("urls".to_owned(), json!([base.file(file)]));
-            let entry = Entry {
+            let entry = ChartVersionEntry {
                 version,
                 digest,
                 fields,
@@ -324,12 +324,12 @@ impl Index {
         }))
     }
 
-    fn entries(&self) -> impl Iterator<Item = (&String, &Entry)> {
+    fn entries(&self) -> impl Iterator<Item = (&String, &ChartVersionEntry)> {
         let charts = self.charts.iter();
         charts.flat_map(|(name, entries)| entries.iter().map(move |entry| (name, entry)))
     }
 
-    fn find(&mut self, name: &str, version: &str) -> Option<&mut Entry> {
+    fn find(&mut self, name: &str, version: &str) -> Option<&mut ChartVersionEntry> {
         let entries = self.charts.get_mut(name)?;
         entries.iter_mut().find(|entry| entry.version == version)
     }

@@ -56,13 +56,15 @@ pub use crate::progress::ProgressLines as Lines;
 pub use crate::progress::{Progress, ProgressBars, ProgressLines};
 /// The former name of [`OverwritePolicy`].
 pub use crate::registry::OverwritePolicy as Existing;
+/// The former name of [`PushOutcome`].
+pub use crate::registry::PushOutcome as Outcome;
 /// The former name of [`PushResult`].
 pub use crate::registry::PushResult as Pushed;
 /// The former name of [`TagState`].
 pub use crate::registry::TagState as Standing;
 pub use crate::registry::{
-    Destination, Error as RegistryError, ImageName, Outcome, OverwritePolicy, PushResult, Registry,
-    TagState,
+    Destination, Error as RegistryError, ImageName, OverwritePolicy, PushOutcome, PushResult,
+    Registry, TagState,
 };
 pub use crate::signature::{Error as SignatureError, SigningKey};
 pub use crate::timestamp::{Error as TimestampError, Timestamp};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
-use crate::archive::{self, Content, Entry};
+use crate::archive::{self, Entry, EntryContent};
 use crate::metadata::{self, Metadata};
 use crate::{Artifact, Blob, Timestamp};
 
@@ -99,7 +99,7 @@ impl Package {
             .zip(files.values())
             .map(|(path, bytes)| Entry {
                 path,
-                content: Content::File(bytes),
+                content: EntryContent::File(bytes),
             })
             .collect();
         let bytes = archive::tar(&entries, modified)

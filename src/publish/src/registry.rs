@@ -19,7 +19,7 @@ use tokio::time::Instant;
 pub use self::destination::{Destination, ImageName};
 pub use self::error::Error;
 use self::error::{ClientSnafu, LostSnafu, SignaturesSnafu};
-pub use self::tag::{Outcome, OverwritePolicy, PushResult, TagState};
+pub use self::tag::{OverwritePolicy, PushOutcome, PushResult, TagState};
 use crate::artifact::digest;
 use crate::authorization::{Authorizer, RequestAuth};
 use crate::connection::NoResponseError;
@@ -98,16 +98,16 @@ impl Registry {
             (TagState::Same, OverwritePolicy::Replace)
                 if session.look_up(&session.reference).await?.is_none() =>
             {
-                Outcome::Replaced
+                PushOutcome::Replaced
             }
-            (TagState::Same, _) => Outcome::Unchanged,
-            (TagState::Absent, _) => Outcome::Created,
-            (TagState::Different { .. }, OverwritePolicy::Replace) => Outcome::Replaced,
+            (TagState::Same, _) => PushOutcome::Unchanged,
+            (TagState::Absent, _) => PushOutcome::Created,
+            (TagState::Different { .. }, OverwritePolicy::Replace) => PushOutcome::Replaced,
             (TagState::Different { digest }, OverwritePolicy::Keep) => {
                 return Err(Error::taken(&self.destination, artifact, digest));
             }
         };
-        if outcome != Outcome::Unchanged {
+        if outcome != PushOutcome::Unchanged {
             session.push(progress).await?;
         }
         Ok(PushResult {
@@ -159,7 +159,7 @@ impl Registry {
             (None, present) => Ok(PushResult {
                 reference,
                 digest: digest(&present.unwrap_or_default()),
-                outcome: Outcome::Unchanged,
+                outcome: PushOutcome::Unchanged,
             }),
         }
     }

@@ -15,7 +15,7 @@ use kube::core::NamespaceResourceScope;
 use serde::de::DeserializeOwned;
 
 use crate::error::{Error, Result};
-use crate::kubeconfig::Selection;
+use crate::kubeconfig::ContextSelection;
 use crate::objects::{CLUSTER_LABEL, ConfigMap};
 use crate::resources::{Resources, Transport, read};
 use crate::{login, transport};
@@ -81,14 +81,17 @@ impl Client {
     /// # Errors
     /// [`Error::NoConfiguration`] when no kubeconfig can be read, [`Error::Unusable`] when its content cannot be used.
     pub async fn from_kubeconfig(namespace: Option<&str>) -> Result<Self> {
-        Self::from_selection(&Selection::current(), namespace).await
+        Self::from_selection(&ContextSelection::current(), namespace).await
     }
 
     /// Like [`Client::from_kubeconfig`], but for an explicit file or context.
     ///
     /// # Errors
     /// When the kubeconfig cannot be read or lacks the context.
-    pub async fn from_selection(selection: &Selection, namespace: Option<&str>) -> Result<Self> {
+    pub async fn from_selection(
+        selection: &ContextSelection,
+        namespace: Option<&str>,
+    ) -> Result<Self> {
         let api = login::connect(selection, TIMEOUT).await?;
         Ok(Self::with_default_namespace(api, namespace))
     }
@@ -113,7 +116,7 @@ impl Client {
     #[must_use]
     pub fn is_in_cluster() -> bool {
         std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
-            && !Selection::current().names_a_cluster()
+            && !ContextSelection::current().names_a_cluster()
     }
 
     /// A client over an existing connection.

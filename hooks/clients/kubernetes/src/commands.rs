@@ -16,7 +16,7 @@ use serde_json::json;
 use crate::client::{Client, TIMEOUT};
 use crate::error::{Error, Result};
 use crate::objects::{Answer, CLUSTER_LABEL, Claim, Command, ConfigMap, Query};
-use crate::resources::{Apply, preconditions};
+use crate::resources::{ApplyMode, preconditions};
 
 impl Client {
     /// Runs one query. Reads are consistent, and never come from the API server's cache.
@@ -220,7 +220,7 @@ impl Client {
             map["metadata"]["ownerReferences"] = owners.iter().map(owner).collect();
         }
         let maps = self.resources::<core::ConfigMap>();
-        maps.apply(map, Apply::Force).await.map(drop)
+        maps.apply(map, ApplyMode::Force).await.map(drop)
     }
 }
 

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::kubeconfig::Selection;
+use crate::kubeconfig::ContextSelection;
 
 /// The output of a kubeconfig exec plugin.
 #[derive(Deserialize)]
@@ -112,7 +112,7 @@ pub(crate) fn oidc_expiry(user: &AuthInfo) -> Option<Timestamp> {
 /// Has kubectl refresh an OIDC token and save it in the kubeconfig.
 ///
 /// A provider may accept each refresh token only once, so a refresh that is not saved would log the user out of kubectl.
-pub(crate) async fn refresh_oidc(selection: &Selection) -> Result<(), String> {
+pub(crate) async fn refresh_oidc(selection: &ContextSelection) -> Result<(), String> {
     let mut kubectl = Command::new("kubectl");
     kubectl.args(["get", "--raw=/version", "--request-timeout=30s"]);
     if let Some(path) = &selection.kubeconfig {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::client::{Client, FIELD_MANAGER};
 use crate::error::Result;
-use crate::resources::{Apply, Resources};
+use crate::resources::{ApplyMode, Resources};
 
 /// A kind of namespaced Kubernetes object, such as Pod or Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -150,9 +150,9 @@ impl Objects<'_> {
     /// When the request fails.
     pub async fn apply(self, object: &Value, dry_run: bool) -> Result<Value> {
         let mode = if dry_run {
-            Apply::DryRun
+            ApplyMode::DryRun
         } else {
-            Apply::Normal
+            ApplyMode::Normal
         };
         self.resources().apply(object.clone(), mode).await
     }

@@ -76,19 +76,22 @@ impl ClaimGrowth {
 
 /// The progress of expanding a set of PVCs.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Growth {
+pub struct ClaimExpansionProgress {
     /// The PVCs whose storage request still has to be raised.
     pub told: Vec<ClaimGrowth>,
     /// The PVCs that are expanding, each with the status that Kubernetes reports.
     pub under_way: Vec<String>,
 }
 
+/// The former name of [`ClaimExpansionProgress`].
+pub use self::ClaimExpansionProgress as Growth;
+
 /// Compares PVCs with their desired sizes.
 ///
 /// # Errors
 /// When one of the PVCs no longer exists.
-pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<Growth, Problem> {
-    let mut growth = Growth::default();
+pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<ClaimExpansionProgress, Problem> {
+    let mut growth = ClaimExpansionProgress::default();
     for wanted in grown {
         let Some(claim) = claims.iter().find(|claim| claim.name == wanted.name) else {
             return Err(Problem {

@@ -49,9 +49,9 @@ pub struct Inventory {
     /// The StatefulSets that have the release's label.
     pub workloads: Vec<Workload>,
     /// The pods that have the release's label.
-    pub members: Vec<Member>,
+    pub members: Vec<ObservedPod>,
     /// The PVCs that have the release's label.
-    pub volumes: Vec<Volume>,
+    pub volumes: Vec<ObservedClaim>,
     /// When these objects were listed.
     pub observed: Moment,
 }
@@ -92,7 +92,7 @@ pub enum Affinity {
 
 /// A pod with its creation time, and whether it has ever been ready.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Member {
+pub struct ObservedPod {
     /// The pod's spec and status.
     pub pod: Pod,
     /// When it was created.
@@ -101,9 +101,12 @@ pub struct Member {
     pub was_ready: bool,
 }
 
+/// The former name of [`ObservedPod`].
+pub use self::ObservedPod as Member;
+
 /// A PVC with its creation time, and the evidence of whether it holds data.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Volume {
+pub struct ObservedClaim {
     /// The PVC's identity and size.
     pub claim: Claim,
     /// When it was created.
@@ -114,10 +117,13 @@ pub struct Volume {
     pub unused_at: Option<Moment>,
 }
 
+/// The former name of [`ObservedClaim`].
+pub use self::ObservedClaim as Volume;
+
 /// A write to Kubernetes that is decided from an [`Inventory`]. Each has a precondition, so a
 /// repeated or late write is harmless.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Change {
+pub enum WorkloadChange {
     /// Deletes a StatefulSet and its pods.
     DeleteSet(StatefulSet),
     /// Deletes a StatefulSet and leaves its pods running.
@@ -142,6 +148,9 @@ pub enum Change {
     Evict(Pod),
 }
 
+/// The former name of [`WorkloadChange`].
+pub use self::WorkloadChange as Change;
+
 impl Workload {
     /// The names of the pods that the StatefulSet should have.
     pub fn pods(&self) -> impl Iterator<Item = String> + '_ {
@@ -158,13 +167,13 @@ impl Inventory {
 
     /// The pod of this name.
     #[must_use]
-    pub fn member(&self, pod: &str) -> Option<&Member> {
+    pub fn member(&self, pod: &str) -> Option<&ObservedPod> {
         self.members.iter().find(|found| found.pod.name == pod)
     }
 
     /// The PVC of a pod.
     #[must_use]
-    pub fn volume(&self, pod: &str) -> Option<&Volume> {
+    pub fn volume(&self, pod: &str) -> Option<&ObservedClaim> {
         self.volumes
             .iter()
             .find(|found| found.claim.name.strip_prefix("data-") == Some(pod))
@@ -174,7 +183,7 @@ impl Inventory {
     #[must_use]
     pub fn is_failing(&self, pod: &str) -> bool {
         self.member(pod)
-            .is_none_or(|Member { pod, was_ready, .. }| {
+            .is_none_or(|ObservedPod { pod, was_ready, .. }| {
                 !pod.ready && !pod.terminating && (!was_ready || pod.restarts > 0)
             })
     }
@@ -247,7 +256,7 @@ fn has_ready_server(pod: &core::Pod) -> bool {
     })
 }
 
-impl From<core::Pod> for Member {
+impl From<core::Pod> for ObservedPod {
     fn from(pod: core::Pod) -> Self {
         // The kubelet sets Ready to false when it accepts the pod. A later transition means that the pod was ready in between.
         let was_ready = pod.status.as_ref().is_some_and(|status| {
@@ -266,7 +275,7 @@ impl From<core::Pod> for Member {
     }
 }
 
-impl From<core::PersistentVolumeClaim> for Volume {
+impl From<core::PersistentVolumeClaim> for ObservedClaim {
     fn from(claim: core::PersistentVolumeClaim) -> Self {
         Self {
             created: moment(claim.metadata.creation_timestamp.as_ref()),
@@ -331,7 +340,7 @@ fn affinity_of(pod: &core::PodSpec) -> Option<Affinity> {
     )
 }
 
-/// The strategic merge patch of [`Change::Pin`]. It touches only fields that the chart does not render, so Helm preserves them.
+/// The strategic merge patch of [`WorkloadChange::Pin`]. It touches only fields that the chart does not render, so Helm preserves them.
 fn pin_patch(workload: &Workload, record: &str, affinity: &Affinity) -> Value {
     let mut pod = json!({"containers": [{"name": workload.container, "env": [
         {"name": DATA_NODES_VARIABLE, "value": record},
@@ -384,30 +393,30 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::perform`].
-    pub async fn change(&self, change: &Change) -> Result<(), CommandFault> {
+    pub async fn change(&self, change: &WorkloadChange) -> Result<(), CommandFault> {
         let sets = self.resources::<apps::StatefulSet>();
         let claims = self.resources::<core::PersistentVolumeClaim>();
         let result = match change {
-            Change::OrphanPods(set) => {
+            WorkloadChange::OrphanPods(set) => {
                 let (name, uid) = (set.name.clone(), set.uid.clone());
                 return self.perform(&Command::OrphanPods { name, uid }).await;
             }
-            Change::Evict(pod) => {
+            WorkloadChange::Evict(pod) => {
                 let (name, uid) = (pod.name.clone(), pod.uid.clone());
                 return self.perform(&Command::EvictPod { name, uid }).await;
             }
-            Change::DeleteSet(set) => sets.delete_by_uid(&set.name, Some(&set.uid)).await,
-            Change::DeleteClaim(claim) => {
+            WorkloadChange::DeleteSet(set) => sets.delete_by_uid(&set.name, Some(&set.uid)).await,
+            WorkloadChange::DeleteClaim(claim) => {
                 let unchanged = preconditions(Some(&claim.uid), Some(&claim.version));
                 let options = DeleteParams::background().preconditions(unchanged);
                 claims.delete(&claim.name, &options).await.map(drop)
             }
-            Change::SetUnused(claim, at) => {
+            WorkloadChange::SetUnused(claim, at) => {
                 let annotations = json!({UNUSED_ANNOTATION: at.map(|at| at.to_string())});
                 let patch = json!({"metadata": {"uid": claim.uid, "annotations": annotations}});
                 claims.patch(&claim.name, patch).await
             }
-            Change::Pin {
+            WorkloadChange::Pin {
                 workload,
                 record,
                 affinity,
@@ -415,7 +424,7 @@ impl Client {
                 let patch = pin_patch(workload, record, affinity);
                 sets.patch(&workload.set.name, patch).await
             }
-            Change::Relabel(pod, revision) => {
+            WorkloadChange::Relabel(pod, revision) => {
                 let labels = json!({"controller-revision-hash": revision});
                 let patch = json!({"metadata": {"uid": pod.uid, "labels": labels}});
                 self.resources::<core::Pod>().patch(&pod.name, patch).await
@@ -442,12 +451,12 @@ mod tests {
             class: None,
             access_modes: Vec::new(),
         };
-        let mut member = Member {
+        let mut member = ObservedPod {
             created: pod_created,
-            ..Member::default()
+            ..ObservedPod::default()
         };
         member.pod.name = "s-0".to_owned();
-        let mut volume = Volume::default();
+        let mut volume = ObservedClaim::default();
         volume.claim.name = "data-s-0".to_owned();
         Inventory {
             workloads: vec![workload],
@@ -509,7 +518,7 @@ mod tests {
                 "status": {"containerStatuses": [{"name": "sidecar", "ready": !ready}, {"name": "broker", "ready": ready}]},
             });
             let pod: core::Pod = serde_json::from_value(pod).unwrap();
-            assert_eq!(Member::from(pod).was_ready, ready);
+            assert_eq!(ObservedPod::from(pod).was_ready, ready);
         }
     }
 
@@ -523,7 +532,7 @@ mod tests {
                 json!({"type": "Ready", "status": "False", "lastTransitionTime": transition});
             let status = json!({"startTime": "2026-01-01T00:00:00Z", "conditions": [condition]});
             let pod: core::Pod = serde_json::from_value(json!({"status": status})).unwrap();
-            assert_eq!(Member::from(pod).was_ready, was_ready);
+            assert_eq!(ObservedPod::from(pod).was_ready, was_ready);
         }
     }
 

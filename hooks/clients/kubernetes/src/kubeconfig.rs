@@ -12,7 +12,7 @@ use kube::config::{Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
 /// The values of the flags that select a cluster, such as kubectl's `--kubeconfig` and `--context`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Selection {
+pub struct ContextSelection {
     /// The file to read instead of `$KUBECONFIG` or `~/.kube/config`.
     pub kubeconfig: Option<PathBuf>,
     /// The context to use instead of the current one.
@@ -21,9 +21,9 @@ pub struct Selection {
     pub trusts_pod_ips: bool,
 }
 
-static CURRENT: OnceLock<Selection> = OnceLock::new();
+static CURRENT: OnceLock<ContextSelection> = OnceLock::new();
 
-impl Selection {
+impl ContextSelection {
     /// Makes every later [`Client::connect`](crate::Client::connect) of this process use this
     /// kubeconfig and context. Only the first call has an effect.
     pub fn make_current(self) {
@@ -115,7 +115,7 @@ fn search_path() -> impl Iterator<Item = PathBuf> {
 }
 
 /// The configuration of the selected context.
-pub(crate) async fn load(selection: &Selection) -> Result<Config, String> {
+pub(crate) async fn load(selection: &ContextSelection) -> Result<Config, String> {
     let file = selection.require()?;
     let names: Vec<_> = file
         .contexts

@@ -40,11 +40,15 @@ pub use caller::{DynApi, Refusal};
 pub use client::{Client, TIMEOUT};
 pub use error::Error;
 pub use event::Reason;
-pub use kubeconfig::Selection;
+pub use kubeconfig::ContextSelection;
+/// The former name of [`ContextSelection`].
+pub use kubeconfig::ContextSelection as Selection;
 pub use objects::{Answer, Claim, Command, ConfigMap, DataVolume, Pod, Query, StatefulSet};
 pub use place::ReleaseRef;
 /// The former name of [`ReleaseRef`].
 pub use place::ReleaseRef as Place;
 pub use release::Revision;
-pub use resources::{Apply, Resources};
+/// The former name of [`ApplyMode`].
+pub use resources::ApplyMode as Apply;
+pub use resources::{ApplyMode, Resources};
 pub use store::Store;

@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use tower::BoxError;
 
 use crate::error::{Error, Result};
-use crate::kubeconfig::{self, Selection};
+use crate::kubeconfig::{self, ContextSelection};
 use crate::{credentials, transport};
 
 /// How long before their expiry credentials are renewed. kubectl has the same margin for OIDC, and would not refresh earlier.
@@ -20,7 +20,10 @@ struct AuthenticatedClient {
 }
 
 /// A client for the selected context.
-pub(crate) async fn connect(selection: &Selection, timeout: Duration) -> Result<kube::Client> {
+pub(crate) async fn connect(
+    selection: &ContextSelection,
+    timeout: Duration,
+) -> Result<kube::Client> {
     let selection = selection.pinned();
     let login = Box::pin(log_in(&selection, timeout)).await?;
     if login.expiry.is_none() {
@@ -46,7 +49,7 @@ pub(crate) async fn connect(selection: &Selection, timeout: Duration) -> Result<
     Ok(kube::Client::new(service, namespace))
 }
 
-async fn log_in(selection: &Selection, timeout: Duration) -> Result<AuthenticatedClient> {
+async fn log_in(selection: &ContextSelection, timeout: Duration) -> Result<AuthenticatedClient> {
     let load = || async {
         let loaded = kubeconfig::load(selection).await;
         loaded.map_err(|why| Error::NoConfiguration {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_engine::step::{Memory, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::inventory::{Affinity, Change, DATA_NODES_VARIABLE, Inventory, Workload};
+use crate::inventory::{Affinity, DATA_NODES_VARIABLE, Inventory, Workload, WorkloadChange};
 use crate::objects::{DataVolume, Pod};
 
 /// The settings for keeping one StatefulSet's pods on the nodes that hold their `hostPath` data.
@@ -26,13 +26,13 @@ pub struct Policy {
     /// starting without its data.
     pub custom_affinity: bool,
     /// What to do with a pod that is scheduled on another node than the one with its data.
-    pub relocation: Relocation,
+    pub relocation: MisplacedPodPolicy,
 }
 
 /// The policy for a pod that runs on the wrong node. All pods of a StatefulSet share one affinity, so a pod can land on a sibling's node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Relocation {
+pub enum MisplacedPodPolicy {
     /// Leave the pod where it is. For the pre-upgrade phase, which must not wait for pods.
     Never,
     /// Evict the pod. For the `RollingUpdate` strategy, where a narrower affinity would restart the
@@ -42,6 +42,9 @@ pub enum Relocation {
     #[default]
     Steer,
 }
+
+/// The former name of [`MisplacedPodPolicy`].
+pub use self::MisplacedPodPolicy as Relocation;
 
 impl Policy {
     /// The names of the desired pods.
@@ -86,7 +89,7 @@ fn data_nodes<'a>(
     known.collect()
 }
 
-fn wait(why: String) -> Verdict<Change> {
+fn wait(why: String) -> Verdict<WorkloadChange> {
     Verdict::Wait {
         why,
         progress: None,
@@ -97,7 +100,7 @@ fn wait(why: String) -> Verdict<Change> {
 /// Labels pods with the current StatefulSet revision, so that they are not restarted. This applies
 /// to pods whose revision differs only in the node pinning, and that already run on the node with
 /// their data.
-fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Vec<Change> {
+fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Vec<WorkloadChange> {
     let Some(before) = workload
         .revision_before_pin
         .as_ref()
@@ -111,14 +114,14 @@ fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Ve
     pods.filter(|pod| {
         pod.revision.as_ref() == Some(before) && pod.node.is_some() && absent_from(pod).is_none()
     })
-    .map(|pod| Change::Relabel(pod.clone(), revision.to_owned()))
+    .map(|pod| WorkloadChange::Relabel(pod.clone(), revision.to_owned()))
     .collect()
 }
 
 /// The next change that ties a StatefulSet's pods to the nodes with their data. Returns `Done` once
 /// that holds for every pod whose node is known.
 #[must_use]
-pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
+pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<WorkloadChange> {
     let name = &policy.set;
     let Some(workload) = inventory
         .workload(name)
@@ -144,7 +147,7 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
         (pod.node.as_deref()? != *node && !pod.terminating).then_some((pod, *node))
     });
     let only = |node: &str| Affinity::Pinned(BTreeSet::from([node.to_owned()]));
-    let steers = policy.relocation == Relocation::Steer;
+    let steers = policy.relocation == MisplacedPodPolicy::Steer;
     let affinity = match misplaced {
         _ if workload.affinity == Affinity::Custom => Affinity::Custom,
         _ if policy.custom_affinity => Affinity::None,
@@ -187,7 +190,7 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
     if record != stored || affinity != workload.affinity {
         return Verdict::Act {
             why: format!("recording the HostPath data nodes of {name}: [{record}]"),
-            commands: vec![Change::Pin {
+            commands: vec![WorkloadChange::Pin {
                 workload: workload.clone(),
                 record,
                 affinity,
@@ -195,10 +198,12 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
         };
     }
     match (misplaced, affinity) {
-        (Some((pod, node)), Affinity::Pinned(_)) if policy.relocation != Relocation::Never => {
+        (Some((pod, node)), Affinity::Pinned(_))
+            if policy.relocation != MisplacedPodPolicy::Never =>
+        {
             Verdict::Act {
                 why: format!("evicting pod {}: its data is on node {node}", pod.name),
-                commands: vec![Change::Evict(pod.clone())],
+                commands: vec![WorkloadChange::Evict(pod.clone())],
             }
         }
         _ => Verdict::Done,
@@ -208,7 +213,7 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<Change> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::inventory::Member;
+    use crate::inventory::ObservedPod;
 
     /// A StatefulSet whose pods are ready on these nodes, after the hook has pinned it.
     fn pinned(nodes: &[&str]) -> (Policy, Inventory) {
@@ -245,7 +250,7 @@ mod tests {
             ..Pod::default()
         };
         inventory.members.retain(|member| member.pod.name != name);
-        inventory.members.push(Member {
+        inventory.members.push(ObservedPod {
             was_ready: absent_from(&pod).is_none(),
             pod,
             created: 0,
@@ -265,7 +270,7 @@ mod tests {
                 let workload = &mut inventory.workloads[0];
                 match (command, workload.affinity.clone()) {
                     (
-                        Change::Pin {
+                        WorkloadChange::Pin {
                             record, affinity, ..
                         },
                         _,
@@ -280,14 +285,14 @@ mod tests {
                             .insert(DATA_NODES_VARIABLE.to_owned(), record);
                         workload.affinity = affinity;
                     }
-                    (Change::Relabel(pod, revision), _) => {
+                    (WorkloadChange::Relabel(pod, revision), _) => {
                         let member = inventory
                             .members
                             .iter_mut()
                             .find(|member| member.pod == pod);
                         member.unwrap().pod.revision = Some(revision);
                     }
-                    (Change::Evict(pod), Affinity::Pinned(nodes)) => {
+                    (WorkloadChange::Evict(pod), Affinity::Pinned(nodes)) => {
                         evictions += 1;
                         recreate(inventory, &pod.name, nodes.last().unwrap());
                     }

@@ -242,14 +242,14 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
     }
 
     /// Creates or updates an object with server-side apply. Unlike a plain create, a Role can limit that to one name.
-    pub async fn apply(self, object: Value, mode: Apply) -> Result<K, E>
+    pub async fn apply(self, object: Value, mode: ApplyMode) -> Result<K, E>
     where
         K: DeserializeOwned,
     {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let options = PatchParams {
-            dry_run: mode == Apply::DryRun,
-            force: mode == Apply::Force,
+            dry_run: mode == ApplyMode::DryRun,
+            force: mode == ApplyMode::Force,
             ..self.patch_params()
         };
         let request = self.requests.patch(name, &options, &Patch::Apply(&object));
@@ -338,7 +338,7 @@ impl Resources<'_, Pod> {
 /// The options of a server-side apply.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Apply {
+pub enum ApplyMode {
     /// Fail if another manager owns a field.
     Normal,
     /// Take over the fields of other managers.
@@ -346,6 +346,9 @@ pub enum Apply {
     /// Only check whether the object would be admitted.
     DryRun,
 }
+
+/// The former name of [`ApplyMode`].
+pub use self::ApplyMode as Apply;
 
 /// The UID and the `resourceVersion` that an object must have to be deleted.
 pub(crate) fn preconditions(uid: Option<&str>, version: Option<&str>) -> Preconditions {

@@ -36,5 +36,7 @@ pub use nodes::{Health, Link, Migration, Node, NodeId, Nodes, NodesError, Role};
 pub use passwords::PasswordHolder as Holder;
 pub use passwords::{Password, PasswordHolder, Passwords};
 pub use request::{Answer, Failover, Request};
-pub use slot_migrations::{SlotMigration, Stage};
+/// The former name of [`SlotMigrationState`].
+pub use slot_migrations::SlotMigrationState as Stage;
+pub use slot_migrations::{SlotMigration, SlotMigrationState};
 pub use slots::{SLOTS, Slot, SlotError, Slots, slot_of};

@@ -13,7 +13,7 @@ use crate::connection::{CallError, Client, Connection, add};
 use crate::information::Information;
 use crate::migration::Task;
 use crate::replies::pairs;
-use crate::slot_migrations::{SlotMigration, Stage, is_unknown};
+use crate::slot_migrations::{SlotMigration, SlotMigrationState, is_unknown};
 
 /// The `CLUSTER INFO` field that counts running migrations, including failed imports that will be retried.
 const ACTIVE: &str = "cluster_slot_migration_active_tasks";
@@ -68,13 +68,15 @@ fn parse(responses: &[Value]) -> Option<SlotImports> {
         let fields = Information::from_iter(pairs(task)?);
         let is_import = fields.text("operation")? == "import";
         let stage = match fields.text("state")? {
-            "completed" => Stage::Success,
-            "canceled" => Stage::Cancelled,
+            "completed" => SlotMigrationState::Success,
+            "canceled" => SlotMigrationState::Cancelled,
             // Active tasks are listed first.
-            state if index < active && (is_import || state != "failed") => Stage::UnderWay,
-            _ => Stage::Failed,
+            state if index < active && (is_import || state != "failed") => {
+                SlotMigrationState::UnderWay
+            }
+            _ => SlotMigrationState::Failed,
         };
-        if is_import && stage == Stage::UnderWay {
+        if is_import && stage == SlotMigrationState::UnderWay {
             imports.retries = fields.value("retries")?;
         }
         let changed: Option<u64> = fields.value("end_time").or(fields.value("start_time"));
@@ -159,11 +161,17 @@ mod tests {
     fn a_failed_import_is_running_until_it_is_canceled() {
         let answers = answers(RECORDING);
         for (state, active, stage, retries, slots) in [
-            ("running import", 1, Stage::UnderWay, 0, 20),
-            ("retrying import", 1, Stage::UnderWay, 3, 101),
-            ("canceled after failures", 0, Stage::Cancelled, 0, 101),
-            ("export after cancel", 1, Stage::Failed, 0, 20),
-            ("completed import", 0, Stage::Success, 0, 4_001),
+            ("running import", 1, SlotMigrationState::UnderWay, 0, 20),
+            ("retrying import", 1, SlotMigrationState::UnderWay, 3, 101),
+            (
+                "canceled after failures",
+                0,
+                SlotMigrationState::Cancelled,
+                0,
+                101,
+            ),
+            ("export after cancel", 1, SlotMigrationState::Failed, 0, 20),
+            ("completed import", 0, SlotMigrationState::Success, 0, 4_001),
         ] {
             let responses = [
                 &answers[state],

@@ -15,7 +15,7 @@ use crate::slots::Slots;
 
 /// The state of an atomic slot migration.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Stage {
+pub enum SlotMigrationState {
     /// The migration is running, or the target is still deleting the keys of an aborted one.
     UnderWay,
     /// The target owns the slots.
@@ -25,6 +25,9 @@ pub enum Stage {
     /// The migration was canceled, and the source still owns the slots.
     Cancelled,
 }
+
+/// The former name of [`SlotMigrationState`].
+pub use self::SlotMigrationState as Stage;
 
 /// An atomic slot migration, as reported by its source or its target.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -38,7 +41,7 @@ pub struct SlotMigration {
     /// The target master, or `None` as for `from`.
     pub to: Option<NodeId>,
     /// Whether it is running, or how it ended.
-    pub stage: Stage,
+    pub stage: SlotMigrationState,
     /// The server's status or error message. May be empty.
     pub message: String,
     /// How many seconds ago its state changed, by the server's own clock.
@@ -93,10 +96,10 @@ fn parse_migration(migration: &Value, now: u64) -> Option<SlotMigration> {
         from: fields.value("source_node"),
         to: fields.value("target_node"),
         stage: match fields.text("state")? {
-            "success" => Stage::Success,
-            "failed" => Stage::Failed,
-            "cancelled" => Stage::Cancelled,
-            _ => Stage::UnderWay,
+            "success" => SlotMigrationState::Success,
+            "failed" => SlotMigrationState::Failed,
+            "cancelled" => SlotMigrationState::Cancelled,
+            _ => SlotMigrationState::UnderWay,
         },
         message: fields.text("message")?.trim().to_owned(),
         seconds: now.saturating_sub(since),
@@ -153,20 +156,24 @@ pub(crate) mod tests {
             None
         );
         for (state, stage, message) in [
-            ("slot migrations that go on", Stage::UnderWay, ""),
+            (
+                "slot migrations that go on",
+                SlotMigrationState::UnderWay,
+                "",
+            ),
             (
                 "slot migrations after one was cancelled",
-                Stage::Cancelled,
+                SlotMigrationState::Cancelled,
                 "",
             ),
             (
                 "slot migrations after one has failed",
-                Stage::Failed,
+                SlotMigrationState::Failed,
                 "Received error during handshake to target: -ERR Slots are being manually imported",
             ),
             (
                 "slot migrations after one has succeeded",
-                Stage::Success,
+                SlotMigrationState::Success,
                 "",
             ),
         ] {

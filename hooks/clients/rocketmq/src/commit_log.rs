@@ -73,13 +73,16 @@ impl CommitLog {
 
 /// Splits the byte stream of a commit log into records.
 #[derive(Debug)]
-pub struct Splitter {
+pub struct RecordSplitter {
     buffer: Vec<u8>,
     taken: usize,
     position: u64,
 }
 
-impl Splitter {
+/// The former name of [`RecordSplitter`].
+pub use self::RecordSplitter as Splitter;
+
+impl RecordSplitter {
     /// Creates a splitter whose first byte is at `position`, which must be the offset of a record.
     #[must_use]
     pub fn new(position: u64) -> Self {

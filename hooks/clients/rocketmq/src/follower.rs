@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
-use crate::commit_log::Splitter;
+use crate::commit_log::RecordSplitter;
 
 const CONNECT: Duration = Duration::from_secs(2);
 const POLL: Duration = Duration::from_millis(100);
@@ -52,7 +52,11 @@ impl Follower {
     ///
     /// # Errors
     /// When the broker cannot be reached.
-    pub fn connect(address: &str, has_controllers: bool, log: &mut Splitter) -> io::Result<Self> {
+    pub fn connect(
+        address: &str,
+        has_controllers: bool,
+        log: &mut RecordSplitter,
+    ) -> io::Result<Self> {
         let socket = address
             .to_socket_addrs()?
             .next()
@@ -111,7 +115,7 @@ impl Follower {
     ///
     /// # Errors
     /// When the connection has ended, or the broker sends another part of the log.
-    pub fn receive(&mut self, log: &mut Splitter) -> io::Result<usize> {
+    pub fn receive(&mut self, log: &mut RecordSplitter) -> io::Result<usize> {
         let count = match self.stream.read(&mut self.buffer) {
             Ok(0) => return Err(io::Error::other("the broker closed the connection")),
             Ok(count) => count,

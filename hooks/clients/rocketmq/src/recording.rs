@@ -17,20 +17,23 @@ pub struct Recording {
     /// The typed request.
     pub request: Request,
     /// The request's frame.
-    pub sent: Wire,
+    pub sent: RecordedFrame,
     /// The response frame.
-    pub received: Wire,
+    pub received: RecordedFrame,
 }
 
 /// A frame without its length prefixes, in a readable form.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Wire {
+pub struct RecordedFrame {
     /// The frame's header, as JSON or hexadecimal.
     pub header: Header,
     /// The frame's body, as text or hexadecimal.
     pub body: Body,
 }
+
+/// The former name of [`RecordedFrame`].
+pub use self::RecordedFrame as Wire;
 
 /// A recorded frame body.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -69,7 +72,7 @@ pub enum Error {
     Digits,
 }
 
-impl Wire {
+impl RecordedFrame {
     /// Splits an encoded frame into header and body.
     ///
     /// # Errors
@@ -97,7 +100,7 @@ impl Wire {
     /// Rebuilds the encoded frame.
     ///
     /// # Errors
-    /// When the recording is not one that [`Wire::of`] could have produced.
+    /// When the recording is not one that [`RecordedFrame::of`] could have produced.
     pub fn to_bytes(&self) -> Result<Vec<u8>, Error> {
         let (format, header) = match &self.header {
             Header::Json(text) => (0, text.clone().into_bytes()),
@@ -154,16 +157,19 @@ mod tests {
         let mut frame = Frame::request(105, 9);
         frame.body = b"a=\xc3\xa9\n".to_vec();
         for bytes in [frame.to_bytes().unwrap(), frame.to_bytes_binary().unwrap()] {
-            assert_eq!(Wire::of(&bytes).unwrap().to_bytes().unwrap(), bytes);
-            assert_eq!(Wire::of(&bytes[..20]), Err(Error::NotAFrame));
+            assert_eq!(
+                RecordedFrame::of(&bytes).unwrap().to_bytes().unwrap(),
+                bytes
+            );
+            assert_eq!(RecordedFrame::of(&bytes[..20]), Err(Error::NotAFrame));
         }
         frame.body = vec![0xff, 0];
         let bytes = frame.to_bytes().unwrap();
-        let wire = Wire::of(&bytes).unwrap();
+        let wire = RecordedFrame::of(&bytes).unwrap();
         let binary = "ff00".to_owned();
         assert_eq!(wire.body, Body::Binary { binary });
         assert_eq!(wire.to_bytes().unwrap(), bytes);
-        let wire = Wire {
+        let wire = RecordedFrame {
             header: Header::Binary("0g".to_owned()),
             body: Body::Text(String::new()),
         };

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::answer::{Answer, Reply};
 use crate::client::{CallError, Client};
-use crate::commit_log::{CommitLog, Record, Splitter};
+use crate::commit_log::{CommitLog, Record, RecordSplitter};
 use crate::fastjson;
 use crate::request::Request;
 use crate::version::ProductVersion;
@@ -232,7 +232,7 @@ impl Client {
     /// diverged stops indexing at that record.
     async fn unindexable(&self, address: &str, log: &CommitLog) -> Result<u64, CallError> {
         const WORDS: &str = "the end of the key index, which must be near that of the commit log";
-        let (mut rest, mut has_skipped) = (Splitter::new(log.start), false);
+        let (mut rest, mut has_skipped) = (RecordSplitter::new(log.start), false);
         for _ in 0..MAX_WALK {
             if rest.position() >= log.end {
                 return Ok(0);
@@ -267,7 +267,7 @@ impl Client {
                 .get("indexLastUpdatePhyoffset")
                 .and_then(|text| text.parse().ok());
             if let Some(indexed) = indexed.filter(|indexed| *indexed > rest.position()) {
-                (rest, has_skipped) = (Splitter::new(indexed), true);
+                (rest, has_skipped) = (RecordSplitter::new(indexed), true);
             }
         }
         Err(unreadable(address, WORDS))

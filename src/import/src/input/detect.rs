@@ -5,7 +5,7 @@ use super::evidence::{
     is_unmistakable, is_unrelated, last_segment, mentions, of_reference, product,
 };
 use super::wrappers::Release;
-use crate::deployment::Deployment;
+use crate::deployment::SourceDeployment;
 use crate::key::Key;
 use crate::options::{Options, Source};
 use crate::table::is_one_of;
@@ -193,7 +193,7 @@ fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
     found
 }
 
-pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deployment> {
+pub(super) fn deployments(release: &Release, options: &Options) -> Vec<SourceDeployment> {
     let deployment = |(path, source, is_ambiguous): ValuesBlock| {
         let (root, alias, chart_version) = if path.is_empty() {
             let chart = Some(last_segment(&release.chart))
@@ -215,7 +215,7 @@ pub(super) fn deployments(release: &Release, options: &Options) -> Vec<Deploymen
         let is_product_assumed = source == Source::BitnamiValkey
             && options.from.is_none()
             && !mentions(&root, &names, "*valkey*");
-        Deployment {
+        SourceDeployment {
             source,
             id: format!("{}/{path}", release.id)
                 .trim_matches('/')

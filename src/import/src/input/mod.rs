@@ -11,7 +11,7 @@ use std::collections::HashMap;
 
 use snafu::{OptionExt, ensure};
 
-use crate::deployment::{Deployment, namespace_of};
+use crate::deployment::{SourceDeployment, namespace_of};
 use crate::error::{Error, NoMatchSnafu, UndetectedSnafu};
 use crate::key::{Key, printable};
 use crate::options::{Options, Source};
@@ -31,7 +31,7 @@ pub(crate) struct Input {
     /// Whether a file is empty, as the output of a failed command would be.
     pub has_empty_file: bool,
     releases: Vec<Release>,
-    deployments: Vec<Deployment>,
+    deployments: Vec<SourceDeployment>,
 }
 
 impl Input {
@@ -77,7 +77,7 @@ impl Input {
             }
         }
         input.collect_resources();
-        input.deployments.sort_by_key(Deployment::is_disabled);
+        input.deployments.sort_by_key(SourceDeployment::is_disabled);
         let ids: Vec<_> = input.deployments.iter().map(|one| one.id.clone()).collect();
         for deployment in &mut input.deployments {
             if !deployment.namespace.is_empty()
@@ -125,7 +125,7 @@ impl Input {
         let has_values = self.deployments.iter().any(|one| one.source.is_rabbitmq());
         let mut add = |object: &Key, source, kind: &str, root| {
             let name = object.at("metadata.name").text();
-            self.deployments.push(Deployment {
+            self.deployments.push(SourceDeployment {
                 source,
                 id: format!("{kind}/{name}").trim_end_matches('/').to_owned(),
                 root,
@@ -201,7 +201,7 @@ impl Input {
     }
 
     /// Selects the first deployment that matches `--from` and `--key`.
-    pub fn select(&self, options: &Options) -> Result<&Deployment, Error> {
+    pub fn select(&self, options: &Options) -> Result<&SourceDeployment, Error> {
         ensure!(!self.deployments.is_empty(), UndetectedSnafu);
         let selected = self
             .deployments
@@ -286,7 +286,7 @@ impl Input {
     }
 }
 
-fn is_selected(deployment: &Deployment, options: &Options) -> bool {
+fn is_selected(deployment: &SourceDeployment, options: &Options) -> bool {
     let id = format!("/{}/", deployment.id).to_lowercase();
     let namespace = format!("{}/", deployment.namespace);
     let is_named = |key: &str| id.contains(&format!("/{key}/"));

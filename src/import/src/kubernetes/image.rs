@@ -8,8 +8,8 @@ pub(crate) const OWN_EXPORTER: &str = "the chart has its own exporter image; see
 
 /// Sets the version from an operator's image. The image itself is kept, unless it is built for the operator.
 pub(crate) fn server(
-    draft: &mut Draft,
-    context: &Context<'_>,
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
     image: &Key,
     product: Product,
     assumed: Series,
@@ -44,7 +44,7 @@ pub(crate) fn server(
 }
 
 /// Accepts both names and `{name: NAME}` references.
-pub(crate) fn pull_secrets(draft: &mut Draft, key: &Key, _: &str) {
+pub(crate) fn pull_secrets(draft: &mut ValuesDraft, key: &Key, _: &str) {
     for item in key.items() {
         draft.set(
             "imagePullSecrets[]",

@@ -110,13 +110,13 @@ pub(crate) const BUDGET: Table = &[
     ),
 ];
 
-fn max_unavailable(draft: &mut Draft, key: &Key, field: &str) {
+fn max_unavailable(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if !key.text().ends_with('%') {
         draft.copy(field, key);
     }
 }
 
-pub(crate) fn resources(draft: &mut Draft, key: &Key, group: &str) {
+pub(crate) fn resources(draft: &mut ValuesDraft, key: &Key, group: &str) {
     for side in ["requests", "limits"] {
         for (name, amount) in key
             .child(side)
@@ -148,7 +148,7 @@ pub(crate) fn resources(draft: &mut Draft, key: &Key, group: &str) {
     }
 }
 
-pub(crate) fn annotations(draft: &mut Draft, key: &Key, field: &str) {
+pub(crate) fn annotations(draft: &mut ValuesDraft, key: &Key, field: &str) {
     for (name, value) in key.fields() {
         if name.starts_with("prometheus.io/") {
             value.changed(OWN_SCRAPING);
@@ -160,7 +160,7 @@ pub(crate) fn annotations(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn grace_period(draft: &mut Draft, key: &Key, field: &str) {
+fn grace_period(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if draft.default_of(field).is_null()
         || key.value().as_u64().is_some_and(|seconds| seconds > 86400)
     {
@@ -170,14 +170,14 @@ fn grace_period(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn host_network(draft: &mut Draft, key: &Key, field: &str) {
+fn host_network(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.copy(field, key);
     if key.boolean() == Some(true) {
         draft.step("With hostNetwork, the new pods need other nodes than the source's, and usually networkPolicy.enabled: false.");
     }
 }
 
-fn environment(draft: &mut Draft, key: &Key, field: &str) {
+fn environment(draft: &mut ValuesDraft, key: &Key, field: &str) {
     for variable in key.items().iter().filter(|variable| variable.is_open()) {
         let name = variable.child("name").text();
         if is_one_of(&name, "BITNAMI_* ALLOW_EMPTY_PASSWORD") {
@@ -203,7 +203,7 @@ fn environment(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn mounts(draft: &mut Draft, key: &Key, field: &str) {
+fn mounts(draft: &mut ValuesDraft, key: &Key, field: &str) {
     for mount in key.items() {
         if mount.child("mountPath").text().contains("/bitnami") {
             mount.unsupported("the official image does not read this path");
@@ -213,14 +213,14 @@ fn mounts(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn containers(draft: &mut Draft, key: &Key, field: &str) {
+fn containers(draft: &mut ValuesDraft, key: &Key, field: &str) {
     for item in key.items().iter().filter(|item| item.is_open()) {
         container(draft, item, field);
     }
 }
 
 /// Copies a container, unless it mounts a volume that only the source's pods have.
-pub(crate) fn container(draft: &mut Draft, key: &Key, field: &str) {
+pub(crate) fn container(draft: &mut ValuesDraft, key: &Key, field: &str) {
     let is_copied = |mount: &Key| {
         draft.assignments.iter().any(|one| {
             one.field.ends_with(".volumes[]") && one.value["name"] == mount.value()["name"]
@@ -239,7 +239,7 @@ pub(crate) fn container(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn security(draft: &mut Draft, key: &Key, pod: &str) {
+fn security(draft: &mut ValuesDraft, key: &Key, pod: &str) {
     if key.child("enabled").boolean() == Some(false) {
         key.changed(
             "the chart always sets a security context; platform.openShift omits the user IDs",
@@ -282,7 +282,7 @@ fn security(draft: &mut Draft, key: &Key, pod: &str) {
     }
 }
 
-fn probe(draft: &mut Draft, key: &Key, field: &str) {
+fn probe(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if draft.default_of(field).is_null() {
         key.changed(
             "the chart has no such probe, which would kill a node that waits for its peers",
@@ -301,7 +301,7 @@ fn probe(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn startup_probe(draft: &mut Draft, key: &Key, field: &str) {
+fn startup_probe(draft: &mut ValuesDraft, key: &Key, field: &str) {
     let number = |name, default| u64::from(key.child(name).count(default));
     let seconds = number("initialDelaySeconds", 0)
         + number("periodSeconds", 10) * number("failureThreshold", 3);

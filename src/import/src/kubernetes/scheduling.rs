@@ -12,7 +12,7 @@ const SINGLE: &str = "the chart runs a single pod";
 
 /// The values group that holds a component's `antiAffinity` and `topologySpread`. `None` for the
 /// single-pod `redis` chart.
-fn placement(draft: &Draft, component: &str) -> Option<String> {
+fn placement(draft: &ValuesDraft, component: &str) -> Option<String> {
     match (draft.chart, component) {
         ("redis", _) => None,
         ("redis-sentinel", "server") => Some("servers".to_owned()),
@@ -22,7 +22,7 @@ fn placement(draft: &Draft, component: &str) -> Option<String> {
 }
 
 /// Labels the component's pods, and returns a selector for them.
-fn own_selector(draft: &mut Draft, component: &str) -> Value {
+fn own_selector(draft: &mut ValuesDraft, component: &str) -> Value {
     let value = format!("{:.50}-{component}", draft.name);
     draft.assume(
         &format!("{component}.pod.labels/{LABEL}"),
@@ -32,7 +32,7 @@ fn own_selector(draft: &mut Draft, component: &str) -> Value {
     json!({"matchLabels": {LABEL: value}})
 }
 
-fn selects_itself(draft: &Draft, term: &Key) -> bool {
+fn selects_itself(draft: &ValuesDraft, term: &Key) -> bool {
     let selector = term
         .at("podAffinityTerm.labelSelector labelSelector")
         .value()
@@ -45,7 +45,7 @@ fn selects_itself(draft: &Draft, term: &Key) -> bool {
     is_one_of(&selector, &format!("{words} *{{{{* *\"{}*", draft.name))
 }
 
-pub(crate) fn affinity(draft: &mut Draft, key: &Key, component: &str) {
+pub(crate) fn affinity(draft: &mut ValuesDraft, key: &Key, component: &str) {
     if key.value().is_string() {
         return key.unsupported("templates are not evaluated; write the result as a mapping");
     }
@@ -94,7 +94,7 @@ pub(crate) fn affinity(draft: &mut Draft, key: &Key, component: &str) {
     }
 }
 
-pub(crate) fn set_anti_affinity(draft: &mut Draft, group: &str, value: &str, key: &Key) {
+pub(crate) fn set_anti_affinity(draft: &mut ValuesDraft, group: &str, value: &str, key: &Key) {
     let note = if is_one_of(group, "shards brokers.pod") && key.is_given() {
         "applies within each shard or broker group"
     } else {
@@ -104,7 +104,7 @@ pub(crate) fn set_anti_affinity(draft: &mut Draft, group: &str, value: &str, key
 }
 
 /// Maps Bitnami's affinity presets in the section `key`.
-pub(crate) fn presets(draft: &mut Draft, key: &Key, component: &str) {
+pub(crate) fn presets(draft: &mut ValuesDraft, key: &Key, component: &str) {
     let (node, anti) = (
         key.child("nodeAffinityPreset"),
         key.child("podAntiAffinityPreset").or("soft"),
@@ -161,7 +161,7 @@ pub(crate) fn presets(draft: &mut Draft, key: &Key, component: &str) {
     }
 }
 
-pub(crate) fn spread(draft: &mut Draft, key: &Key, component: &str) {
+pub(crate) fn spread(draft: &mut ValuesDraft, key: &Key, component: &str) {
     let Some(group) = placement(draft, component) else {
         return key.not_needed(SINGLE);
     };

@@ -46,7 +46,7 @@ pub(crate) const RETENTION: Table = &[
 
 /// Maps an imported deployment without a PVC, as stated by `key`. Returns whether the chart also
 /// uses an `emptyDir`; pods whose cluster state must survive a restart get PVCs instead.
-pub(crate) fn ephemeral(draft: &mut Draft, key: &Key, group: &str) -> bool {
+pub(crate) fn ephemeral(draft: &mut ValuesDraft, key: &Key, group: &str) -> bool {
     let needs_identity = group == "sentinels.storage"
         || draft.chart == "redis-cluster"
         || draft.get("replicas").as_u64() > Some(1)
@@ -65,7 +65,7 @@ pub(crate) fn ephemeral(draft: &mut Draft, key: &Key, group: &str) -> bool {
 }
 
 /// Maps an operator's setting that keeps PVCs when the resource is deleted.
-pub(crate) fn keep(draft: &mut Draft, key: &Key, group: &str) {
+pub(crate) fn keep(draft: &mut ValuesDraft, key: &Key, group: &str) {
     let note = if key.switch(false) {
         ""
     } else {

@@ -164,9 +164,9 @@ const LDAP: Table = &[
     ),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
-    let mut draft = Draft::new("rabbitmq", context.name())?;
+    let mut draft = ValuesDraft::new("rabbitmq", context.name())?;
     let has_legacy_keys =
         root.child("rabbitmq").is_given() && !root.at("auth replicaCount").is_given();
     let is_legacy = context
@@ -253,7 +253,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// Maps the settings for loading a RabbitMQ definitions file, and returns whether the imported
 /// release loads one.
-fn load_definition(draft: &mut Draft, context: &Context<'_>, key: &Key) -> bool {
+fn load_definition(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &Key) -> bool {
     let root = context.root();
     if !key.child("enabled").switch(false) {
         key.not_needed("disabled in the source");
@@ -296,7 +296,7 @@ fn load_definition(draft: &mut Draft, context: &Context<'_>, key: &Key) -> bool 
     true
 }
 
-fn tls(draft: &mut Draft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let secret = key.child("existingSecret");
     if secret.is_empty() {
         draft.change(
@@ -338,7 +338,7 @@ fn tls(draft: &mut Draft, key: &Key, _: &str) {
     );
 }
 
-pub(super) fn watermark(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn watermark(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let kind = if key.child("type").is("absolute") {
         "absolute"
     } else {
@@ -354,7 +354,7 @@ pub(super) fn watermark(draft: &mut Draft, key: &Key, _: &str) {
     }
 }
 
-fn tcp_options(draft: &mut Draft, key: &Key, _: &str) {
+fn tcp_options(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if !key.child("enabled").switch(true) {
         return;
     }
@@ -376,7 +376,7 @@ fn tcp_options(draft: &mut Draft, key: &Key, _: &str) {
     }
 }
 
-pub(super) fn plugin_port(_: &mut Draft, key: &Key, _: &str) {
+pub(super) fn plugin_port(_: &mut ValuesDraft, key: &Key, _: &str) {
     let port = key.at("port containerPort").count(0);
     if midships_model::rabbitmq::plugins::PROTOCOLS
         .iter()
@@ -393,7 +393,7 @@ pub(super) fn plugin_port(_: &mut Draft, key: &Key, _: &str) {
 
 /// Maps the `ldap` section. If any setting uses LDAP, also enables the LDAP plugin, which Bitnami
 /// enables by default.
-fn directory(draft: &mut Draft, context: &Context<'_>, server: &Key) {
+fn directory(draft: &mut ValuesDraft, context: &ImportContext<'_>, server: &Key) {
     let key = context.root().child("ldap");
     apply(draft, context.root(), &[("ldap ldap.tls", Optional)], "");
     if key.is_open() {
@@ -414,7 +414,7 @@ fn directory(draft: &mut Draft, context: &Context<'_>, server: &Key) {
     }
 }
 
-fn ldap(draft: &mut Draft, key: &Key, always_authorizes: bool) {
+fn ldap(draft: &mut ValuesDraft, key: &Key, always_authorizes: bool) {
     let (enabled, authorizes) = (key.child("enabled"), key.child("authorisationEnabled"));
     draft.set("plugins[]", "rabbitmq_auth_backend_ldap", &enabled);
     draft.set(
@@ -457,7 +457,7 @@ fn ldap(draft: &mut Draft, key: &Key, always_authorizes: bool) {
 }
 
 /// Two Ingresses cannot serve one host, so all Ingress settings are deferred until cutover.
-fn ingress(draft: &mut Draft, key: &Key, group: &str) {
+fn ingress(draft: &mut ValuesDraft, key: &Key, group: &str) {
     let first = draft.assignments.len();
     let host = key.at("hostname hostName").or("rabbitmq.local");
     draft.copy("ingress.host", &host);

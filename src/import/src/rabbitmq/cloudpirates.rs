@@ -64,9 +64,9 @@ const ROOT: Table = &[
     ("customScripts", Unsupported(pod::OWN_START)),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
-    let mut draft = Draft::new("rabbitmq", context.name())?;
+    let mut draft = ValuesDraft::new("rabbitmq", context.name())?;
     let release = Release::other(&mut draft, context, "rabbitmq", (4, 3));
     let (count, auth) = (root.child("replicaCount"), root.child("auth"));
     if count.count(1) > 1 && !root.at("peerDiscoveryK8sPlugin.enabled").switch(false) {
@@ -110,7 +110,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// Maps the settings for loading RabbitMQ definitions, and returns whether the imported release
 /// loads any.
-fn load(draft: &mut Draft, key: &Key) -> bool {
+fn load(draft: &mut ValuesDraft, key: &Key) -> bool {
     if !key.child("enabled").switch(false) {
         key.not_needed("disabled in the source");
         return false;
@@ -144,7 +144,7 @@ fn load(draft: &mut Draft, key: &Key) -> bool {
 }
 
 /// Two Ingresses cannot serve one host, so all Ingress settings are deferred until cutover.
-fn ingress(draft: &mut Draft, key: &Key, _: &str) {
+fn ingress(draft: &mut ValuesDraft, key: &Key, _: &str) {
     const INGRESS: Table = &[
         ("className", To("ingress.className")),
         ("annotations", To("ingress.annotations")),

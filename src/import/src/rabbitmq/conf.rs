@@ -83,7 +83,7 @@ const SETTINGS: Table = &[
 /// only repeat other values.
 ///
 /// Returns the settings that load a definitions file, for the caller to give a verdict.
-pub(super) fn text(draft: &mut Draft, key: &Key, derived: &str) -> Vec<Key> {
+pub(super) fn text(draft: &mut ValuesDraft, key: &Key, derived: &str) -> Vec<Key> {
     let mut loaders = Vec::new();
     for directive in directives::parse(key, &['=']) {
         if directive.is_templated && is_one_of(&directive.name, derived) {
@@ -111,7 +111,7 @@ pub(super) fn text(draft: &mut Draft, key: &Key, derived: &str) -> Vec<Key> {
     loaders
 }
 
-pub(super) fn setting(draft: &mut Draft, key: &Key, name: &str) {
+pub(super) fn setting(draft: &mut ValuesDraft, key: &Key, name: &str) {
     if is_one_of(name, "*listeners.* *.ip")
         && is_one_of(&key.text(), "127.* localhost* ::1* [::1]*")
     {
@@ -142,7 +142,7 @@ pub(super) fn setting(draft: &mut Draft, key: &Key, name: &str) {
 
 /// Resolves the settings that depend on each other. Call it after all settings are mapped, so that
 /// their order does not matter.
-pub(super) fn resolve_dependent_settings(draft: &mut Draft) {
+pub(super) fn resolve_dependent_settings(draft: &mut ValuesDraft) {
     let default = draft.get("tuning.configuration/default_queue_type").clone();
     for one in draft
         .assignments
@@ -167,14 +167,14 @@ pub(super) fn resolve_dependent_settings(draft: &mut Draft) {
 pub(super) const OPTIONAL_CERTIFICATES: &str = "the chart either requires client certificates or never asks for them; if clients log in with one, set tls.verifyClients";
 const ASKS: &str = "client certificates are verified only with tls.verifyClients";
 
-fn verify(draft: &mut Draft, key: &Key, _: &str) {
+fn verify(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if key.is("verify_peer") && draft.assigned("tls.verifyClients").is_none() {
         draft.change("tls.verifyClients", false, key, ASKS);
     }
     key.changed(ASKS);
 }
 
-fn vhost(draft: &mut Draft, key: &Key, _: &str) {
+fn vhost(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if key.is("/") {
         key.not_needed("this virtual host always exists");
     } else {
@@ -186,7 +186,7 @@ fn vhost(draft: &mut Draft, key: &Key, _: &str) {
     }
 }
 
-fn partition_handling(_: &mut Draft, key: &Key, _: &str) {
+fn partition_handling(_: &mut ValuesDraft, key: &Key, _: &str) {
     if key.is("pause_minority") {
         key.not_needed(MANAGED);
     }
@@ -195,15 +195,15 @@ fn partition_handling(_: &mut Draft, key: &Key, _: &str) {
     );
 }
 
-fn no_plaintext(draft: &mut Draft, key: &Key, field: &str) {
+fn no_plaintext(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.set(field, key.is("none"), key);
 }
 
-pub(super) fn memory_limit(draft: &Draft) -> Option<u64> {
+pub(super) fn memory_limit(draft: &ValuesDraft) -> Option<u64> {
     mebibytes(draft.get("server.resources.limits.memory"))
 }
 
-fn watermark(draft: &mut Draft, key: &Key, kind: &str) {
+fn watermark(draft: &mut ValuesDraft, key: &Key, kind: &str) {
     let (percent, note) = match kind {
         "relative" => (scaled(&key.text(), 100), ""),
         _ => (
@@ -217,7 +217,7 @@ fn watermark(draft: &mut Draft, key: &Key, kind: &str) {
     }
 }
 
-fn disk_limit(draft: &mut Draft, key: &Key, kind: &str) {
+fn disk_limit(draft: &mut ValuesDraft, key: &Key, kind: &str) {
     let limit = match kind {
         "relative" => memory_limit(draft).and_then(|memory| scaled(&key.text(), memory)),
         _ => size(&key.text(), BINARY),

@@ -120,8 +120,8 @@ pub(crate) fn is_definitions(document: &Key) -> bool {
         || (sections.len() < own.len().min(2) && sections.iter().all(is_stray))
 }
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
-    let mut draft = Draft::new("rabbitmq", context.name())?;
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
+    let mut draft = ValuesDraft::new("rabbitmq", context.name())?;
     let version = context.root().at("rabbitmq_version rabbit_version");
     let has_mirroring = context
         .root()
@@ -147,7 +147,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 }
 
 /// The definitions in the input, except those in the ConfigMaps and Secrets of other namespaces.
-pub(super) fn exports<'a>(context: &Context<'a>) -> Vec<&'a Key> {
+pub(super) fn exports<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
     let foreign = context.objects.iter().filter(|one| !context.is_near(one));
     let foreign: Vec<_> = foreign
         .flat_map(|one| one.at("stringData data").fields())
@@ -162,8 +162,8 @@ pub(super) fn exports<'a>(context: &Context<'a>) -> Vec<&'a Key> {
 /// Adds the input's definitions files and topology resources to `topology`. Also records the report
 /// status of `loaders`, the `rabbitmq.conf` settings that load such a file.
 pub(super) fn add_from_input(
-    draft: &mut Draft,
-    context: &Context<'_>,
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
     loaders: &[Key],
     mut is_loaded: bool,
 ) {
@@ -184,7 +184,7 @@ pub(super) fn add_from_input(
     }
 }
 
-pub(super) fn declare(draft: &mut Draft, file: &Key) {
+pub(super) fn declare(draft: &mut ValuesDraft, file: &Key) {
     let items = |name| file.child(name).items();
     let queue_types = vhosts(draft, file);
     for key in items("users") {
@@ -227,7 +227,7 @@ pub(super) fn declare(draft: &mut Draft, file: &Key) {
     finish(file);
 }
 
-fn user(draft: &mut Draft, key: &Key) {
+fn user(draft: &mut ValuesDraft, key: &Key) {
     let (name, tags) = (key.child("name"), key.child("tags"));
     let tags = tags
         .items()
@@ -272,7 +272,7 @@ fn user(draft: &mut Draft, key: &Key) {
     entry.add(draft);
 }
 
-fn policy(draft: &mut Draft, key: &Key) {
+fn policy(draft: &mut ValuesDraft, key: &Key) {
     let has_mirroring = draft.get("version") == "3.13";
     let (removed, kept): (Vec<_>, Vec<_>) = key
         .child("definition")
@@ -299,7 +299,7 @@ fn policy(draft: &mut Draft, key: &Key) {
     entry.add(draft);
 }
 
-fn queue(draft: &mut Draft, key: &Key, types: &BTreeMap<String, Value>) {
+fn queue(draft: &mut ValuesDraft, key: &Key, types: &BTreeMap<String, Value>) {
     if !key.child("durable").switch(true) || key.child("auto_delete").switch(false) {
         return key.unsupported(
             "topology has only durable queues without auto-delete; let the client declare this one",
@@ -316,7 +316,7 @@ fn queue(draft: &mut Draft, key: &Key, types: &BTreeMap<String, Value>) {
     entry.add(draft);
 }
 
-fn parameter(draft: &mut Draft, key: &Key) {
+fn parameter(draft: &mut ValuesDraft, key: &Key) {
     let (mut entry, plugin, uris): (_, _, FieldMappings) =
         match key.child("component").text().as_str() {
             "federation-upstream" => (
@@ -364,7 +364,7 @@ fn parameter(draft: &mut Draft, key: &Key) {
     entry.add(draft);
 }
 
-fn global_parameter(_: &mut Draft, key: &Key, _: &str) {
+fn global_parameter(_: &mut ValuesDraft, key: &Key, _: &str) {
     if is_one_of(
         &key.child("name").text(),
         "cluster_name internal_cluster_id imported_definition_hash_value",

@@ -80,7 +80,7 @@ impl<'a> TopologyEntry<'a> {
 
     /// Points the user entry at a Secret that has to be created, because the source has only a
     /// hash, or a password that must not be copied into the values.
-    pub fn new_password(&mut self, draft: &mut Draft, user: &str) {
+    pub fn new_password(&mut self, draft: &mut ValuesDraft, user: &str) {
         let secret = format!("{}-users", draft.name);
         draft.step(format!("Create the Secret {secret}, with each user's password under the key that topology.users names. \
             If you have only the hashes, load users and permissions with topology.definitions instead."));
@@ -88,7 +88,7 @@ impl<'a> TopologyEntry<'a> {
         self.value["secretKey"] = secret_key(user).into();
     }
 
-    pub fn add(self, draft: &mut Draft) {
+    pub fn add(self, draft: &mut ValuesDraft) {
         self.key.unsupported(IN_FILE);
         draft.set(&format!("{}[]", self.field), self.value, self.key);
     }
@@ -108,7 +108,7 @@ pub(super) fn secret_key(name: &str) -> String {
 }
 
 /// Declares the listed virtual hosts and those that are only referred to. Returns the default queue type of each.
-pub(super) fn vhosts(draft: &mut Draft, file: &Key) -> BTreeMap<String, Value> {
+pub(super) fn vhosts(draft: &mut ValuesDraft, file: &Key) -> BTreeMap<String, Value> {
     let default = draft
         .get("tuning.configuration/default_queue_type")
         .as_str()
@@ -153,7 +153,7 @@ pub(super) fn vhosts(draft: &mut Draft, file: &Key) -> BTreeMap<String, Value> {
 }
 
 /// Enables the plugin of an exchange type.
-pub(super) fn exchange_plugin(draft: &mut Draft, kind: &Key) {
+pub(super) fn exchange_plugin(draft: &mut ValuesDraft, kind: &Key) {
     if let Some((_, plugin)) = EXCHANGE_PLUGINS.iter().find(|row| kind.is(row.0)) {
         draft.assume("plugins[]", *plugin, "an exchange needs it");
     }

@@ -7,7 +7,7 @@ use crate::version::Series;
 /// the deprecated features of older clients.
 pub(super) const ASSUMED: Series = (4, 2);
 
-pub(super) fn replicas(draft: &mut Draft, key: &Key) {
+pub(super) fn replicas(draft: &mut ValuesDraft, key: &Key) {
     let wanted = key.count(1);
     if wanted > 7 {
         key.unsupported("the chart runs at most 7 nodes");
@@ -22,7 +22,7 @@ pub(super) fn replicas(draft: &mut Draft, key: &Key) {
 }
 
 /// Maps plugins, given as a list or as names separated by spaces or commas.
-pub(super) fn plugins(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn plugins(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let text = key.text();
     let names = text.split([' ', ',', '\n']).filter(|name| !name.is_empty());
     for plugin in key
@@ -45,7 +45,7 @@ pub(super) fn plugins(draft: &mut Draft, key: &Key, _: &str) {
 }
 
 /// Warns if the source has no memory limit. Call it after the resources are mapped.
-pub(super) fn check_memory(draft: &mut Draft) {
+pub(super) fn check_memory(draft: &mut ValuesDraft) {
     if draft.assigned("server.resources.limits.memory").is_none() {
         draft.step("Check server.resources.limits.memory. The source has no limit, but the chart blocks publishers at tuning.memoryPercent of one.");
     }

@@ -62,9 +62,9 @@ const STATEFUL_SET: Table = &[
     ),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let spec = context.root();
-    let mut draft = Draft::new("rabbitmq", context.name())?;
+    let mut draft = ValuesDraft::new("rabbitmq", context.name())?;
     let name = draft.name.clone();
     let series = image::server(
         &mut draft,
@@ -147,7 +147,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// Converts the operator's relative watermark to a percentage of the whole memory limit. The
 /// operator first subtracts headroom: a fifth of the limit, at most 2 GiB.
-fn remove_headroom(draft: &mut Draft) {
+fn remove_headroom(draft: &mut ValuesDraft) {
     let is_relative = draft
         .assigned("tuning.memoryPercent")
         .is_some_and(|one| one.note.is_empty());
@@ -164,7 +164,7 @@ fn remove_headroom(draft: &mut Draft) {
     }
 }
 
-fn credentials(draft: &mut Draft, context: &Context<'_>, name: &str) {
+fn credentials(draft: &mut ValuesDraft, context: &ImportContext<'_>, name: &str) {
     let external = context.root().at("secretBackend.externalSecret.name");
     draft.assume("authentication.source", "Secret", "");
     if external.is_empty() {
@@ -196,7 +196,7 @@ fn credentials(draft: &mut Draft, context: &Context<'_>, name: &str) {
     }
 }
 
-fn tls(draft: &mut Draft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let (secret, authority) = (key.child("secretName"), key.child("caSecretName"));
     if secret.is_empty() {
         return;
@@ -213,17 +213,17 @@ fn tls(draft: &mut Draft, key: &Key, _: &str) {
     ));
 }
 
-fn rebalance(draft: &mut Draft, key: &Key, field: &str) {
+fn rebalance(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.set(field, !key.switch(false), key);
 }
 
-fn skip_setup(_: &mut Draft, key: &Key, _: &str) {
+fn skip_setup(_: &mut ValuesDraft, key: &Key, _: &str) {
     if key.child("name").is("setup-container") {
         key.not_needed("patches the operator's own init container");
     }
 }
 
-fn container(draft: &mut Draft, key: &Key, group: &str) {
+fn container(draft: &mut ValuesDraft, key: &Key, group: &str) {
     if key.child("name").is("rabbitmq") {
         apply(
             draft,
@@ -242,7 +242,7 @@ fn container(draft: &mut Draft, key: &Key, group: &str) {
     }
 }
 
-fn claim(draft: &mut Draft, key: &Key, group: &str) {
+fn claim(draft: &mut ValuesDraft, key: &Key, group: &str) {
     if key.at("metadata.name").is("persistence") {
         apply(draft, key, storage::TEMPLATE, group);
     }

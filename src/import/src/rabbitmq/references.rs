@@ -1,6 +1,6 @@
 //! Resolves the references of Topology Operator resources to clusters and Secrets, within their namespaces.
 
-use crate::deployment::{Deployment, may_be_same, namespace_of, resolve};
+use crate::deployment::{SourceDeployment, may_be_same, namespace_of, resolve};
 use crate::options::Source;
 use crate::prelude::*;
 
@@ -37,13 +37,13 @@ impl ClusterReference {
         self.name == other.name && may_be_same(&self.namespace, &other.namespace)
     }
 
-    pub fn is(&self, deployment: &Deployment) -> bool {
+    pub fn is(&self, deployment: &SourceDeployment) -> bool {
         self.name == deployment.name && may_be_same(&self.namespace, &deployment.namespace)
     }
 }
 
 /// The resources that the operator applies to the imported cluster.
-pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
+pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
     let deployment = context.deployment;
     let all = context.objects.iter();
     let mut resources: Vec<_> = all
@@ -96,14 +96,19 @@ pub(super) fn accepted<'a>(context: &Context<'a>) -> Vec<&'a Key> {
 
 /// The namespace of a resource, if it differs from the new release's. The release cannot read
 /// Secrets in such a namespace.
-fn foreign_namespace(context: &Context<'_>, object: &Key) -> Option<String> {
+fn foreign_namespace(context: &ImportContext<'_>, object: &Key) -> Option<String> {
     let home = Some(context.deployment.namespace.clone()).filter(|own| !own.is_empty());
     let home = home.or_else(|| Some(ClusterReference::of(object)?.namespace))?;
     Some(namespace_of(object)).filter(|namespace| !may_be_same(namespace, &home))
 }
 
 /// Replaces the name of a resource's Secret with that of a copy, if the Secret is in another namespace.
-pub(super) fn localize(draft: &mut Draft, context: &Context<'_>, object: &Key, secret: &mut Value) {
+pub(super) fn localize(
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
+    object: &Key,
+    secret: &mut Value,
+) {
     if let Some((namespace, name)) = foreign_namespace(context, object).zip(secret.as_str()) {
         *secret = context.fetch_secret(draft, &namespace, name).into();
     }
@@ -111,7 +116,12 @@ pub(super) fn localize(draft: &mut Draft, context: &Context<'_>, object: &Key, s
 
 /// Adds a report step that asks the user to copy a Secret, because the operator deletes it together
 /// with its resource. Returns the name of the copy.
-pub(super) fn copy(draft: &mut Draft, context: &Context<'_>, object: &Key, secret: &str) -> String {
+pub(super) fn copy(
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
+    object: &Key,
+    secret: &str,
+) -> String {
     match foreign_namespace(context, object) {
         Some(namespace) => context.fetch_secret(draft, &namespace, secret),
         None => context.copy_secret(draft, secret),

@@ -84,7 +84,7 @@ const OPTIONS: Table = &[
 
 /// Adds the Topology Operator resources that belong to the imported cluster to the chart's
 /// `topology` values.
-pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
+pub(super) fn declare(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
     let objects = references::accepted(context);
     let of = |kind: &str| {
         objects
@@ -137,13 +137,13 @@ pub(super) fn declare(draft: &mut Draft, context: &Context<'_>) {
 }
 
 /// The Secret that a User imports its credentials from, if the input has it.
-fn credentials(context: &Context<'_>, user: &Key) -> Key {
+fn credentials(context: &ImportContext<'_>, user: &Key) -> Key {
     let name = user.at("spec.importCredentialsSecret.name").text();
     resolve(context.objects, "Secret", &name, &namespace_of(user))
 }
 
 /// A user's name is not in its spec, but in its status or its Secret.
-fn user_name(context: &Context<'_>, object: &Key) -> Option<String> {
+fn user_name(context: &ImportContext<'_>, object: &Key) -> Option<String> {
     let secret = credentials(context, object);
     let decoded = BASE64_STANDARD
         .decode(secret.at("data.username").text())
@@ -161,7 +161,7 @@ fn user_name(context: &Context<'_>, object: &Key) -> Option<String> {
 const UNNAMED: &str =
     "the user's name is not in the input; pass the User as `kubectl get` prints it, or its Secret";
 
-fn user(draft: &mut Draft, context: &Context<'_>, object: &Key) {
+fn user(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
     let spec = object.child("spec");
     let Some(name) = user_name(context, object) else {
         return object.at("spec metadata.name").unsupported(UNNAMED);
@@ -197,7 +197,7 @@ fn user(draft: &mut Draft, context: &Context<'_>, object: &Key) {
     entry.add(draft);
 }
 
-fn permission(draft: &mut Draft, context: &Context<'_>, object: &Key, list: &str) {
+fn permission(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key, list: &str) {
     let spec = object.child("spec");
     let reference = spec.at("userReference.name").text();
     let referred = resolve(context.objects, "User", &reference, &namespace_of(object));
@@ -219,7 +219,7 @@ fn permission(draft: &mut Draft, context: &Context<'_>, object: &Key, list: &str
     entry.add(draft);
 }
 
-fn queue(draft: &mut Draft, spec: &Key, default: Option<&Value>) {
+fn queue(draft: &mut ValuesDraft, spec: &Key, default: Option<&Value>) {
     if !spec.child("durable").switch(true) || spec.child("autoDelete").switch(false) {
         return spec.unsupported(
             "topology has only durable queues without auto-delete; let the client declare this one",
@@ -237,7 +237,7 @@ fn queue(draft: &mut Draft, spec: &Key, default: Option<&Value>) {
 }
 
 /// A super stream is an exchange with one stream per partition. The operator names it after the resource.
-fn super_stream(draft: &mut Draft, object: &Key) {
+fn super_stream(draft: &mut ValuesDraft, object: &Key) {
     let (spec, name) = (object.child("spec"), object.at("metadata.name").text());
     let vhost = spec.child("vhost").or("/").text();
     let mut keys: Vec<_> = spec
@@ -270,7 +270,7 @@ fn super_stream(draft: &mut Draft, object: &Key) {
 
 const LINKS: &str = "Shovels and federation links start at install, and then compete with those of the source. Their Secrets must hold one URI per key.";
 
-fn upstream(draft: &mut Draft, context: &Context<'_>, object: &Key) {
+fn upstream(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
     let spec = &object.child("spec");
     let mut entry = TopologyEntry::new(spec, "federationUpstreams", UPSTREAM);
     references::localize(draft, context, object, &mut entry.value["secretName"]);
@@ -283,7 +283,7 @@ fn upstream(draft: &mut Draft, context: &Context<'_>, object: &Key) {
     entry.add(draft);
 }
 
-fn shovel(draft: &mut Draft, context: &Context<'_>, object: &Key) {
+fn shovel(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
     let spec = &object.child("spec");
     if spec.child("srcQueue").is_empty() {
         return spec.unsupported(EXCHANGE_SHOVEL);

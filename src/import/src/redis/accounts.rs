@@ -79,7 +79,7 @@ impl AclUser {
 /// Maps the last `requirepass` and `aclfile`, and the `user` lines. The latter two replace what `requirepass` sets.
 ///
 /// `file` can also be the section with which a chart or operator mounts an ACL file.
-pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Key) {
+pub(super) fn import(draft: &mut ValuesDraft, required: &Key, users: &[Key], file: &Key) {
     let is_set = |key: &Key| words(key).iter().any(|word| !word.is_empty());
     let accounts: Vec<_> = users.iter().map(|key| (AclUser::of(key), key)).collect();
     let (mut is_required, mut is_open) = (is_set(required), false);
@@ -109,7 +109,7 @@ pub(super) fn import(draft: &mut Draft, required: &Key, users: &[Key], file: &Ke
     required.not_needed("empty, or replaced by the ACL rules of the default user");
 }
 
-fn default_user(draft: &mut Draft, account: &AclUser, key: &Key) {
+fn default_user(draft: &mut ValuesDraft, account: &AclUser, key: &Key) {
     if account.closes_server() {
         draft.protection = Some("the source restricts clients that do not log in");
     }
@@ -128,7 +128,7 @@ fn default_user(draft: &mut Draft, account: &AclUser, key: &Key) {
     key.not_needed("this is the default");
 }
 
-fn user(draft: &mut Draft, account: &AclUser, key: &Key) {
+fn user(draft: &mut ValuesDraft, account: &AclUser, key: &Key) {
     if !account.is_on {
         key.not_needed("the user is disabled");
     } else if account.passwords.is_empty() || split(&key.text()).is_none() {
@@ -146,20 +146,20 @@ fn user(draft: &mut Draft, account: &AclUser, key: &Key) {
 
 /// Gives the default user a new password, because the imported server accepts none of the passwords
 /// in the input.
-pub(super) fn generate_password(draft: &mut Draft, reason: &str) {
+pub(super) fn generate_password(draft: &mut ValuesDraft, reason: &str) {
     draft.adjust("authentication.source", "Generated", reason);
 }
 
 /// Requires a new password. The chart's default user is an administrator, so reusing the source's
 /// password could give its clients more permissions than they have now.
-pub(super) fn withdraw_password(draft: &mut Draft, reason: &'static str) {
+pub(super) fn withdraw_password(draft: &mut ValuesDraft, reason: &'static str) {
     draft.protection = Some(reason);
     if draft.get("authentication.source") == "Secret" {
         generate_password(draft, reason);
     }
 }
 
-fn password(draft: &mut Draft, key: &Key, content: &str) {
+fn password(draft: &mut ValuesDraft, key: &Key, content: &str) {
     let secret = format!("{}-password", draft.name);
     draft.step(format!(
         "Create the Secret {secret}, with {content} under the key password."

@@ -120,7 +120,7 @@ fn has_legacy_keys(root: &Key) -> bool {
 }
 
 /// The major and minor server version that `--source-version` or the image tag states.
-fn stated_series(context: &Context<'_>) -> Option<Series> {
+fn stated_series(context: &ImportContext<'_>) -> Option<Series> {
     let tag = numbers(&context.root().at("image.tag").text());
     let series = |version: &[u32]| Product::Redis.series(version);
     series(&context.server_version).or_else(|| series(&tag))
@@ -129,7 +129,7 @@ fn stated_series(context: &Context<'_>) -> Option<Series> {
 /// Requires a password and asks for the chart version if key names from before chart 14 appear with
 /// Redis 6.2 or later. Charts both before and after 14 shipped Redis 6.2, and the later ones ignore
 /// those keys.
-fn handle_ambiguous_chart_version(draft: &mut Draft, context: &Context<'_>) {
+fn handle_ambiguous_chart_version(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
     if context.chart_version.is_empty()
         && has_legacy_keys(context.root())
         && stated_series(context).is_some_and(|series| series >= (6, 2))
@@ -140,7 +140,7 @@ fn handle_ambiguous_chart_version(draft: &mut Draft, context: &Context<'_>) {
 }
 
 impl TopologyKeys {
-    fn of(context: &Context<'_>) -> Self {
+    fn of(context: &ImportContext<'_>) -> Self {
         let root = context.root();
         let product = context.deployment.source.bitnami_chart().unwrap_or("redis");
         // No chart before version 14 ships Redis 7.
@@ -185,10 +185,10 @@ impl TopologyKeys {
     }
 }
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let (root, layout) = (context.root(), TopologyKeys::of(context));
     let has_sentinel = layout.is_replicated && root.at("sentinel.enabled").switch(false);
-    let mut draft = Draft::new(
+    let mut draft = ValuesDraft::new(
         sentinel::chart(context, has_sentinel, layout.replicas),
         context.name(),
     )?;
@@ -241,8 +241,8 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 }
 
 fn configuration(
-    draft: &mut Draft,
-    context: &Context<'_>,
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
     layout: &TopologyKeys,
     servers: &Key,
     has_sentinel: bool,
@@ -293,7 +293,7 @@ fn configuration(
     conf.apply(draft);
 }
 
-fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &TopologyKeys) {
+fn without_sentinel(draft: &mut ValuesDraft, release: &Release<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let path = if layout.is_legacy {
         "cluster.slaveCount"
@@ -349,7 +349,7 @@ fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &TopologyK
     }
 }
 
-fn with_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &TopologyKeys) {
+fn with_sentinel(draft: &mut ValuesDraft, release: &Release<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let (section, master) = (root.child("sentinel"), root.child(layout.role));
     for key in [&layout.architecture, &section.child("enabled")] {

@@ -24,7 +24,7 @@ const ROOT: Table = &[
     (".", Group(pod::POD, "server")),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
     let is_valkey = root.child("valkey").is_given()
         || context.deployment.source.name().contains("valkey")
@@ -34,7 +34,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     } else {
         ("redis", "redis-cluster")
     };
-    let mut draft = Draft::new("redis-cluster", context.name())?;
+    let mut draft = ValuesDraft::new("redis-cluster", context.name())?;
     let release = Release::new(&mut draft, context, chart, None);
 
     shards(
@@ -70,7 +70,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// Derives the shard count from the total node count and the replicas per shard. Each argument is a
 /// key and its default.
-pub(super) fn shards(draft: &mut Draft, nodes: (&Key, u16), replicas: (&Key, u16)) {
+pub(super) fn shards(draft: &mut ValuesDraft, nodes: (&Key, u16), replicas: (&Key, u16)) {
     let (total, per_shard) = (nodes.0.count(nodes.1), replicas.0.count(replicas.1) + 1);
     let shards = (total / per_shard).max(3);
     let note = if shards * per_shard == total {
@@ -82,7 +82,7 @@ pub(super) fn shards(draft: &mut Draft, nodes: (&Key, u16), replicas: (&Key, u16
     draft.set("shards.replicasPerShard", per_shard - 1, replicas.0);
 }
 
-fn external_access(draft: &mut Draft, key: &Key, group: &str) {
+fn external_access(draft: &mut ValuesDraft, key: &Key, group: &str) {
     service(
         draft,
         &Key::implied(json!({"type": "LoadBalancer"})).merged(&key.child("service")),

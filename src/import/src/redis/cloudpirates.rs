@@ -62,7 +62,7 @@ const SENTINEL: Table = &[
     (".", Group(pod::POD, "sentinels")),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
     let is_valkey = context.deployment.source == Source::CloudPiratesValkey;
     let (architecture, count) = (root.child("architecture"), root.child("replicaCount"));
@@ -80,7 +80,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     } else {
         sentinel::chart(context, has_sentinel, replicas)
     };
-    let mut draft = Draft::new(chart, context.name())?;
+    let mut draft = ValuesDraft::new(chart, context.name())?;
     let (product, series) = if is_valkey {
         ("valkey", (9, 1))
     } else {
@@ -165,7 +165,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn cluster(draft: &mut Draft, root: &Key, conf: &mut RedisConfig) {
+fn cluster(draft: &mut ValuesDraft, root: &Key, conf: &mut RedisConfig) {
     let (nodes, replicas) = (
         root.child("replicaCount"),
         root.child("clusterReplicaCount"),
@@ -185,7 +185,7 @@ fn cluster(draft: &mut Draft, root: &Key, conf: &mut RedisConfig) {
 }
 
 /// Adds the directives in the order in which the source's server reads them.
-fn configuration(context: &Context<'_>, is_valkey: bool, conf: &mut RedisConfig) {
+fn configuration(context: &ImportContext<'_>, is_valkey: bool, conf: &mut RedisConfig) {
     let (root, section) = (context.root(), context.root().child("config"));
     let existing = section.child("existingConfigmap");
     if !existing.is_empty() {
@@ -238,7 +238,7 @@ fn configuration(context: &Context<'_>, is_valkey: bool, conf: &mut RedisConfig)
     }
 }
 
-fn master_service(draft: &mut Draft, key: &Key, _: &str) {
+fn master_service(draft: &mut ValuesDraft, key: &Key, _: &str) {
     draft.change(
         "haproxy.enabled",
         true,

@@ -209,7 +209,7 @@ impl RedisConfig {
     }
 
     /// Maps the directives. Resources and storage must be mapped first.
-    pub fn apply(mut self, draft: &mut Draft) {
+    pub fn apply(mut self, draft: &mut ValuesDraft) {
         let version = Version::deserialize(draft.get("version")).unwrap_or(Version::RECOMMENDED);
         self.persistence(draft, version);
         let (password, file) = (self.take_last("requirepass"), self.take_last("aclfile"));
@@ -284,7 +284,7 @@ impl RedisConfig {
         saves
     }
 
-    fn persistence(&mut self, draft: &mut Draft, version: Version) {
+    fn persistence(&mut self, draft: &mut ValuesDraft, version: Version) {
         let (append_only, saves) = (self.take_last("appendonly"), self.take_saves(version));
         let mut points: Vec<(Value, &Key)> = Vec::new();
         // Without any `save` directive, Redis takes snapshots at the same intervals as the chart.
@@ -339,7 +339,7 @@ impl RedisConfig {
 }
 
 /// Maps a `redis.conf` directive to the chart's dedicated field for it.
-fn setting(draft: &mut Draft, name: &str, key: &Key) {
+fn setting(draft: &mut ValuesDraft, name: &str, key: &Key) {
     let (field, text) = (settings::field(name), key.text());
     let default = draft.default_of(&field);
     if field.starts_with("tuning.configuration.") {
@@ -355,18 +355,18 @@ fn setting(draft: &mut Draft, name: &str, key: &Key) {
     }
 }
 
-pub(super) fn replica(_: &mut Draft, key: &Key, _: &str) {
+pub(super) fn replica(_: &mut ValuesDraft, key: &Key, _: &str) {
     if key.text().eq_ignore_ascii_case("no one") {
         key.not_needed("the source is a master");
     }
     key.unsupported("the values describe a writable master; to keep following the source's master, use replication.role: Standby");
 }
 
-fn include(_: &mut Draft, key: &Key, _: &str) {
+fn include(_: &mut ValuesDraft, key: &Key, _: &str) {
     key.unsupported(&format!("the included file is {NOT_IN_INPUT}"));
 }
 
-fn bind(_: &mut Draft, key: &Key, _: &str) {
+fn bind(_: &mut ValuesDraft, key: &Key, _: &str) {
     if key.text().split(' ').any(|address| {
         is_one_of(address.trim_start_matches('-'), "0.0.0.0 ::") || address.ends_with('*')
     }) {
@@ -377,7 +377,7 @@ fn bind(_: &mut Draft, key: &Key, _: &str) {
     );
 }
 
-fn lazy_freeing(draft: &mut Draft, key: &Key, field: &str) {
+fn lazy_freeing(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.change(
         field,
         key.switch(true),
@@ -386,7 +386,7 @@ fn lazy_freeing(draft: &mut Draft, key: &Key, field: &str) {
     );
 }
 
-fn megabytes(draft: &mut Draft, key: &Key, field: &str) {
+fn megabytes(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if let Some(megabytes) = size(&key.text(), &["b"]) {
         let is_exact = amount(&key.text()) == Some(i128::from(megabytes) << 20);
         draft.change(
@@ -402,7 +402,7 @@ fn megabytes(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-pub(super) fn rename_command(draft: &mut Draft, key: &Key, from: &str, to: &str) {
+pub(super) fn rename_command(draft: &mut ValuesDraft, key: &Key, from: &str, to: &str) {
     if to.is_empty() {
         draft.set(
             "tuning.disabledCommands[]",
@@ -415,13 +415,13 @@ pub(super) fn rename_command(draft: &mut Draft, key: &Key, from: &str, to: &str)
     );
 }
 
-fn rename(draft: &mut Draft, key: &Key, _: &str) {
+fn rename(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if let [from, to] = &words(key)[..] {
         rename_command(draft, key, from, to);
     }
 }
 
-fn module(draft: &mut Draft, key: &Key, _: &str) {
+fn module(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if is_one_of(
         &key.text(),
         "*/redisbloom.so */redisearch.so */rejson.so */redistimeseries.so",

@@ -13,7 +13,7 @@ pub(super) const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 
 /// Maps `maxmemory` to a percentage of the memory limit, from which the chart derives it. The
 /// result is never below the source's value.
-pub(super) fn memory(draft: &mut Draft, key: &Key) {
+pub(super) fn memory(draft: &mut ValuesDraft, key: &Key) {
     let limit = draft
         .assigned(LIMIT)
         .and_then(|limit| mebibytes(&limit.value));
@@ -63,7 +63,7 @@ pub(super) fn memory(draft: &mut Draft, key: &Key) {
 
 /// Maps `client-output-buffer-limit`. The source repeats it for each client class, but the chart
 /// has one entry. Before version 7, an entry holds one class.
-pub(super) fn buffer_limits(draft: &mut Draft, version: Version, keys: &[Key]) {
+pub(super) fn buffer_limits(draft: &mut ValuesDraft, version: Version, keys: &[Key]) {
     let spelled = |text: &str| -> Vec<Vec<String>> {
         let text = unquoted(text)
             .to_ascii_lowercase()

@@ -106,7 +106,7 @@ const SENTINELS: Table = &[
     (".", Group(WORKLOAD, "sentinels")),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let spec = context.root();
     // The first API versions had one kind for both modes.
     let kind = if spec.child("mode").is("cluster") {
@@ -121,7 +121,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         "RedisCluster" => "redis-cluster",
         _ => "redis-sentinel",
     };
-    let mut draft = Draft::new(chart, context.name())?;
+    let mut draft = ValuesDraft::new(chart, context.name())?;
     let (name, image) = (
         draft.name.clone(),
         spec.at("kubernetesConfig.image global.image imageName"),
@@ -167,7 +167,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn configuration(draft: &mut Draft, context: &Context<'_>, has_storage: bool) {
+fn configuration(draft: &mut ValuesDraft, context: &ImportContext<'_>, has_storage: bool) {
     let (spec, is_cluster) = (context.root(), draft.chart == "redis-cluster");
     let mut conf = RedisConfig::default();
     let mut persistent = spec
@@ -205,7 +205,7 @@ fn configuration(draft: &mut Draft, context: &Context<'_>, has_storage: bool) {
     files.not_needed(IGNORED);
 }
 
-fn cluster(draft: &mut Draft, spec: &Key, name: &str) {
+fn cluster(draft: &mut ValuesDraft, spec: &Key, name: &str) {
     let (leaders, followers) = (
         spec.at("redisLeader.replicas clusterSize size"),
         spec.at("redisFollower.replicas clusterSize size"),
@@ -239,7 +239,7 @@ fn cluster(draft: &mut Draft, spec: &Key, name: &str) {
     }
 }
 
-fn replication(draft: &mut Draft, context: &Context<'_>, name: &str) {
+fn replication(draft: &mut ValuesDraft, context: &ImportContext<'_>, name: &str) {
     let (size, embedded) = (
         context.root().child("clusterSize"),
         context.root().child("sentinel"),
@@ -281,7 +281,13 @@ fn replication(draft: &mut Draft, context: &Context<'_>, name: &str) {
     }
 }
 
-fn sentinels(draft: &mut Draft, context: &Context<'_>, spec: &Key, service: &str, master: &str) {
+fn sentinels(
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
+    spec: &Key,
+    service: &str,
+    master: &str,
+) {
     let size = spec.at("clusterSize size");
     sentinel::count(draft, size.count(3), &size);
     apply(
@@ -299,7 +305,7 @@ fn sentinels(draft: &mut Draft, context: &Context<'_>, spec: &Key, service: &str
     finish(spec);
 }
 
-fn services(draft: &mut Draft, key: &Key, group: &str) {
+fn services(draft: &mut ValuesDraft, key: &Key, group: &str) {
     apply(
         draft,
         key,

@@ -9,7 +9,7 @@ use super::{accounts, security, sentinel};
 use crate::prelude::*;
 use crate::version::{Product, Series};
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let files = context
         .objects
         .iter()
@@ -25,7 +25,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         sentinel::chart(context, !sentinels.is_empty(), 1)
     };
     clustered.mark(crate::report::Status::Mapped, "", "selects the chart");
-    let mut draft = Draft::new(chart, None)?;
+    let mut draft = ValuesDraft::new(chart, None)?;
     let series = version(&mut draft, context, &servers, &conf);
     draft.assume(
         "authentication.source",
@@ -95,8 +95,8 @@ fn local_only_reason(
 /// states it, this is the version that knows most of the file's directives: the earliest such one
 /// from Redis 8.2 or Valkey 9.0 on.
 fn version(
-    draft: &mut Draft,
-    context: &Context<'_>,
+    draft: &mut ValuesDraft,
+    context: &ImportContext<'_>,
     servers: &[Key],
     conf: &RedisConfig,
 ) -> Series {
@@ -152,7 +152,7 @@ fn version(
 }
 
 /// Handles `replicaof` and `masterauth`, with which a replica's file refers to its master.
-fn replication(draft: &mut Draft, conf: &mut RedisConfig) {
+fn replication(draft: &mut ValuesDraft, conf: &mut RedisConfig) {
     let (master, password) = (conf.take_last("replicaof"), conf.take_last("masterauth"));
     if draft.chart != "redis" {
         master.changed("the chart connects its own replicas");
@@ -168,7 +168,7 @@ fn replication(draft: &mut Draft, conf: &mut RedisConfig) {
     password.not_needed("the chart configures how replicas log in");
 }
 
-fn tls(draft: &mut Draft, conf: &mut RedisConfig) {
+fn tls(draft: &mut ValuesDraft, conf: &mut RedisConfig) {
     let port = conf.take_last("tls-port");
     if !port.is_given() || port.is("0") {
         return port.not_needed("TLS is off");

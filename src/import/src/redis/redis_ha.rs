@@ -65,9 +65,9 @@ const ROOT: Table = &[
     ("additionalAffinities", With(scheduling::affinity, "server")),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
-    let mut draft = Draft::new("redis-sentinel", context.name())?;
+    let mut draft = ValuesDraft::new("redis-sentinel", context.name())?;
     let release = Release::other(&mut draft, context, "redis-ha", (8, 8));
     let count = root.child("replicas");
     sentinel::servers(&mut draft, count.count(3), &count);
@@ -119,7 +119,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn password(draft: &mut Draft, release: &Release<'_>) {
+fn password(draft: &mut ValuesDraft, release: &Release<'_>) {
     let root = release.context.root();
     let (enabled, key) = (root.child("auth"), root.child("authKey").or("auth"));
     if enabled.condition(false) {
@@ -151,7 +151,7 @@ fn password(draft: &mut Draft, release: &Release<'_>) {
 }
 
 /// Maps TLS, which is on if the TLS port is set. The plaintext port stays open unless it is 0.
-fn tls(draft: &mut Draft, root: &Key) {
+fn tls(draft: &mut ValuesDraft, root: &Key) {
     let port = root.at("redis.tlsPort");
     if !port.is_empty() {
         security::tls(draft, &root.child("tls"), "");
@@ -187,7 +187,7 @@ fn tls(draft: &mut Draft, root: &Key) {
     );
 }
 
-fn volume(draft: &mut Draft, root: &Key) {
+fn volume(draft: &mut ValuesDraft, root: &Key) {
     const GROUP: &str = "persistence.storage";
     let (key, path) = (root.child("persistentVolume"), root.at("hostPath.path"));
     let enabled = key.child("enabled");
@@ -212,7 +212,7 @@ fn volume(draft: &mut Draft, root: &Key) {
     }
 }
 
-fn configuration(draft: &mut Draft, root: &Key) -> RedisConfig {
+fn configuration(draft: &mut ValuesDraft, root: &Key) -> RedisConfig {
     let (mut conf, custom) = (RedisConfig::default(), root.at("redis.customConfig"));
     if !custom.is_empty() {
         apply(
@@ -251,7 +251,7 @@ fn configuration(draft: &mut Draft, root: &Key) -> RedisConfig {
     conf
 }
 
-fn spread(draft: &mut Draft, key: &Key, _: &str) {
+fn spread(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let setting = |name: &str, default: &str| {
         Some(key.child(name).text())
             .filter(|text| !text.is_empty())

@@ -22,7 +22,7 @@ const CERTIFICATE_FILES: Table = &[
 ];
 
 /// Maps an operator's password Secret. Without one, the servers have no password.
-pub(super) fn operator_password(draft: &mut Draft, secret: &Key) {
+pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &Key) {
     if secret.is_empty() {
         draft.assume(
             "authentication.source",
@@ -38,7 +38,7 @@ pub(super) fn operator_password(draft: &mut Draft, secret: &Key) {
 /// Maps a Bitnami chart's password. `section` is `auth`, or the root in the cluster chart and in
 /// old charts.
 pub(super) fn bitnami_password(
-    draft: &mut Draft,
+    draft: &mut ValuesDraft,
     release: &Release<'_>,
     section: &Key,
     enabled: &Key,
@@ -64,7 +64,7 @@ pub(super) fn bitnami_password(
 
 /// Maps a chart's password. `own_key` is its key in the Secret that the source's chart creates.
 pub(super) fn chart_password(
-    draft: &mut Draft,
+    draft: &mut ValuesDraft,
     release: &Release<'_>,
     section: &Key,
     enabled: &Key,
@@ -93,7 +93,7 @@ pub(super) fn chart_password(
     }
 }
 
-pub(super) fn bitnami_users(draft: &mut Draft, acl: &Key, _: &str) {
+pub(super) fn bitnami_users(draft: &mut ValuesDraft, acl: &Key, _: &str) {
     let existing = acl.child("userSecret");
     let secret = if existing.is_empty() {
         format!("{}-users", draft.name)
@@ -134,7 +134,7 @@ pub(super) fn bitnami_users(draft: &mut Draft, acl: &Key, _: &str) {
 }
 
 /// Maps a chart's `tls`, or the OT operator's `TLS`. Both disable the plaintext port.
-pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     let port = if draft.chart == "redis-sentinel" {
         "TLS uses port 6380 instead of 6379, and Sentinels use 26380 instead of 26379"
     } else {
@@ -181,7 +181,7 @@ pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
 }
 
 /// Reports that the source admits only clients with a certificate, which the chart cannot verify.
-pub(super) fn client_certificates(draft: &mut Draft, key: &Key, path: &str) {
+pub(super) fn client_certificates(draft: &mut ValuesDraft, key: &Key, path: &str) {
     draft.protection = Some(CERTIFICATES);
     draft.report_lost(
         key,
@@ -192,7 +192,7 @@ pub(super) fn client_certificates(draft: &mut Draft, key: &Key, path: &str) {
 
 /// Warns if the source's chart reads its certificate from Secret keys other than `tls.crt` and
 /// `tls.key`. Each item of `files` is the name of a setting and its default.
-pub(super) fn certificate_names(draft: &mut Draft, tls: &Key, files: [(&str, &str); 2]) {
+pub(super) fn certificate_names(draft: &mut ValuesDraft, tls: &Key, files: [(&str, &str); 2]) {
     let [certificate, private] = files.map(|(name, default)| tls.child(name).or(default));
     if !certificate.is("tls.crt") || !private.is("tls.key") {
         let [(_, first), (_, second)] = files;

@@ -67,7 +67,7 @@ pub(super) const HAPROXY: Table = &[
 
 /// Sets the quorum and timeouts that the imported chart or operator uses by default. Reports the
 /// input keys in `switches` as the ones that selected the Sentinel chart.
-pub(super) fn defaults(draft: &mut Draft, (down, failover): (u32, u32), switches: &[&Key]) {
+pub(super) fn defaults(draft: &mut ValuesDraft, (down, failover): (u32, u32), switches: &[&Key]) {
     let defaults = json!({"quorum": 2, "downAfterMilliseconds": down, "failoverTimeout": failover});
     apply(draft, &Key::implied(defaults), SETTINGS, "");
     for key in switches {
@@ -79,18 +79,22 @@ pub(super) const PROTECTED: &str = "the source's Sentinels require a password";
 
 /// Handles a Sentinel password in the input. If one is set, the generated values must require a
 /// password too.
-pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn password(draft: &mut ValuesDraft, key: &Key, _: &str) {
     draft.protection = Some(PROTECTED);
     key.changed("Sentinels use the password of the servers");
 }
 
-fn server_password(draft: &mut Draft, key: &Key, _: &str) {
+fn server_password(draft: &mut ValuesDraft, key: &Key, _: &str) {
     draft.protection = Some("the source's Sentinels use a password for the servers");
     key.not_needed("the chart configures how Sentinels reach the servers");
 }
 
 /// Chooses the target chart. Replicas without Sentinel need `--sentinel` to get `redis-sentinel`.
-pub(super) fn chart(context: &Context<'_>, has_sentinel: bool, replicas: u32) -> &'static str {
+pub(super) fn chart(
+    context: &ImportContext<'_>,
+    has_sentinel: bool,
+    replicas: u32,
+) -> &'static str {
     if has_sentinel || (context.options.sentinel && replicas > 0) {
         "redis-sentinel"
     } else {
@@ -104,7 +108,7 @@ pub(super) fn chart(context: &Context<'_>, has_sentinel: bool, replicas: u32) ->
 /// `switch` is the key that enables replication, and `path` is the name of `count` in the report.
 /// Returns the values group of the master's Service.
 pub(super) fn plain_replicas(
-    draft: &mut Draft,
+    draft: &mut ValuesDraft,
     replicas: u32,
     switch: &Key,
     (count, path): (&Key, &str),
@@ -134,7 +138,7 @@ pub(super) fn plain_replicas(
 
 /// Copies the servers' scheduling settings in `section` to the Sentinels, which are sidecars of the
 /// servers in the source.
-pub(super) fn place_like_servers(draft: &mut Draft, section: &Key) -> Key {
+pub(super) fn place_like_servers(draft: &mut ValuesDraft, section: &Key) -> Key {
     let placement = Key::implied(section.value().clone());
     for name in [
         "nodeSelector",
@@ -155,7 +159,7 @@ pub(super) fn place_like_servers(draft: &mut Draft, section: &Key) -> Key {
 
 /// Reports a source whose servers have a password but whose Sentinels do not. The chart's Sentinels
 /// require it, so the clients must change.
-pub(super) fn require_password(draft: &mut Draft, key: &Key, path: &str, default: bool) {
+pub(super) fn require_password(draft: &mut ValuesDraft, key: &Key, path: &str, default: bool) {
     if !key.switch(default) && draft.get("authentication.source") != "None" {
         draft.report_lost(key, path, SENTINEL_PASSWORD);
     }
@@ -163,7 +167,7 @@ pub(super) fn require_password(draft: &mut Draft, key: &Key, path: &str, default
 }
 
 /// Sets the replica count from `total`, which includes the master.
-pub(super) fn servers(draft: &mut Draft, total: u32, key: &Key) {
+pub(super) fn servers(draft: &mut ValuesDraft, total: u32, key: &Key) {
     let note = if total < 2 {
         "raised to a master and one replica, which failover needs"
     } else {
@@ -175,7 +179,7 @@ pub(super) fn servers(draft: &mut Draft, total: u32, key: &Key) {
     draft.change("servers.replicas", total.clamp(2, 9) - 1, key, note);
 }
 
-pub(super) fn count(draft: &mut Draft, wanted: u32, key: &Key) {
+pub(super) fn count(draft: &mut ValuesDraft, wanted: u32, key: &Key) {
     let count = wanted.clamp(3, 9) | 1;
     let note = if count == wanted {
         String::new()
@@ -186,7 +190,7 @@ pub(super) fn count(draft: &mut Draft, wanted: u32, key: &Key) {
 }
 
 /// Maps `sentinel.conf` text. Accepts both `sentinel NAME MASTER VALUE` and `NAME VALUE`.
-pub(super) fn configuration(draft: &mut Draft, key: &Key, _: &str) {
+pub(super) fn configuration(draft: &mut ValuesDraft, key: &Key, _: &str) {
     for directive in directives::parse(key, &[' ', '\t']) {
         if directive.name.eq_ignore_ascii_case("user")
             && AclUser::of(&directive.key).closes_server()
@@ -221,7 +225,7 @@ pub(super) fn configuration(draft: &mut Draft, key: &Key, _: &str) {
 
 /// Gives the Sentinels the StorageClass of the data volumes. They always have PVCs, and the cluster
 /// may have no default class.
-pub(super) fn storage(draft: &mut Draft) {
+pub(super) fn storage(draft: &mut ValuesDraft) {
     let class = draft.get("persistence.storage.className").clone();
     if draft.assigned("sentinels.storage.mode").is_none() {
         crate::kubernetes::storage::ephemeral(draft, &Key::default(), "sentinels.storage");

@@ -56,9 +56,9 @@ const SPEC: Table = &[
     ),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let spec = context.root();
-    let mut draft = Draft::new("redis-sentinel", context.name())?;
+    let mut draft = ValuesDraft::new("redis-sentinel", context.name())?;
     let (mut image, tag) = (
         spec.at("redis.image").or("redis:6.2"),
         spec.at("redis.version"),
@@ -116,7 +116,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn rename(draft: &mut Draft, key: &Key, _: &str) {
+fn rename(draft: &mut ValuesDraft, key: &Key, _: &str) {
     rename_command(
         draft,
         key,
@@ -126,12 +126,12 @@ fn rename(draft: &mut Draft, key: &Key, _: &str) {
 }
 
 /// Before API version 1, `exporter` was a Boolean.
-fn exporter_switch(draft: &mut Draft, key: &Key, field: &str) {
+fn exporter_switch(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if key.boolean().is_some() {
         draft.copy(field, key);
     }
 }
 
-fn budget(draft: &mut Draft, key: &Key, field: &str) {
+fn budget(draft: &mut ValuesDraft, key: &Key, field: &str) {
     draft.set(field, !key.switch(false), key);
 }

@@ -85,7 +85,7 @@ const SENTINEL: Table = &[
     (".", Group(pod::POD, "sentinels")),
 ];
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
     let has_new_keys = root
         .at("persistence extraConfig extraEnv sentinel haproxy")
@@ -102,7 +102,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
         (true, true) => count.count(3).saturating_sub(1),
     };
     let has_sentinel = replicas > 0 && root.at("sentinel.enabled").switch(false);
-    let mut draft = Draft::new(
+    let mut draft = ValuesDraft::new(
         sentinel::chart(context, has_sentinel, replicas),
         context.name(),
     )?;
@@ -172,7 +172,7 @@ pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
     Ok(draft)
 }
 
-fn volume(draft: &mut Draft, root: &Key, is_new: bool, has_replicas: bool) {
+fn volume(draft: &mut ValuesDraft, root: &Key, is_new: bool, has_replicas: bool) {
     const GROUP: &str = "persistence.storage";
     let key = root.at(match (is_new, has_replicas) {
         (true, _) => "persistence",
@@ -200,7 +200,7 @@ fn volume(draft: &mut Draft, root: &Key, is_new: bool, has_replicas: bool) {
     }
 }
 
-fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut RedisConfig) {
+fn users(draft: &mut ValuesDraft, release: &Release<'_>, conf: &mut RedisConfig) {
     let auth = release.context.root().child("auth");
     let (enabled, existing) = (auth.child("enabled"), auth.child("usersExistingSecret"));
     if !enabled.condition(false) {
@@ -246,7 +246,7 @@ fn users(draft: &mut Draft, release: &Release<'_>, conf: &mut RedisConfig) {
 }
 
 /// Maps TLS. Unlike the other charts, the Valkey chart requires no client certificates by default.
-fn tls(draft: &mut Draft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     security::tls(
         draft,
         &Key::implied(json!({"requireClientCertificate": false})).merged(key),
@@ -259,7 +259,7 @@ fn tls(draft: &mut Draft, key: &Key, _: &str) {
     security::certificate_names(draft, key, files);
 }
 
-fn environment(draft: &mut Draft, key: &Key, field: &str) {
+fn environment(draft: &mut ValuesDraft, key: &Key, field: &str) {
     for (name, value) in key.fields() {
         draft.set(
             &format!("{field}[]"),

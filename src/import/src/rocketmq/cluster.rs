@@ -68,8 +68,8 @@ const CONSOLE: Table = &[
     ),
 ];
 
-pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
-    let mut draft = Draft::new("rocketmq", context.name())?;
+pub(super) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
+    let mut draft = ValuesDraft::new("rocketmq", context.name())?;
     let spec_of = |kind: &str| match context.all(kind).first() {
         _ if context.deployment.alias == kind => context.root().clone(),
         object => object
@@ -122,9 +122,10 @@ pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
 
 /// Raises all RocketMQ components to 5.4.0 if the imported cluster uses ACL, and the chart cannot
 /// enforce ACL on their current version.
-fn raise_versions_for_acl(draft: &mut Draft) {
+fn raise_versions_for_acl(draft: &mut ValuesDraft) {
     let tags = ["nameServers", "controllers", "brokers"].map(|name| format!("{name}.image.tag"));
-    let version = |draft: &Draft, tag: &str| numbers(draft.get(tag).as_str().unwrap_or_default());
+    let version =
+        |draft: &ValuesDraft, tag: &str| numbers(draft.get(tag).as_str().unwrap_or_default());
     let has_acl = match version(draft, "brokers.image.tag")[..] {
         [4, ..] => draft.get("brokers.replicasPerGroup") == 0,
         ref stated => stated >= &[5, 3, 3][..],
@@ -149,7 +150,7 @@ fn raise_versions_for_acl(draft: &mut Draft) {
 }
 
 /// The new brokers also register with the old name servers, so that topics can move to them.
-fn former_name_servers(draft: &mut Draft, context: &Context<'_>, addresses: &Key) {
+fn former_name_servers(draft: &mut ValuesDraft, context: &ImportContext<'_>, addresses: &Key) {
     let reported = context
         .all("NameService")
         .first()
@@ -173,7 +174,7 @@ fn former_name_servers(draft: &mut Draft, context: &Context<'_>, addresses: &Key
     }
 }
 
-fn controllers(draft: &mut Draft, context: &Context<'_>, spec: &Key) {
+fn controllers(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key) {
     let mode = context.root().child("clusterMode");
     if !mode.is("CONTROLLER") {
         return spec.not_needed("the brokers do not use controllers");
@@ -185,7 +186,7 @@ fn controllers(draft: &mut Draft, context: &Context<'_>, spec: &Key) {
     }
 }
 
-fn brokers(draft: &mut Draft, context: &Context<'_>) {
+fn brokers(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
     let spec = context.root();
     draft.assume("brokers.replicasPerGroup", 0, "");
     draft.assume("brokers.configuration/autoCreateTopicEnable", true, "");
@@ -221,7 +222,7 @@ fn brokers(draft: &mut Draft, context: &Context<'_>) {
     component(draft, context, spec, "brokers");
 }
 
-fn component(draft: &mut Draft, context: &Context<'_>, spec: &Key, name: &str) {
+fn component(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, name: &str) {
     image(
         draft,
         context,
@@ -271,7 +272,7 @@ fn component(draft: &mut Draft, context: &Context<'_>, spec: &Key, name: &str) {
 
 /// Maps an image to the nearest official tag. The source's images are built for the operator, so
 /// only their version is kept.
-fn image(draft: &mut Draft, context: &Context<'_>, key: &Key, component: &str) {
+fn image(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &Key, component: &str) {
     let version = if context.server_version.is_empty() {
         numbers(split_image(&key.text()).1)
     } else {
@@ -311,7 +312,7 @@ fn image(draft: &mut Draft, context: &Context<'_>, key: &Key, component: &str) {
     );
 }
 
-fn jvm(draft: &mut Draft, context: &Context<'_>, spec: &Key, component: &str) {
+fn jvm(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, component: &str) {
     for variable in spec
         .child("env")
         .items()
@@ -336,7 +337,7 @@ fn jvm(draft: &mut Draft, context: &Context<'_>, spec: &Key, component: &str) {
 
 /// Maps the name of a broker pod, `NAME-GROUP-master-0` or `NAME-GROUP-replica-N-0`, to its group
 /// index. New broker groups copy their topics from that group.
-fn source_group(draft: &mut Draft, key: &Key, field: &str) {
+fn source_group(draft: &mut ValuesDraft, key: &Key, field: &str) {
     let text = key.text();
     let group = text
         .strip_prefix(&draft.name)
@@ -349,7 +350,7 @@ fn source_group(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn replication_mode(draft: &mut Draft, key: &Key, field: &str) {
+fn replication_mode(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if let Some((_, mode)) = conf::REPLICATION.iter().find(|row| key.is(row.0)) {
         draft.change(
             field,
@@ -360,7 +361,7 @@ fn replication_mode(draft: &mut Draft, key: &Key, field: &str) {
     }
 }
 
-fn host_network(_: &mut Draft, key: &Key, _: &str) {
+fn host_network(_: &mut ValuesDraft, key: &Key, _: &str) {
     if key.switch(false) {
         key.changed("name servers get stable DNS names instead of node IPs; for external clients, set outside.nodePorts");
     }

@@ -6,7 +6,7 @@ mod transfer;
 
 use crate::prelude::*;
 
-pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     if context.deployment.alias == "TopicTransfer" {
         transfer::import(context)
     } else {

@@ -8,8 +8,8 @@ const SIDES: Table = &[
     ("targetCluster", To("target.cluster")),
 ];
 
-pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
-    let mut draft = Draft::new("rocketmq-topic-transfer", context.name())?;
+pub(super) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
+    let mut draft = ValuesDraft::new("rocketmq-topic-transfer", context.name())?;
     let mut specs = vec![context.root().clone()];
     if !context
         .options

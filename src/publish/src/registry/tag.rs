@@ -35,7 +35,7 @@ pub enum TagState {
 
 /// The effect of a push on its tag.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum PushOutcome {
     /// The tag is new.
     Created,
     /// The tag already pointed to the same manifest, so nothing was uploaded.
@@ -44,7 +44,7 @@ pub enum Outcome {
     Replaced,
 }
 
-impl fmt::Display for Outcome {
+impl fmt::Display for PushOutcome {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Created => "created",
@@ -62,5 +62,5 @@ pub struct PushResult {
     /// Digest of the manifest.
     pub digest: String,
     /// Whether the tag was created, unchanged or replaced.
-    pub outcome: Outcome,
+    pub outcome: PushOutcome,
 }
