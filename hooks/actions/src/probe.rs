@@ -19,20 +19,20 @@ const POLL: Duration = Duration::from_millis(500);
 /// The result of the `helm test` check, which writes to the servers and reads the data back.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct CheckResult {
+pub struct HelmTestResult {
     /// Whether every write was read back.
     pub has_passed: bool,
     /// The last lines of the check pod's log.
     pub lines: Vec<String>,
 }
 
-pub use self::CheckResult as Probe;
+pub use self::HelmTestResult as Probe;
 
 /// Runs the check, and deletes its pod.
 ///
 /// # Errors
 /// When the pod cannot be created, or does not finish.
-pub async fn run(client: &Client, full_name: &str, chart: &str) -> Result<CheckResult> {
+pub async fn run(client: &Client, full_name: &str, chart: &str) -> Result<HelmTestResult> {
     let name = format!("{full_name}-after");
     let template: CronJob = client.resources().get(&name).await?;
     let pod = pod_of(&template, full_name, chart).ok_or_else(|| {
@@ -69,7 +69,7 @@ fn pod_of(template: &CronJob, full_name: &str, chart: &str) -> Option<Pod> {
     Some(pod)
 }
 
-async fn outcome(client: &Client, name: &str) -> Result<CheckResult> {
+async fn outcome(client: &Client, name: &str) -> Result<HelmTestResult> {
     let started = Instant::now();
     loop {
         let pod: Pod = client.resources().get(name).await?;
@@ -97,7 +97,7 @@ async fn outcome(client: &Client, name: &str) -> Result<CheckResult> {
             let lines = text
                 .lines()
                 .filter_map(|line| Some(line.split_once(' ')?.1.to_owned()));
-            return Ok(CheckResult {
+            return Ok(HelmTestResult {
                 has_passed: end.exit_code == 0,
                 lines: lines.collect(),
             });

@@ -35,7 +35,7 @@ const SHOWN: usize = 30;
 #[non_exhaustive]
 pub enum Intervention {
     /// Close the client connections that match the selector.
-    KillClient(Selector),
+    KillClient(ClientSelector),
     /// Kill the scripts and functions that block their server.
     KillScript,
     /// End a `CLIENT PAUSE … WRITE`.
@@ -45,7 +45,7 @@ pub enum Intervention {
 /// Selects connections. All fields that are set must match.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Selector {
+pub struct ClientSelector {
     /// The client's `IP` or `IP:PORT`.
     pub address: Option<String>,
     /// The name from `CLIENT SETNAME`.
@@ -54,7 +54,10 @@ pub struct Selector {
     pub user: Option<String>,
 }
 
-impl Selector {
+/// The former name of [`ClientSelector`].
+pub use self::ClientSelector as Selector;
+
+impl ClientSelector {
     fn matches(&self, client: &ClientConnection) -> bool {
         let is_at = |address: &String| {
             *address == client.address
@@ -171,7 +174,7 @@ struct PlannedCommand {
 /// The Redis commands that will close connections, kill scripts or end pauses, before they are
 /// sent.
 #[derive(Debug)]
-pub struct Plan {
+pub struct InterventionPlan {
     /// The wording for messages: the Event's reason, the summary's verb, and the plural noun for
     /// the targets.
     words: [&'static str; 3],
@@ -179,6 +182,9 @@ pub struct Plan {
     /// One message for each server or connection that is skipped, with the reason.
     skipped: Vec<String>,
 }
+
+/// The former name of [`InterventionPlan`].
+pub use self::InterventionPlan as Plan;
 
 /// Opens a new connection to a server.
 pub type Connect<'a> = &'a dyn Fn(&'a str) -> LocalBoxFuture<'a, Result<Connection, CallError>>;
@@ -193,7 +199,7 @@ impl Intervention {
         servers: &'a [String],
         connect: Connect<'a>,
         protection: &'a ProtectedClients,
-    ) -> LocalBoxFuture<'a, Plan> {
+    ) -> LocalBoxFuture<'a, InterventionPlan> {
         let examine = move |name: &'a String| async move {
             let mut connection = connect(name)
                 .await
@@ -212,7 +218,7 @@ impl Intervention {
             Self::Unpause => ["Unpause", "End", "write pauses"],
         };
         Box::pin(async move {
-            let mut plan = Plan {
+            let mut plan = InterventionPlan {
                 words,
                 servers: Vec::new(),
                 skipped: Vec::new(),
@@ -347,7 +353,7 @@ fn explain(server: &str, address: &str, error: &CallError) -> String {
     printable(format!("{server} {}{advice}", error.after_address(address)))
 }
 
-impl Plan {
+impl InterventionPlan {
     /// Describes the planned commands without running them.
     ///
     /// # Errors

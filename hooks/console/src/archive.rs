@@ -49,7 +49,7 @@ impl LogSelector {
 
 /// A pending entry of the archive.
 #[derive(Debug)]
-enum PendingEntry {
+enum PendingArchiveEntry {
     /// The release's details, as JSON.
     About(Vec<u8>),
     Log(LogSelector),
@@ -102,7 +102,7 @@ struct Archive {
     caller: Caller,
     which: ReleasePath,
     builder: Builder<GzEncoder<Vec<u8>>>,
-    left: VecDeque<PendingEntry>,
+    left: VecDeque<PendingArchiveEntry>,
     _place: StreamPermit,
 }
 
@@ -152,19 +152,19 @@ impl Archive {
         // If a log cannot be read, the archive contains the reason instead.
         let told = |problem: Problem| format!("{}\n", problem.detail).into_bytes();
         match self.left.pop_front() {
-            Some(PendingEntry::About(about)) => self.add(RELEASE, &about)?,
-            Some(PendingEntry::Log(log)) => {
+            Some(PendingArchiveEntry::About(about)) => self.add(RELEASE, &about)?,
+            Some(PendingArchiveEntry::Log(log)) => {
                 let text = self.read(&log).await;
                 self.add(&log.name(), &text.map_or_else(told, String::into_bytes))?;
             }
-            Some(PendingEntry::Older(source)) => {
+            Some(PendingArchiveEntry::Older(source)) => {
                 let files = source.files(self.shared.cluster(), &self.caller).await;
                 match files {
                     Ok(files) => {
                         let parts = files.into_iter().rev();
                         parts.for_each(|file| {
                             self.left
-                                .push_front(PendingEntry::Rotated(source.clone(), file));
+                                .push_front(PendingArchiveEntry::Rotated(source.clone(), file));
                         });
                     }
                     Err(problem) => {
@@ -177,7 +177,7 @@ impl Archive {
                     }
                 }
             }
-            Some(PendingEntry::Rotated(source, file)) => {
+            Some(PendingArchiveEntry::Rotated(source, file)) => {
                 let content = self.read_rotated(&source, &file).await;
                 let name = format!("{}/{}.{}", source.pod, source.container, file.as_str());
                 self.add(&name, &content.unwrap_or_else(told))?;
@@ -208,12 +208,12 @@ pub async fn archive(
     };
     let name = format!("attachment; filename=\"{}.tar.gz\"", which.release);
     let about = serde_json::to_vec_pretty(&found).map_err(Problem::bug)?;
-    let current = logs(&found).into_iter().map(PendingEntry::Log);
+    let current = logs(&found).into_iter().map(PendingArchiveEntry::Log);
     let older = sources(&found, which.namespace.as_str()).into_iter();
-    let parts = std::iter::once(PendingEntry::About(about)).chain(current);
+    let parts = std::iter::once(PendingArchiveEntry::About(about)).chain(current);
     let archive = Archive {
         builder: Builder::new(GzEncoder::new(Vec::new(), Compression::default())),
-        left: parts.chain(older.map(PendingEntry::Older)).collect(),
+        left: parts.chain(older.map(PendingArchiveEntry::Older)).collect(),
         shared,
         caller,
         which,

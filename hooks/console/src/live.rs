@@ -14,7 +14,7 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
 use crate::caller::Caller;
 use crate::event_list::list_events;
-use crate::looks::{LatestPoll, PollKey, PollResult, WatchSubject};
+use crate::looks::{LatestPoll, ReleasePollKey, ReleasePollResult, WatchSubject};
 pub use crate::looks::{PollCache, PollCache as Looks};
 use crate::problem::Result;
 use crate::releases::ReleasePath;
@@ -61,7 +61,7 @@ async fn admit(
     which: &ReleasePath,
     subject: WatchSubject,
 ) -> Result<Arc<LatestPoll>> {
-    let sight = PollKey {
+    let sight = ReleasePollKey {
         namespace: which.namespace.to_string(),
         release: which.release.to_string(),
         subject,
@@ -75,7 +75,7 @@ async fn admit(
 
 impl WatchStream {
     /// Returns a recent shared result, or polls again. An error is specific to this caller, and ends the stream.
-    async fn current_result(&mut self) -> Result<PollResult> {
+    async fn current_result(&mut self) -> Result<ReleasePollResult> {
         if self.admitted.elapsed() >= ADMISSION {
             self.latest = admit(&self.shared, &self.caller, &self.which, self.subject).await?;
             self.admitted = Instant::now();
@@ -89,19 +89,19 @@ impl WatchStream {
             // These errors are permanent, and may not apply to other callers. Any other may be transient and affects all callers,
             // so it is shared.
             Err(problem) if matches!(problem.status, 401 | 403 | 404) => return Err(problem),
-            Err(problem) => PollResult::new("problem", &problem),
+            Err(problem) => ReleasePollResult::new("problem", &problem),
         };
         *latest = Some(look.clone());
         Ok(look)
     }
 
-    async fn poll(&self) -> Result<PollResult> {
+    async fn poll(&self) -> Result<ReleasePollResult> {
         Ok(match self.subject {
             WatchSubject::Release => {
                 let api = self.shared.cluster().asked_by(&self.caller);
-                PollResult::new("release", &details(&api, &self.which.place()).await?)
+                ReleasePollResult::new("release", &details(&api, &self.which.place()).await?)
             }
-            WatchSubject::Events => PollResult::new(
+            WatchSubject::Events => ReleasePollResult::new(
                 "events",
                 &list_events(&self.shared, &self.caller, &self.which).await?,
             ),
@@ -114,7 +114,7 @@ impl WatchStream {
             self.pause.tick().await;
             let (look, goes_on) = match self.current_result().await {
                 Ok(look) => (look, true),
-                Err(problem) => (PollResult::new("problem", &problem), false),
+                Err(problem) => (ReleasePollResult::new("problem", &problem), false),
             };
             if look.id != self.seen || !goes_on {
                 let event = Event::default().event(look.event).id(&look.id);

@@ -17,7 +17,7 @@ pub(crate) enum WatchSubject {
 
 /// The key of a shared poll. It includes the caller's RBAC permissions in the namespace, which determine the result.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub(crate) struct PollKey {
+pub(crate) struct ReleasePollKey {
     pub namespace: String,
     pub release: String,
     pub subject: WatchSubject,
@@ -26,7 +26,7 @@ pub(crate) struct PollKey {
 
 /// The result of one poll, serialized for a server-sent event.
 #[derive(Clone, Debug)]
-pub(crate) struct PollResult {
+pub(crate) struct ReleasePollResult {
     pub event: &'static str,
     pub text: Arc<str>,
     /// A hash of `text`.
@@ -35,15 +35,15 @@ pub(crate) struct PollResult {
 }
 
 /// The latest result of a shared poll. The polling caller holds the lock, so that the others wait for its result.
-pub(crate) type LatestPoll = tokio::sync::Mutex<Option<PollResult>>;
+pub(crate) type LatestPoll = tokio::sync::Mutex<Option<ReleasePollResult>>;
 
 /// The shared poll results. Each is kept as long as a caller watches it.
 #[derive(Debug, Default)]
-pub struct PollCache(Mutex<HashMap<PollKey, Weak<LatestPoll>>>);
+pub struct PollCache(Mutex<HashMap<ReleasePollKey, Weak<LatestPoll>>>);
 
 impl PollCache {
     /// Returns the shared result for this key, and creates an empty one if no caller is watching yet.
-    pub(crate) fn of(&self, sight: PollKey) -> Arc<LatestPoll> {
+    pub(crate) fn of(&self, sight: ReleasePollKey) -> Arc<LatestPoll> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(latest) = all.get(&sight).and_then(Weak::upgrade) {
             return latest;
@@ -55,7 +55,7 @@ impl PollCache {
     }
 }
 
-impl PollResult {
+impl ReleasePollResult {
     pub(crate) fn new(event: &'static str, content: &impl serde::Serialize) -> Self {
         let text = serde_json::to_string(content).unwrap_or_default();
         let mut hasher = DefaultHasher::new();

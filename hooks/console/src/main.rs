@@ -24,11 +24,11 @@ compile_error!(
 #[command(name = "midships-console", version, arg_required_else_help = true)]
 struct Arguments {
     #[command(subcommand)]
-    action: Action,
+    action: ConsoleCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Action {
+enum ConsoleCommand {
     /// Serve the web console and its API.
     Serve(ServeArguments),
     /// Serve install forms on this machine, without a cluster.
@@ -194,12 +194,12 @@ fn main() -> ExitCode {
     #[cfg(static_glibc)]
     midships_resolver::skip_modules();
     let done = match Arguments::parse().action {
-        Action::Serve(options) => serve(options),
-        Action::Form(options) => form(options),
-        Action::Describe => server::description()
+        ConsoleCommand::Serve(options) => serve(options),
+        ConsoleCommand::Form(options) => form(options),
+        ConsoleCommand::Describe => server::description()
             .map_err(|error| error.to_string())
             .and_then(|text| print(&text)),
-        Action::Completions { shell } => {
+        ConsoleCommand::Completions { shell } => {
             // Buffered because `generate` panics on a closed pipe.
             let mut script = Vec::new();
             clap_complete::generate(

@@ -90,7 +90,8 @@ pub(crate) async fn find(
 /// Dead letter list options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct DeadLetterList {
+#[schemars(rename = "DeadLetterList")]
+pub(crate) struct DeadLetterListOptions {
     /// Consumer group name.
     group: ConsumerGroupName,
     /// Maximum number of messages to return. Defaults to 50.
@@ -104,7 +105,7 @@ pub(crate) async fn dead_letters(
     State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(which): PathParameters<ReleasePath>,
-    QueryParameters(asked): QueryParameters<DeadLetterList>,
+    QueryParameters(asked): QueryParameters<DeadLetterListOptions>,
 ) -> Result<Json<Value>> {
     let (pods, scope) = brokers(&shared, &caller, &which).await?;
     let found = on_own_thread(move || async move {

@@ -38,7 +38,7 @@ pub(crate) struct ActiveAlert {
 }
 
 #[derive(Deserialize)]
-struct Envelope<T> {
+struct ApiResponse<T> {
     data: T,
 }
 
@@ -48,7 +48,7 @@ struct AlertList {
 }
 
 #[derive(Deserialize)]
-struct Matrix {
+struct RangeQueryResult {
     result: Vec<Series>,
 }
 
@@ -108,7 +108,7 @@ impl Prometheus {
             ("end", end.to_string()),
             ("step", step.to_string()),
         ];
-        let matrix: Matrix = self.get("query_range", &parameters).await?;
+        let matrix: RangeQueryResult = self.get("query_range", &parameters).await?;
         let samples = matrix
             .result
             .into_iter()
@@ -147,7 +147,7 @@ impl Prometheus {
         let body = Limited::new(reqwest::Body::from(response), MAX_RESPONSE_BYTES);
         let body = body.collect().await.map_err(failed)?.to_bytes();
         // A parse error could quote another tenant's alert.
-        let envelope: Envelope<T> = serde_json::from_slice(&body)
+        let envelope: ApiResponse<T> = serde_json::from_slice(&body)
             .map_err(|_| failed("the response is not from the Prometheus API"))?;
         Ok(envelope.data)
     }

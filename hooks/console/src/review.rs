@@ -15,7 +15,8 @@ use crate::state::SharedState;
 /// The values of an install or upgrade.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct CheckRequest {
+#[schemars(rename = "CheckRequest")]
+pub(crate) struct ValuesValidationRequest {
     /// A values file in YAML or JSON.
     values: String,
     /// Current values of the release; omit them for a new release.
@@ -29,7 +30,8 @@ pub(crate) struct CheckRequest {
 /// The result of validating values.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct CheckResult {
+#[schemars(rename = "CheckResult")]
+pub(crate) struct ValuesValidationResult {
     /// Errors, then warnings.
     findings: Vec<FieldFinding>,
     /// The release's resources; null if the values are invalid.
@@ -81,8 +83,8 @@ pub(crate) async fn check(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
     PathParameters(which): PathParameters<ChartPath>,
-    JsonBody(request): JsonBody<CheckRequest>,
-) -> Result<Json<CheckResult>> {
+    JsonBody(request): JsonBody<ValuesValidationRequest>,
+) -> Result<Json<ValuesValidationResult>> {
     run(shared.catalogue(), which, request).await
 }
 
@@ -90,8 +92,8 @@ pub(crate) async fn check(
 pub(crate) async fn run(
     catalogue: &Catalogue,
     ChartPath { chart }: ChartPath,
-    request: CheckRequest,
-) -> Result<Json<CheckResult>> {
+    request: ValuesValidationRequest,
+) -> Result<Json<ValuesValidationResult>> {
     let offering = catalogue.find(chart.as_str())?;
     let namespace = request.namespace.as_ref().map_or("default", Label::as_str);
     let release = request.release.as_ref().map(|name| Release {
@@ -106,7 +108,7 @@ pub(crate) async fn run(
         }
     });
     let review = task.await.map_err(Problem::bug)?.map_err(Problem::bug)?;
-    Ok(Json(CheckResult {
+    Ok(Json(ValuesValidationResult {
         findings: review.findings.into_iter().map(Into::into).collect(),
         totals: review.totals,
         full_name: review.full_name,

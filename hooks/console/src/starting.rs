@@ -144,7 +144,7 @@ pub struct OperationResponse {
     /// Name of the Job. Follow its progress in the pod log or the release's journal.
     pub job: String,
     /// The plan; null unless the action was `Plan`.
-    pub plan: Option<Plan>,
+    pub plan: Option<DryRunResult>,
 }
 
 /// The former name of [`OperationResponse`].
@@ -153,12 +153,16 @@ pub use self::OperationResponse as Carried;
 /// The result of a dry run.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Plan {
+#[schemars(rename = "Plan")]
+pub struct DryRunResult {
     /// The planned operations and steps, as text.
     pub text: String,
     /// Whether an operation would be refused.
     pub is_refused: bool,
 }
+
+/// The former name of [`DryRunResult`].
+pub use self::DryRunResult as Plan;
 
 /// Lists the operations that can be started manually for a release.
 ///
@@ -424,7 +428,7 @@ impl<'a> OperationJobs<'a> {
     }
 
     /// Waits for the dry run's pod to terminate, and reads the plan from its log.
-    async fn wait_for_plan(&self, job: &Job) -> Result<Plan> {
+    async fn wait_for_plan(&self, job: &Job) -> Result<DryRunResult> {
         let pods = path("/api/v1", Some(&self.place.namespace), "pods");
         let api = self.cluster.asked_by(self.caller);
         let until = Instant::now() + LONGEST_PLAN;
@@ -442,7 +446,7 @@ impl<'a> OperationJobs<'a> {
                     .send(self.caller, "dry-run log", request)
                     .await?;
                 let text = cluster::text(answer).await?;
-                return Ok(Plan {
+                return Ok(DryRunResult {
                     text,
                     is_refused: code == REFUSED,
                 });

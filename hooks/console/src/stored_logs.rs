@@ -65,7 +65,8 @@ pub(crate) struct PodPath {
 /// Selects a log file.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FileOptions {
+#[schemars(rename = "FileOptions")]
+pub(crate) struct LogFileOptions {
     /// The file's `name`, from the list of log files.
     name: String,
     /// Number of lines from the end of an uncompressed file. Defaults to the whole file.
@@ -138,7 +139,7 @@ pub(crate) async fn file(
     State(shared): State<SharedState>,
     caller: Caller,
     PathParameters(path): PathParameters<PodPath>,
-    QueryParameters(options): QueryParameters<FileOptions>,
+    QueryParameters(options): QueryParameters<LogFileOptions>,
 ) -> Result<Response> {
     let watcher = shared.watcher()?;
     let place = place(&path.namespace, &path.release);

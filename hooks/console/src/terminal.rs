@@ -39,7 +39,8 @@ const MAX_MESSAGE_BYTES: usize = 64 << 10;
 
 /// Selects a pod of a release.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub(crate) struct Target {
+#[schemars(rename = "Target")]
+pub(crate) struct TerminalPodPath {
     /// Release namespace.
     namespace: Label,
     /// The release's `fullName`, from the release list.
@@ -51,7 +52,8 @@ pub(crate) struct Target {
 /// Terminal options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Options {
+#[schemars(rename = "Options")]
+pub(crate) struct TerminalOptions {
     /// Container name. Defaults to the pod's first container.
     container: Option<Label>,
 }
@@ -70,8 +72,8 @@ pub(crate) struct TerminalAccess {
 pub(crate) async fn open(
     State(shared): State<SharedState>,
     caller: Caller,
-    PathParameters(target): PathParameters<Target>,
-    QueryParameters(options): QueryParameters<Options>,
+    PathParameters(target): PathParameters<TerminalPodPath>,
+    QueryParameters(options): QueryParameters<TerminalOptions>,
     request: Request,
 ) -> Result<Response> {
     let (mut parts, _) = request.into_parts();
@@ -132,8 +134,8 @@ pub(crate) async fn open(
 /// Requires the caller to have both `get` and `create` on `pods/exec`. Before Kubernetes 1.35 the
 /// API server authorizes exec over WebSocket as `get` alone, which read-only roles with wildcard
 /// resources have.
-async fn authorize(cluster: &Cluster, caller: &Caller, target: &Target) -> Result<()> {
-    let Target { namespace, pod, .. } = target;
+async fn authorize(cluster: &Cluster, caller: &Caller, target: &TerminalPodPath) -> Result<()> {
+    let TerminalPodPath { namespace, pod, .. } = target;
     for verb in ["create", "get"] {
         let mut review = SelfSubjectAccessReview::default();
         review.spec.resource_attributes = Some(ResourceAttributes {
@@ -160,7 +162,7 @@ async fn authorize(cluster: &Cluster, caller: &Caller, target: &Target) -> Resul
 }
 
 /// Completes when the token expires or loses the permission. The API server checks only when a session starts.
-async fn revoked(cluster: Cluster, caller: Caller, target: Target) -> Problem {
+async fn revoked(cluster: Cluster, caller: Caller, target: TerminalPodPath) -> Problem {
     loop {
         tokio::time::sleep(ADMISSION).await;
         if let Err(problem) = authorize(&cluster, &caller, &target).await
@@ -172,7 +174,11 @@ async fn revoked(cluster: Cluster, caller: Caller, target: Target) -> Problem {
 }
 
 /// The requested container, if the pod belongs to the release and the container is running.
-fn running_container(pod: &Pod, target: &Target, options: &Options) -> Result<String> {
+fn running_container(
+    pod: &Pod,
+    target: &TerminalPodPath,
+    options: &TerminalOptions,
+) -> Result<String> {
     let (name, release) = (&target.pod, &target.release);
     if labelled(&pod.metadata, CLUSTER) != Some(release.as_str()) {
         let detail = format!("pod {name} does not belong to release {release}");

@@ -94,7 +94,7 @@ pub(super) struct ResendCheckpoint {
 }
 
 /// The checkpoint, lease and logging functions that a resend needs from the Job that runs it.
-pub(super) trait JobControl {
+pub(super) trait ResendJobContext {
     fn checkpoint(&self) -> ResendCheckpoint;
     fn save(&self, checkpoint: &ResendCheckpoint) -> Result<(), Failure>;
     /// Fails unless the Job still holds the lease.
@@ -103,7 +103,7 @@ pub(super) trait JobControl {
     fn pause(&self) -> Result<(), Failure>;
 }
 
-impl JobControl for Control {
+impl ResendJobContext for Control {
     fn checkpoint(&self) -> ResendCheckpoint {
         Self::checkpoint(self).unwrap_or_default()
     }
@@ -328,7 +328,7 @@ impl Resend {
         &self,
         brokers: &dyn Brokers,
         scope: &Scope,
-        job: &dyn JobControl,
+        job: &dyn ResendJobContext,
     ) -> Result<String, Failure> {
         let mut run = ResendRun {
             resend: self,
@@ -398,7 +398,7 @@ async fn is_ordered(master: &Master<'_>, group: &str) -> Result<bool, Problem> {
 
 struct ResendRun<'a> {
     resend: &'a Resend,
-    job: &'a dyn JobControl,
+    job: &'a dyn ResendJobContext,
     checkpoint: ResendCheckpoint,
     /// How many messages this pod has sent and committed.
     sent: u64,

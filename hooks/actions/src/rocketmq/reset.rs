@@ -28,7 +28,7 @@ const AT_ONCE: usize = 16;
 /// The position from which a consumer group continues after a reset.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Target {
+pub enum ResetTarget {
     /// The oldest stored message.
     Start,
     /// The next message that arrives.
@@ -36,13 +36,16 @@ pub enum Target {
     /// The first message stored at this time or later, in Unix milliseconds.
     Time(i64),
     /// Explicit offsets for some queues. Other queues are unchanged.
-    Offsets(Vec<Position>),
+    Offsets(Vec<ResetPosition>),
 }
+
+/// The former name of [`ResetTarget`].
+pub use self::ResetTarget as Target;
 
 /// An offset in one queue, written `TOPIC/BROKER/QUEUE=OFFSET`.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Position {
+pub struct ResetPosition {
     /// The name of the topic that the queue belongs to.
     pub topic: String,
     /// The name of the broker group that stores the queue.
@@ -53,7 +56,10 @@ pub struct Position {
     pub offset: u64,
 }
 
-impl fmt::Display for Position {
+/// The former name of [`ResetPosition`].
+pub use self::ResetPosition as Position;
+
+impl fmt::Display for ResetPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
@@ -63,7 +69,7 @@ impl fmt::Display for Position {
     }
 }
 
-impl FromStr for Position {
+impl FromStr for ResetPosition {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -86,7 +92,7 @@ impl FromStr for Position {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 struct OffsetChange {
     #[serde(flatten)]
-    to: Position,
+    to: ResetPosition,
     /// The committed offset before the reset, or `None` if the group has never committed one.
     from: Option<u64>,
     /// `from`, clamped to the messages that the queue holds. Without a committed offset, this is
@@ -97,12 +103,15 @@ struct OffsetChange {
 
 /// A planned reset of a consumer group's offsets.
 #[derive(Clone, Debug)]
-pub struct Reset {
+pub struct OffsetReset {
     group: String,
     moves: Vec<OffsetChange>,
 }
 
-impl Reset {
+/// The former name of [`OffsetReset`].
+pub use self::OffsetReset as Reset;
+
+impl OffsetReset {
     /// Plans the reset of a group's offsets in the topic that `scope` names. If it names none, the
     /// reset covers all topics in which the group has an offset, except retry and dead-letter
     /// topics.
@@ -110,7 +119,7 @@ impl Reset {
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
         group: &'a str,
-        target: &'a Target,
+        target: &'a ResetTarget,
     ) -> LocalBoxFuture<'a, Result<Self, Refusal>> {
         Box::pin(async move {
             let masters = stopped_masters(brokers, scope, group).await?;
@@ -129,8 +138,8 @@ impl Reset {
                 .await
                 .map_err(unanswered)?;
             let queues: Vec<_> = queues.into_iter().flatten().collect();
-            if let Target::Offsets(positions) = target {
-                let fits = |position: &&Position| {
+            if let ResetTarget::Offsets(positions) = target {
+                let fits = |position: &&ResetPosition| {
                     queues.iter().any(|(master, topic, queue, held)| {
                         (&master.name, *topic, *queue)
                             == (&position.broker, &position.topic, position.queue)
@@ -147,12 +156,12 @@ impl Reset {
             let moves = stream::iter(queues).map(async |(master, topic, queue, held)| {
                 let from = master.offset(group, topic, queue);
                 let offset = match target {
-                    Target::Start => held.start,
-                    Target::End => held.end,
-                    Target::Time(time) => {
+                    ResetTarget::Start => held.start,
+                    ResetTarget::End => held.end,
+                    ResetTarget::Time(time) => {
                         master.first_at(topic, queue, held.clone(), *time).await?
                     }
-                    Target::Offsets(positions) => match positions.iter().find(|position| {
+                    ResetTarget::Offsets(positions) => match positions.iter().find(|position| {
                         (&position.broker, &*position.topic, position.queue)
                             == (&master.name, topic, queue)
                     }) {
@@ -160,7 +169,7 @@ impl Reset {
                         None => return Ok(None),
                     },
                 };
-                let to = Position {
+                let to = ResetPosition {
                     topic: topic.to_owned(),
                     broker: master.name.clone(),
                     queue,
@@ -190,8 +199,8 @@ impl Reset {
 
     /// Returns the positions to reset to in order to undo this reset.
     #[must_use]
-    pub fn undo(&self) -> Vec<Position> {
-        let before = |it: &OffsetChange| Position {
+    pub fn undo(&self) -> Vec<ResetPosition> {
+        let before = |it: &OffsetChange| ResetPosition {
             offset: it.effective,
             ..it.to.clone()
         };
@@ -291,7 +300,7 @@ impl Reset {
     async fn write(
         &self,
         master: &Master<'_>,
-        to: &Position,
+        to: &ResetPosition,
         has_pop_service: bool,
     ) -> Result<(), Problem> {
         let (queue, offset) = (to.queue, to.offset);
@@ -388,10 +397,10 @@ fn topics<'a>(
     masters: &'a [Master<'_>],
     scope: &'a Scope,
     group: &str,
-    target: &'a Target,
+    target: &'a ResetTarget,
 ) -> Result<BTreeSet<&'a str>, Refusal> {
     let mut topics: BTreeSet<&str> = match (target, &scope.topic) {
-        (Target::Offsets(positions), _) => {
+        (ResetTarget::Offsets(positions), _) => {
             return Ok(positions.iter().map(|it| it.topic.as_str()).collect());
         }
         (_, Some(topic)) => [topic.as_str()].into(),

@@ -18,7 +18,7 @@ use midships_questions_rocketmq::masters::Brokers;
 use midships_questions_rocketmq::search::{Consumption, FoundMessage, Messages, Search};
 
 use super::destination::ConsumerType;
-use super::resend::{JobControl, Resend, ResendCheckpoint};
+use super::resend::{Resend, ResendCheckpoint, ResendJobContext};
 use super::reset::{Reset, Target};
 
 const DEAD: &str = "%DLQ%billing";
@@ -334,7 +334,7 @@ impl Brokers for Broker {
     }
 }
 
-impl JobControl for Broker {
+impl ResendJobContext for Broker {
     fn checkpoint(&self) -> ResendCheckpoint {
         self.checkpoint.borrow().clone()
     }

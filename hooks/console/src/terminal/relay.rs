@@ -28,7 +28,7 @@ const CLOSING: Duration = Duration::from_secs(5);
 
 /// The terminal's size after a resize. It is the only text message that the browser sends.
 #[derive(Deserialize)]
-struct Size {
+struct TerminalSize {
     columns: u16,
     rows: u16,
 }
@@ -137,7 +137,7 @@ pub(super) async fn run(
 }
 
 fn resize(text: &str) -> serde_json::Result<Vec<u8>> {
-    let Size { columns, rows } = serde_json::from_str(text)?;
+    let TerminalSize { columns, rows } = serde_json::from_str(text)?;
     let mut frame = vec![RESIZE];
     serde_json::to_writer(&mut frame, &json!({"Width": columns, "Height": rows}))?;
     Ok(frame)

@@ -20,7 +20,7 @@ use midships_model::redis::replication::Role;
 use super::arguments::{self as flags, CreateArguments};
 use super::job::{LOCAL_PATIENCE, ReleaseSettings, expect_progress, note, succeeded};
 use super::running;
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use super::{delegate, restore, storage};
 use crate::families::redis;
 use crate::input::arguments::{SecretMounts, job_name};
@@ -34,7 +34,7 @@ const TASK: Task = Task {
 };
 
 struct BackupRequest {
-    subject: BackupSubject,
+    subject: BackupOrRestoreServers,
     destination: Destination,
     write_pause_milliseconds: u32,
     retention: Option<Retention>,
@@ -228,7 +228,7 @@ impl BackupRequest {
         control.begin(&format!("backing up to {}", destination.store), 0);
         Catalog::read(&destination.store)?;
         let (manifest, unit) = match &self.subject {
-            BackupSubject::Redis(servers) => {
+            BackupOrRestoreServers::Redis(servers) => {
                 expect_progress(control);
                 let pause = Duration::from_millis(self.write_pause_milliseconds.into());
                 (
@@ -236,7 +236,7 @@ impl BackupRequest {
                     "keys",
                 )
             }
-            BackupSubject::Metadata(family) => {
+            BackupOrRestoreServers::Metadata(family) => {
                 let manifest = destination
                     .create(control, &|draft| metadata::write(draft, family.export()?))?;
                 (manifest, "definitions (messages are not included)")

@@ -41,7 +41,7 @@ const DEGRADED: &str = "midships_standby_degraded";
 const POLL: Duration = Duration::from_millis(500);
 const HEARTBEAT: Duration = Duration::from_secs(10);
 
-struct Feeder {
+struct StandbyFeeder {
     access: SecretMounts,
     replication: ClusterReplication,
     /// The primary's `NAMESPACE/FULLNAME`.
@@ -51,7 +51,7 @@ struct Feeder {
     status: Mutex<Option<Status>>,
 }
 
-impl Feeder {
+impl StandbyFeeder {
     fn new(arguments: &FeedArguments) -> Result<(Self, ReleaseHandle), Problem> {
         let values = mounted(&arguments.source.desired)?;
         let (
@@ -121,7 +121,7 @@ impl Feeder {
     }
 }
 
-impl Site for Feeder {
+impl Site for StandbyFeeder {
     fn settings(&self) -> &standby::Settings {
         &self.settings
     }
@@ -181,7 +181,7 @@ impl Site for Feeder {
 }
 
 pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
-    let (feeder, release) = Feeder::new(arguments)?;
+    let (feeder, release) = StandbyFeeder::new(arguments)?;
     let listener = TcpListener::bind(any_address(FEEDER_PORT).as_slice())
         .map_err(|error| Failure::Crash(format!("port {FEEDER_PORT}: {error}")))?;
     let feeder = Arc::new(feeder);
@@ -211,7 +211,7 @@ pub fn run(arguments: &FeedArguments) -> Result<(), Failure> {
 /// status to it. Returns when the mounted values have changed, so that the container restarts with
 /// them.
 async fn exchange(
-    feeder: &Feeder,
+    feeder: &StandbyFeeder,
     release: &ReleaseHandle,
     arguments: &FeedArguments,
 ) -> Result<(), Failure> {
@@ -304,7 +304,7 @@ mod tests {
         replication.delay_minutes = 2;
         let mut status = Status::default();
         status.applied = Some(now() - 150_000_000);
-        let feeder = Feeder {
+        let feeder = StandbyFeeder {
             access: SecretMounts {
                 credentials: None,
                 tls: None,

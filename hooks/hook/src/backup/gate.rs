@@ -5,7 +5,7 @@ use midships_engine::task::Control;
 
 use super::job::ReleaseHandle;
 use super::running;
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
 
 const CONFIGURATION: &str = "configuration";
@@ -42,7 +42,9 @@ pub fn open(
         disarm(release)?;
     }
     match running::servers(release, access)? {
-        BackupSubject::Redis(servers) => midships_backup_redis::gate::open(control, &servers),
-        BackupSubject::Metadata(_) => Ok(()),
+        BackupOrRestoreServers::Redis(servers) => {
+            midships_backup_redis::gate::open(control, &servers)
+        }
+        BackupOrRestoreServers::Metadata(_) => Ok(()),
     }
 }

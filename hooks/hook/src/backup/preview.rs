@@ -10,7 +10,7 @@ use midships_questions_releases::{ReleaseRef, families};
 
 use super::arguments::{Overwrite, RestoreArguments};
 use crate::input::confirmation;
-use crate::kubernetes::lookup::UserApi;
+use crate::kubernetes::lookup::UserKubernetesClient;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -45,7 +45,7 @@ pub fn confirm(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> R
 /// Counts the keys on all masters. Returns `None` if the user may not query the servers, or a
 /// master does not respond.
 async fn count_keys(client: &Client, place: &ReleaseRef) -> Option<u64> {
-    let (family, access) = families::access(&UserApi::of(client.clone()), place)
+    let (family, access) = families::access(&UserKubernetesClient::of(client.clone()), place)
         .await
         .ok()?;
     let topology = (family.topology)(&access).await.ok()?.json;

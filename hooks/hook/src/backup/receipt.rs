@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::gate;
 use super::job::{ReleaseHandle, ReleaseSettings};
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 
 const SUFFIX: &str = "restored";
 const REQUEST: &str = "request";
@@ -37,7 +37,7 @@ pub fn revoke(release: &ReleaseHandle) -> Result<(), Problem> {
 pub fn is_valid(
     control: &Control,
     settings: &ReleaseSettings,
-    subject: &BackupSubject,
+    subject: &BackupOrRestoreServers,
     request: &str,
 ) -> Result<bool, Problem> {
     let release = &settings.release;
@@ -65,7 +65,7 @@ pub fn is_valid(
     // The PVC UIDs prove nothing with HostPath storage, or after a replica's PVC was replaced.
     // Clients cannot write to new volumes yet, so any key must come from a kept volume.
     Ok(
-        matches!(subject, BackupSubject::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
+        matches!(subject, BackupOrRestoreServers::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
     )
 }
 

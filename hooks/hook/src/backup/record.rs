@@ -23,7 +23,7 @@ use super::arguments::RecordArguments;
 use super::job::{LOCAL_PATIENCE, ReleaseHandle, ReleaseSettings, mismatch, note, succeeded};
 use super::messages::site::{PlaintextBrokers, ReleaseBrokers};
 use super::storage;
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use crate::families::{self, redis};
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
@@ -109,11 +109,11 @@ impl Site for Recorder<'_> {
             }
         };
         match subject {
-            BackupSubject::Redis(servers) => Ok(Servers {
+            BackupOrRestoreServers::Redis(servers) => Ok(Servers {
                 patience: LOCAL_PATIENCE,
                 ..servers
             }),
-            BackupSubject::Metadata(_) => Err(mismatch("not a Redis release")),
+            BackupOrRestoreServers::Metadata(_) => Err(mismatch("not a Redis release")),
         }
     }
 

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::job::{ReleaseHandle, ReleaseSettings, note, succeeded};
 use super::restore_request::{Checkpoint, RestoreRequest, directory, task_names};
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use super::{arguments as flags, gate, live_copy, preview, receipt, running};
 use crate::input::arguments::SecretMounts;
 use crate::output::clock::Clock;
@@ -236,7 +236,7 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         note(&format!("this backup was already restored; {REPEAT}"));
         return Ok(());
     }
-    if let BackupSubject::Metadata(_) = running::servers(&target, access)? {
+    if let BackupOrRestoreServers::Metadata(_) = running::servers(&target, access)? {
         return Err(Problem::new("target", "not a Redis release", "name a Redis release").into());
     }
     let began = Clock::start().now();

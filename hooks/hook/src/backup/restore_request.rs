@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use super::job::{LOCAL_PATIENCE, ReleaseHandle, expect_progress};
 use super::live_copy::{self, LiveCopy};
 use super::running;
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use super::workshop::TemporaryServerSetup;
 use super::{arguments as flags, receipt, storage, undo};
 use crate::families::redis;
@@ -93,7 +93,7 @@ pub fn directory(target: &ReleaseHandle, wanted: &values::Restore) -> String {
 }
 
 pub struct RestoreRequest<'a> {
-    subject: BackupSubject,
+    subject: BackupOrRestoreServers,
     store: Store,
     backup: &'a str,
     files: &'a [String],
@@ -203,15 +203,15 @@ impl<'a> RestoreRequest<'a> {
     /// The number of keys that a Redis target has now.
     pub fn target_keys(&self, control: &Control) -> Result<u64, Problem> {
         match &self.subject {
-            BackupSubject::Redis(servers) => servers.keys(control),
-            BackupSubject::Metadata(_) => Ok(0),
+            BackupOrRestoreServers::Redis(servers) => servers.keys(control),
+            BackupOrRestoreServers::Metadata(_) => Ok(0),
         }
     }
 
     /// Resets the server limits that killed restores raised and never lowered again. Those of the
     /// restore that this run resumes are kept.
     fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
-        let BackupSubject::Redis(servers) = &self.subject else {
+        let BackupOrRestoreServers::Redis(servers) = &self.subject else {
             return;
         };
         let checkpoints =
@@ -241,15 +241,15 @@ impl<'a> RestoreRequest<'a> {
         if state.location != fresh.location {
             (state.location, state.backup) = (fresh.location, None);
         }
-        if let BackupSubject::Redis(_) = self.subject {
+        if let BackupOrRestoreServers::Redis(_) = self.subject {
             expect_progress(control);
         }
         self.reset_limits(control, state.position.as_ref());
         let summary = match (self.live, &self.moment, &self.subject) {
-            (_, Some((moment, tools)), BackupSubject::Redis(target)) => {
+            (_, Some((moment, tools)), BackupOrRestoreServers::Redis(target)) => {
                 self.restore_moment(control, moment, tools, target, &mut state)
             }
-            (Some(live), _, BackupSubject::Redis(target)) => {
+            (Some(live), _, BackupOrRestoreServers::Redis(target)) => {
                 self.copy_live(control, live, target, &mut state)
             }
             _ => self.restore_stored(control, &mut state),
@@ -277,10 +277,10 @@ impl<'a> RestoreRequest<'a> {
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
         let summary = match &self.subject {
             // The first pass checks the backup, and the second writes it.
-            BackupSubject::Redis(servers) => {
+            BackupOrRestoreServers::Redis(servers) => {
                 self.restore_keys(control, servers, &source.clone().keeping_copies(), state)?
             }
-            BackupSubject::Metadata(family) => import(control, &**family, &source, state)?,
+            BackupOrRestoreServers::Metadata(family) => import(control, &**family, &source, state)?,
         };
         Ok(format!("restored {}: {summary}", source.name()))
     }

@@ -3,13 +3,16 @@
 use midships_engine::step::Problem;
 
 use super::job::{ReleaseHandle, mismatch};
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use crate::families;
 use crate::input::arguments::SecretMounts;
 use crate::kubernetes::admission;
 
 /// Returns the servers of a release, after waiting for the network policies to admit this pod.
-pub fn servers(release: &ReleaseHandle, access: &SecretMounts) -> Result<BackupSubject, Problem> {
+pub fn servers(
+    release: &ReleaseHandle,
+    access: &SecretMounts,
+) -> Result<BackupOrRestoreServers, Problem> {
     let applied = release.applied()?.ok_or_else(|| {
         let why = format!(
             "no release has this full name in namespace {}",

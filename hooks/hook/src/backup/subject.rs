@@ -4,7 +4,7 @@ use midships_backup::metadata::Metadata;
 use midships_backup_redis::Servers;
 
 /// The servers that are backed up or restored.
-pub enum BackupSubject {
+pub enum BackupOrRestoreServers {
     /// Redis servers, whose backup has all keys and functions.
     Redis(Servers),
     /// Message brokers, whose backup has definitions such as queues or topics, but no messages.

@@ -5,7 +5,7 @@ use midships_model::backup::Restore;
 
 use super::gate;
 use super::job::{ReleaseSettings, note, succeeded};
-use super::subject::BackupSubject;
+use super::subject::BackupOrRestoreServers;
 use crate::families;
 use crate::input::arguments::SecretMounts;
 use crate::input::desired::DesiredFile;
@@ -30,7 +30,8 @@ pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
 /// also notice that by themselves, but only after Helm has returned.
 pub fn abandon_restore(file: &DesiredFile, access: &SecretMounts) -> Result<(), Failure> {
     if ReleaseSettings::of(file.clone()).is_redis()
-        && let BackupSubject::Redis(servers) = families::release(file)?.backup_subject(access)?
+        && let BackupOrRestoreServers::Redis(servers) =
+            families::release(file)?.backup_subject(access)?
     {
         succeeded(TASK.run_detached(&|control| {
             midships_backup_redis::gate::open(control, &servers)?;

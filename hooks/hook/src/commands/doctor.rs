@@ -20,7 +20,7 @@ use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
 use super::releases::{ReleaseSelection, found, problem};
 use crate::input::arguments::OutputFormat;
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{UserApi, with_release};
+use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::print;
@@ -254,7 +254,7 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
 }
 
 /// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
-async fn survey(api: &UserApi, namespace: Option<&str>) -> ClusterSites {
+async fn survey(api: &UserKubernetesClient, namespace: Option<&str>) -> ClusterSites {
     let listed = match releases(api, None).await {
         Err(_) if namespace.is_some() => releases(api, namespace).await,
         listed => listed,

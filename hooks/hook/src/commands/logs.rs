@@ -15,7 +15,7 @@ use midships_questions_releases::logs::{Redactor, secrets};
 use midships_questions_releases::{Refusal, ReleaseRef};
 
 use crate::input::arguments::ReleaseArguments;
-use crate::kubernetes::lookup::{UserApi, with_release};
+use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -93,7 +93,11 @@ impl LogsArguments {
         self.selects_pod(place, pod) && self.container.as_ref().is_none_or(|name| name == container)
     }
 
-    async fn pods(&self, api: &UserApi, place: &ReleaseRef) -> Result<Vec<Pod>, Refusal> {
+    async fn pods(
+        &self,
+        api: &UserKubernetesClient,
+        place: &ReleaseRef,
+    ) -> Result<Vec<Pod>, Refusal> {
         let pods = pods_of(api, place).await?;
         let Some(name) = &self.pod else {
             return Ok(pods);
@@ -112,7 +116,7 @@ impl LogsArguments {
         )))
     }
 
-    async fn print_containers(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
+    async fn print_containers(&self, api: &UserKubernetesClient, place: &ReleaseRef) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let mut logs: Vec<_> = pods.iter().flat_map(ContainerLog::of).collect();
         logs.retain(|log| {
@@ -151,7 +155,7 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn print_saved(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
+    async fn print_saved(&self, api: &UserKubernetesClient, place: &ReleaseRef) -> ReadErrors {
         let saved = SavedLogs::read(api, place).await?;
         let mut logs = saved.list();
         logs.retain(|log| self.selects(place, &log.pod, &log.container));
@@ -193,7 +197,7 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn list_files(&self, api: &UserApi, place: &ReleaseRef) -> ReadErrors {
+    async fn list_files(&self, api: &UserKubernetesClient, place: &ReleaseRef) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directories = pods
             .iter()
@@ -227,7 +231,12 @@ impl LogsArguments {
         Ok(problems)
     }
 
-    async fn print_file(&self, api: &UserApi, place: &ReleaseRef, name: &str) -> ReadErrors {
+    async fn print_file(
+        &self,
+        api: &UserKubernetesClient,
+        place: &ReleaseRef,
+        name: &str,
+    ) -> ReadErrors {
         let pods = self.pods(api, place).await?;
         let directory = pods.first().and_then(Directory::of).ok_or_else(|| {
             Refusal::absent("this pod writes no log files; omit --file to print its container logs")
@@ -246,7 +255,7 @@ impl LogsArguments {
 }
 
 /// Builds the redactor, and warns about each Secret whose values it cannot mask.
-async fn redactor(api: &UserApi, place: &ReleaseRef) -> Redactor {
+async fn redactor(api: &UserKubernetesClient, place: &ReleaseRef) -> Redactor {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     for unknown in unknown {
         log::complain(&format!(

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
 use crate::input::arguments::{OutputFormat, TopologyFormat};
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{UserApi, with_release};
+use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
@@ -196,8 +196,8 @@ where
 pub(super) async fn found(
     ReleaseSelection { release, whole, .. }: &ReleaseSelection,
     context: Option<&str>,
-) -> Result<(UserApi, questions::Releases), String> {
-    let member = UserApi::connect(context, whole.namespace.as_deref()).await?;
+) -> Result<(UserKubernetesClient, questions::Releases), String> {
+    let member = UserKubernetesClient::connect(context, whole.namespace.as_deref()).await?;
     let namespace = (!whole.all_namespaces).then_some(member.client.namespace());
     let found = releases(&member, namespace).await;
     let mut found = found.map_err(|refusal| refusal.detail)?;

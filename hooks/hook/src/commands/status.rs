@@ -10,7 +10,7 @@ use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::{
-    self, COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserApi, absent, read,
+    self, COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserKubernetesClient, absent, read,
 };
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -95,7 +95,7 @@ async fn describe(
         // Ignore a failed diagnosis. The journal may belong to a topic transfer, which has no
         // release to examine, or the caller may be allowed to read only ConfigMaps.
         let diagnosis = Box::pin(examine_to(
-            &UserApi::of(client.clone()),
+            &UserKubernetesClient::of(client.clone()),
             &place,
             Depth::Objects,
         ))

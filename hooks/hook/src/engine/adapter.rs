@@ -103,7 +103,7 @@ pub struct PhaseOperations<S> {
 }
 
 /// An error from a call to a server, which can be converted to the engine's fault types.
-pub trait CallFault {
+pub trait ServerCallError {
     /// Describes the error, for a message that already starts with the server's address.
     fn after_address(&self, address: &str) -> String;
 
@@ -130,7 +130,7 @@ pub trait CallFault {
     }
 }
 
-impl CallFault for midships_client_redis::CallError {
+impl ServerCallError for midships_client_redis::CallError {
     fn after_address(&self, address: &str) -> String {
         self.after_address(address)
     }
@@ -140,7 +140,7 @@ impl CallFault for midships_client_redis::CallError {
     }
 }
 
-impl CallFault for midships_client_rocketmq::CallError {
+impl ServerCallError for midships_client_rocketmq::CallError {
     fn after_address(&self, address: &str) -> String {
         self.after_address(address)
     }

@@ -16,7 +16,7 @@ use midships_questions_releases::logs::secrets::is_secret_key;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::adapter::PodRemoval;
-use crate::kubernetes::lookup::UserApi;
+use crate::kubernetes::lookup::UserKubernetesClient;
 use crate::output::log;
 
 /// How long reading logs may delay a command, for example on a dead node. The lease always leaves
@@ -114,7 +114,7 @@ impl LogSaver {
             namespace: client.namespace().to_owned(),
             full_name: self.full_name.clone(),
         };
-        let mut saved = SavedLogs::read(&UserApi::of(client.clone()), &place).await?;
+        let mut saved = SavedLogs::read(&UserKubernetesClient::of(client.clone()), &place).await?;
         for CapturedLogs { pod, logs } in captured {
             saved.add(&pod, Timestamp::now(), logs, &self.redactor)?;
         }

@@ -20,7 +20,7 @@ use super::adapter::{Adapter, PodRemoval, evict};
 use crate::output::log::format_problem;
 
 /// A family's queries and commands for switchover and rebuild.
-pub trait MemberServers {
+pub trait ReplicaGroupClient {
     /// The release's groups, with only the names of their pods.
     fn groups(&self) -> Vec<Group>;
 
@@ -68,11 +68,11 @@ pub fn declined(pod: &str, why: impl std::fmt::Display) -> CommandFault {
 }
 
 /// The engine adapter for switchover and rebuild in one release.
-pub struct MemberAdapter {
+pub struct SwitchoverAndRebuildAdapter {
     /// The release's full name.
     pub cluster: String,
     /// The family's access to the release's servers.
-    pub servers: Rc<dyn MemberServers>,
+    pub servers: Rc<dyn ReplicaGroupClient>,
     /// The pods that the operation may evict.
     pub evicted: Vec<String>,
     /// The pods that earlier Jobs have recorded as in sync.
@@ -133,7 +133,7 @@ fn describe_pod(member: &mut Member, pod: &Pod) {
         .and_then(|spec| spec.node_name.clone());
 }
 
-impl MemberAdapter {
+impl SwitchoverAndRebuildAdapter {
     /// Fills in the members of these groups from their pods and PVCs.
     pub async fn read_objects(
         client: &Client,
@@ -167,7 +167,7 @@ impl MemberAdapter {
     }
 }
 
-impl Adapter for MemberAdapter {
+impl Adapter for SwitchoverAndRebuildAdapter {
     type Query = String;
     type Answer = Group;
     type Command = Command;

@@ -74,7 +74,7 @@ impl Trigger {
 
 /// The state that earlier Jobs have recorded in extra keys of the lease.
 #[derive(Debug, Default)]
-pub struct LeaseMarks {
+pub struct UpgradeStateInLease {
     upgrade_started: Moment,
     /// Whether the last upgrade was refused, so that it supersedes no Job.
     is_refused: bool,
@@ -83,7 +83,7 @@ pub struct LeaseMarks {
     yielding_epoch: Option<u64>,
 }
 
-impl LeaseMarks {
+impl UpgradeStateInLease {
     /// Parses the state that earlier Jobs recorded in the lease that `store` has read.
     pub fn of(store: &Store) -> Self {
         Self::read(|key| store.lease_mark(key))
@@ -167,7 +167,7 @@ impl JobRank {
     }
 
     /// Returns the start time of the last upgrade, if it began after this Job and was refused.
-    pub fn refusal_since_start(&self, marks: &LeaseMarks) -> Option<Moment> {
+    pub fn refusal_since_start(&self, marks: &UpgradeStateInLease) -> Option<Moment> {
         let is_later = marks.upgrade_started + SAME_REVISION >= self.created;
         (marks.is_refused && is_later && self.trigger != Trigger::PreUpgrade)
             .then_some(marks.upgrade_started)
@@ -198,12 +198,12 @@ impl JobRank {
         if self.has_successor(store.client()).await {
             return Priority::Yield;
         }
-        self.rank(&LeaseMarks::of(store), lease, now)
+        self.rank(&UpgradeStateInLease::of(store), lease, now)
     }
 
     /// How many more milliseconds this Job must wait for a deployment tool that is between its
     /// pre-upgrade and post-upgrade hooks.
-    pub fn apply_time_left(&self, marks: &LeaseMarks, now: Moment) -> Option<u64> {
+    pub fn apply_time_left(&self, marks: &UpgradeStateInLease, now: Moment) -> Option<u64> {
         let limit = match self.trigger {
             Trigger::Schedule => LONGEST_APPLY,
             Trigger::Manual
@@ -220,7 +220,7 @@ impl JobRank {
 
     /// Decides this Job's priority for the lease, from the state that earlier Jobs have recorded in
     /// it.
-    pub fn rank(&self, marks: &LeaseMarks, lease: &LeaseRecord, now: Moment) -> Priority {
+    pub fn rank(&self, marks: &UpgradeStateInLease, lease: &LeaseRecord, now: Moment) -> Priority {
         // An action reads the values after it has the lease, so its age does not matter.
         let is_action = self.trigger == Trigger::Manual && self.reads_values;
         let is_superseded =
@@ -282,7 +282,12 @@ mod tests {
     /// 2026-01-01T00:00:00Z.
     const NOW: Moment = 1_767_225_600_000;
 
-    fn rank(trigger: Trigger, created: Moment, marks: &LeaseMarks, epoch: u64) -> Priority {
+    fn rank(
+        trigger: Trigger,
+        created: Moment,
+        marks: &UpgradeStateInLease,
+        epoch: u64,
+    ) -> Priority {
         let lease = LeaseRecord {
             version: "1".to_owned(),
             holder: None,
@@ -314,9 +319,9 @@ mod tests {
 
     #[test]
     fn a_job_created_before_the_last_upgrade_never_takes_the_lease() {
-        let marks = LeaseMarks {
+        let marks = UpgradeStateInLease {
             upgrade_started: NOW,
-            ..LeaseMarks::default()
+            ..UpgradeStateInLease::default()
         };
         for (created, priority) in [
             (NOW - MINUTE, Priority::Yield),
@@ -333,9 +338,9 @@ mod tests {
 
     #[test]
     fn only_a_holder_that_does_not_yield_is_preempted() {
-        let marks = LeaseMarks {
+        let marks = UpgradeStateInLease {
             yielding_epoch: Some(3),
-            ..LeaseMarks::default()
+            ..UpgradeStateInLease::default()
         };
         assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 3), Priority::Queue);
         assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 4), Priority::Preempt);
@@ -344,9 +349,9 @@ mod tests {
 
     #[test]
     fn actions_and_self_healing_pause_between_the_hooks() {
-        let pending = LeaseMarks {
+        let pending = UpgradeStateInLease {
             applying_since: Some(NOW),
-            ..LeaseMarks::default()
+            ..UpgradeStateInLease::default()
         };
         assert_eq!(rank(Trigger::Schedule, NOW, &pending, 3), Priority::Yield);
         assert_eq!(
@@ -359,11 +364,11 @@ mod tests {
             Priority::Queue
         );
         assert_eq!(
-            rank(Trigger::Schedule, NOW, &LeaseMarks::default(), 0),
+            rank(Trigger::Schedule, NOW, &UpgradeStateInLease::default(), 0),
             Priority::Yield
         );
         assert_eq!(
-            rank(Trigger::Schedule, NOW, &LeaseMarks::default(), 1),
+            rank(Trigger::Schedule, NOW, &UpgradeStateInLease::default(), 1),
             Priority::Queue
         );
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
 
-use super::succession::{JobRank, LeaseMarks};
+use super::succession::{JobRank, UpgradeStateInLease};
 use crate::input::signals::Signals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
@@ -25,7 +25,7 @@ const WRITE_ATTEMPTS: usize = 3;
 
 /// The state of the lease from the view of one run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum LeaseHold {
+pub enum LeaseOwnership {
     /// The run waits for the lease, and reads the release afterwards.
     Queued,
     /// The run has read the release under this epoch. It takes the lease only if it has work and no
@@ -37,7 +37,7 @@ pub enum LeaseHold {
     Ended,
 }
 
-impl LeaseHold {
+impl LeaseOwnership {
     /// Whether another run may have changed the release since this one read it.
     pub fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
         match self {
@@ -50,14 +50,14 @@ impl LeaseHold {
 }
 
 #[derive(Debug)]
-struct KeeperState {
+struct LeaseKeeperState {
     runtime: Runtime,
     store: Store,
     signals: Signals,
     clock: Clock,
     identity: String,
     succession: Option<JobRank>,
-    hold: LeaseHold,
+    hold: LeaseOwnership,
     /// Whether the engine is renewing the lease during an operation. No other write may change the
     /// lease's `resourceVersion` meanwhile.
     is_lent: bool,
@@ -69,19 +69,19 @@ struct KeeperState {
 
 /// Holds and renews the release's lease across all stages of one run.
 #[derive(Clone, Debug)]
-pub struct LeaseKeeper(Arc<Mutex<KeeperState>>);
+pub struct LeaseKeeper(Arc<Mutex<LeaseKeeperState>>);
 
-impl KeeperState {
+impl LeaseKeeperState {
     /// Renews or releases the lease, if this run still has it.
     fn write(&mut self, keeps: bool, announces_apply: bool) {
         for _ in 0..WRITE_ATTEMPTS {
-            if self.hold != LeaseHold::Held {
+            if self.hold != LeaseOwnership::Held {
                 return;
             }
             let written = self.runtime.block_on(async {
                 let mut lease = self.store.read_lease().await?;
-                if LeaseHold::Held.is_broken(&lease, &self.identity) {
-                    return Ok(LeaseHold::Ended);
+                if LeaseOwnership::Held.is_broken(&lease, &self.identity) {
+                    return Ok(LeaseOwnership::Ended);
                 }
                 if let Some(succession) = &self.succession {
                     succession.mark(
@@ -94,9 +94,9 @@ impl KeeperState {
                 lease.holder = lease.holder.filter(|_| keeps);
                 self.store.write_lease(&lease).await?;
                 Ok::<_, StoreFault>(if keeps {
-                    LeaseHold::Held
+                    LeaseOwnership::Held
                 } else {
-                    LeaseHold::Ended
+                    LeaseOwnership::Ended
                 })
             });
             if let Ok(hold) = written {
@@ -123,7 +123,7 @@ impl KeeperState {
             );
             std::process::exit(Exit::Crash.code());
         }
-        if self.hold == LeaseHold::Held && self.renewed.elapsed() >= RENEWAL {
+        if self.hold == LeaseOwnership::Held && self.renewed.elapsed() >= RENEWAL {
             let successor = self
                 .succession
                 .as_ref()
@@ -150,7 +150,7 @@ impl LeaseKeeper {
             Err(StoreFault::Missing { .. }) => return Ok(None),
             Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
         };
-        let tenure = Self(Arc::new(Mutex::new(KeeperState {
+        let tenure = Self(Arc::new(Mutex::new(LeaseKeeperState {
             signals: Signals::listen(runtime.handle())?,
             succession: runtime.block_on(JobRank::discover(
                 store.client(),
@@ -161,7 +161,7 @@ impl LeaseKeeper {
             store,
             clock,
             identity: identity(clock),
-            hold: LeaseHold::Optional(lease.epoch),
+            hold: LeaseOwnership::Optional(lease.epoch),
             is_lent: false,
             is_ending: false,
             operated: Instant::now(),
@@ -177,7 +177,7 @@ impl LeaseKeeper {
         Ok(Some(tenure))
     }
 
-    fn state(&self) -> MutexGuard<'_, KeeperState> {
+    fn state(&self) -> MutexGuard<'_, LeaseKeeperState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -187,13 +187,13 @@ impl LeaseKeeper {
     }
 
     /// Whether the run holds the lease, waits for it, or has ended its hold.
-    pub fn hold(&self) -> LeaseHold {
+    pub fn hold(&self) -> LeaseOwnership {
         self.state().hold
     }
 
     /// Makes the run wait for the lease, even if other runs take it first.
     pub fn queue(&self) {
-        self.state().hold = LeaseHold::Queued;
+        self.state().hold = LeaseOwnership::Queued;
     }
 
     /// This Job's rank among the Jobs that compete for the lease.
@@ -214,13 +214,13 @@ impl LeaseKeeper {
         let mut state = self.state();
         let written = write();
         let may_hold = match &written {
-            Ok(lease) => !LeaseHold::Held.is_broken(lease, &state.identity),
+            Ok(lease) => !LeaseOwnership::Held.is_broken(lease, &state.identity),
             Err(fault) => matches!(fault, StoreFault::Unanswered { .. }),
         };
         if may_hold {
             (state.is_lent, state.renewed) = (true, Instant::now());
             if written.is_ok() {
-                state.hold = LeaseHold::Held;
+                state.hold = LeaseOwnership::Held;
             }
         }
         written
@@ -231,15 +231,15 @@ impl LeaseKeeper {
         let mut state = self.state();
         if std::mem::take(&mut state.is_lent) {
             // The engine may have confirmed an unanswered write by reading it back. The next renewal shows whether it was applied.
-            (state.hold, state.operated) = (LeaseHold::Held, Instant::now());
+            (state.hold, state.operated) = (LeaseOwnership::Held, Instant::now());
         }
         state.is_ending |= is_interrupted;
     }
 
     /// Reads the lease again, and returns the state that earlier Jobs have recorded in its extra
     /// keys.
-    pub fn marks(&self) -> LeaseMarks {
-        self.read(LeaseMarks::of)
+    pub fn marks(&self) -> UpgradeStateInLease {
+        self.read(UpgradeStateInLease::of)
     }
 
     /// Reads the lease again, and returns one of its extra keys unless that is empty.
@@ -272,13 +272,13 @@ impl LeaseKeeper {
     /// is free. A failed write is ignored.
     pub fn leave_mark(&self, key: &str, value: &str) {
         self.set_mark(key, value);
-        let KeeperState {
+        let LeaseKeeperState {
             runtime,
             store,
             hold,
             ..
         } = &mut *self.state();
-        if matches!(hold, LeaseHold::Optional(_)) {
+        if matches!(hold, LeaseOwnership::Optional(_)) {
             let _ = runtime.block_on(store.mark_free_lease(key, value));
         }
     }
@@ -287,6 +287,6 @@ impl LeaseKeeper {
     pub fn end(&self, has_succeeded: bool) {
         let mut state = self.state();
         state.write(false, has_succeeded);
-        state.hold = LeaseHold::Ended;
+        state.hold = LeaseOwnership::Ended;
     }
 }

@@ -14,7 +14,7 @@ use clap::{ArgMatches, Command};
 use midships_model::desired::Desired;
 use serde_json::Value;
 
-use crate::families::registration::{Chart, FamilyCommands, Registration, Release};
+use crate::families::registration::{Chart, FamilyCommands, ProductFamily, Release};
 use crate::input::arguments::JobInput;
 use crate::input::desired::{self, DesiredFile};
 use crate::input::secrets::SecretReference;
@@ -22,7 +22,7 @@ use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
-const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
+const FAMILIES: &[ProductFamily] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
 /// The subcommand that the charts of all families run.
 const EXPORTER: FamilyCommands = FamilyCommands::of::<certificate_metrics::ExporterCommand>();

@@ -20,11 +20,11 @@ use serde_json::Value;
 
 use super::counts::DataCount;
 use super::leftovers::RollbackLeftovers;
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::{Adapter, PhaseOperations};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::MemberServers;
+use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::{JobInput, Phase, SecretMounts};
@@ -38,7 +38,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
 /// One entry of the family registry.
-pub struct Registration {
+pub struct ProductFamily {
     /// The charts whose Jobs run the hook.
     pub charts: &'static [Chart],
     /// Finds the user's credentials Secret in the values of a cluster chart.
@@ -65,7 +65,7 @@ pub struct Chart {
     pub defaults: fn() -> Value,
     /// The values fields that allow deleting data. Each takes effect only for the Helm change that
     /// sets it.
-    pub discard_fields: &'static [DiscardField],
+    pub discard_fields: &'static [DataLossOptInField],
     /// Advice on moving the data to a new release. It is appended to the suggested fix in an error
     /// message.
     pub migration: &'static str,
@@ -73,7 +73,7 @@ pub struct Chart {
 
 /// A switch, or a confirmation text, that allows deleting data.
 #[derive(Debug)]
-pub struct DiscardField {
+pub struct DataLossOptInField {
     /// The field's dotted path in the values.
     pub path: &'static str,
     /// Whether the field allows a scale-in to delete data.
@@ -86,7 +86,7 @@ pub struct DiscardField {
     pub sizes: &'static [&'static str],
 }
 
-impl DiscardField {
+impl DataLossOptInField {
     /// A field that allows deleting data only in a scale-in.
     pub const fn for_scale_in(path: &'static str) -> Self {
         Self {
@@ -394,7 +394,7 @@ pub trait Release {
     }
 
     /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
-    fn backup_subject(&self, _access: &SecretMounts) -> Result<BackupSubject, Problem> {
+    fn backup_subject(&self, _access: &SecretMounts) -> Result<BackupOrRestoreServers, Problem> {
         Err(Problem::new(
             "release",
             "this chart has no backups",
@@ -408,7 +408,7 @@ pub trait Release {
         &self,
         access: &SecretMounts,
         is_stopping: bool,
-    ) -> Result<Rc<dyn MemberServers>, Failure>;
+    ) -> Result<Rc<dyn ReplicaGroupClient>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.
     fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure>;

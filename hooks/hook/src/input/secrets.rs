@@ -39,7 +39,7 @@ impl SecretDefect {
 
 /// One key of the Secret.
 #[derive(Debug, Eq, PartialEq)]
-struct Key {
+struct MountedSecretKey {
     name: String,
     /// The file that it is mounted as.
     file: &'static str,
@@ -52,7 +52,7 @@ struct Key {
 pub struct SecretReference {
     field: &'static str,
     name: String,
-    keys: Vec<Key>,
+    keys: Vec<MountedSecretKey>,
 }
 
 /// The non-empty string at a JSON pointer.
@@ -84,7 +84,7 @@ impl SecretReference {
     }
 
     fn with(mut self, key: &str, file: &'static str, is_required: bool) -> Self {
-        self.keys.push(Key {
+        self.keys.push(MountedSecretKey {
             name: key.to_owned(),
             file,
             is_required,

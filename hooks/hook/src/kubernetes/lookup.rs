@@ -112,13 +112,13 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
 
 /// Access to the API of one Kubernetes cluster, with the permissions of the user who runs the
 /// command.
-pub struct UserApi {
+pub struct UserKubernetesClient {
     pub client: Client,
     /// The kubeconfig context, if the command queries several clusters.
     context: Option<String>,
 }
 
-impl UserApi {
+impl UserKubernetesClient {
     /// Wraps the client of a command that uses only one cluster.
     pub fn of(client: Client) -> Self {
         Self {
@@ -142,7 +142,7 @@ impl UserApi {
     }
 }
 
-impl Api for UserApi {
+impl Api for UserKubernetesClient {
     async fn ask<T: DeserializeOwned + Send>(
         &self,
         object: &str,
@@ -176,7 +176,7 @@ impl Api for UserApi {
 pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &ReleaseRef) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef) -> Result<Exit, Refusal>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
@@ -200,7 +200,7 @@ pub fn with_release(
             namespace: client.namespace().to_owned(),
             full_name,
         };
-        Ok(run(&UserApi::of(client), &place)
+        Ok(run(&UserKubernetesClient::of(client), &place)
             .await
             .map_err(|refusal| refusal.detail)?)
     })
@@ -223,7 +223,7 @@ pub fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &ReleaseRef, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserKubernetesClient, &ReleaseRef, &Access) -> Result<Exit, Refusal>,
 ) -> Exit {
     with_release(namespace, release, async |person, place| {
         let (family, access) = families::access(person, place).await?;

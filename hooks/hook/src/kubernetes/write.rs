@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::input::arguments::OutputFormat;
 use crate::input::confirmation;
 use crate::kubernetes::job_log;
-use crate::kubernetes::lookup::UserApi;
+use crate::kubernetes::lookup::UserKubernetesClient;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -35,7 +35,7 @@ pub enum WriteResult {
 /// A write to messages or clients that is previewed and needs approval.
 pub struct ConfirmedWrite<'a> {
     /// The release that gets the Event. There is none for servers that are named by address.
-    pub release: Option<(&'a UserApi, &'a ReleaseRef)>,
+    pub release: Option<(&'a UserKubernetesClient, &'a ReleaseRef)>,
     pub approval: &'a ApprovalFlags,
     pub output: OutputFormat,
 }

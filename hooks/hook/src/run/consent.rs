@@ -14,12 +14,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::families;
-use crate::families::registration::DiscardField;
+use crate::families::registration::DataLossOptInField;
 
 /// The lease key with the state of the chart's data loss field: [`OFF`], [`USED`] or the hash of
 /// the values that turned it on.
 pub const MARK: &str = "consent";
-/// The lease key that stores the [`ConsentScope`]. It is separate from [`MARK`], because older hook
+/// The lease key that stores the [`DataLossConsentScope`]. It is separate from [`MARK`], because older hook
 /// versions compare that key's whole value.
 const SCOPE: &str = "consentScope";
 /// How long a retry counts as the same change.
@@ -28,7 +28,7 @@ const OFF: &str = "off";
 const USED: &str = "used";
 
 /// The `discard…` fields of a chart.
-pub fn fields(chart: &str) -> impl Iterator<Item = &'static DiscardField> {
+pub fn fields(chart: &str) -> impl Iterator<Item = &'static DataLossOptInField> {
     families::chart(chart)
         .into_iter()
         .flat_map(|chart| chart.discard_fields)
@@ -48,7 +48,7 @@ pub enum RunOrigin<'a> {
 }
 
 /// The inputs of the consent decision other than the values.
-pub struct ConsentInputs<'a> {
+pub struct DataLossConsentInputs<'a> {
     /// Reads a key of the lease.
     pub mark: &'a dyn Fn(&str) -> Option<String>,
     pub now: Moment,
@@ -58,10 +58,10 @@ pub struct ConsentInputs<'a> {
 
 /// The state of the release when the change recorded in [`MARK`] gave its consent.
 #[derive(Debug, Default, Deserialize, Serialize)]
-struct ConsentScope {
+struct DataLossConsentScope {
     given: Moment,
     down: BTreeSet<String>,
-    /// The values of [`DiscardField::sizes`] that the servers may still have.
+    /// The values of [`DataLossOptInField::sizes`] that the servers may still have.
     sizes: [Option<u64>; 2],
 }
 
@@ -76,7 +76,7 @@ pub struct DataLossConsent {
     /// The lease keys that this run must write, with their values.
     pub marks: Vec<(&'static str, String)>,
     /// The `discard…` fields that are on, but whose effect is limited in this run.
-    limited: Vec<(&'static DiscardField, Value)>,
+    limited: Vec<(&'static DataLossOptInField, Value)>,
 }
 
 impl DataLossConsent {
@@ -85,7 +85,7 @@ impl DataLossConsent {
         chart: &str,
         values: &Value,
         origin: RunOrigin<'_>,
-        found: &ConsentInputs<'_>,
+        found: &DataLossConsentInputs<'_>,
     ) -> Self {
         let (mut consent, is_helm) = (Self::default(), !matches!(origin, RunOrigin::Other));
         for field in fields(chart) {
@@ -130,7 +130,7 @@ impl DataLossConsent {
     /// Explains why a `discard…` field that is already on has not helped, if `problem` advises
     /// setting it.
     pub fn explain(&self, problem: &Problem) -> Option<String> {
-        let advises = |(field, setting): &&(&DiscardField, Value)| {
+        let advises = |(field, setting): &&(&DataLossOptInField, Value)| {
             problem.remedy.contains(field.path)
                 && setting
                     .as_str()
@@ -158,15 +158,15 @@ impl DataLossConsent {
 }
 
 fn next_mark(
-    field: &DiscardField,
+    field: &DataLossOptInField,
     values: &Value,
     origin: RunOrigin<'_>,
-    found: &ConsentInputs<'_>,
-) -> (String, ConsentScope) {
+    found: &DataLossConsentInputs<'_>,
+) -> (String, DataLossConsentScope) {
     let sizes =
         |values: &Value| [0, 1].map(|index| values.pointer(field.sizes.get(index)?)?.as_u64());
     let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
-    let previous: Option<ConsentScope> =
+    let previous: Option<DataLossConsentScope> =
         (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());
     let is_scale_in = |before: [Option<u64>; 2]| {
         sizes(values)
@@ -174,9 +174,9 @@ fn next_mark(
             .zip(before)
             .any(|(now, before)| *now < before)
     };
-    let mut scope = ConsentScope {
+    let mut scope = DataLossConsentScope {
         sizes: sizes(values),
-        ..ConsentScope::default()
+        ..DataLossConsentScope::default()
     };
     let is_asked = match origin {
         RunOrigin::Upgrade(Some(applied)) => {
@@ -197,8 +197,9 @@ fn next_mark(
         }
         _ => false,
     };
-    let is_retry =
-        |it: &ConsentScope| stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY;
+    let is_retry = |it: &DataLossConsentScope| {
+        stored.as_ref() == Some(&change) && found.now < it.given + VALIDITY
+    };
     match (origin, previous.filter(is_retry)) {
         _ if field.setting(values).is_none() => (OFF.to_owned(), scope),
         (RunOrigin::Upgrade(_) | RunOrigin::Applied, Some(earlier)) => (change, earlier),
@@ -226,7 +227,7 @@ mod tests {
 
     impl Release {
         fn run(&mut self, chart: &str, values: &Value, origin: RunOrigin<'_>) -> DataLossConsent {
-            let found = ConsentInputs {
+            let found = DataLossConsentInputs {
                 mark: &|key| self.marks.get(key).cloned(),
                 now: self.now,
                 down: [self.down.to_owned()].into(),

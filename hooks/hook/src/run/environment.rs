@@ -20,9 +20,9 @@ use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::{Value, json};
 
 use crate::engine::execution::PhaseExecution;
-use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::members::{ReplicaGroupClient, SwitchoverAndRebuildAdapter};
 use crate::engine::succession::JobRank;
-use crate::engine::tenure::LeaseHold;
+use crate::engine::tenure::LeaseOwnership;
 use crate::families::registration::Release;
 use crate::input::arguments::{Phase, RequestedAction};
 use crate::input::desired::DesiredFile;
@@ -102,14 +102,14 @@ pub fn replacing_owners(owners: &[OwnerReference]) -> Value {
     }
 }
 
-/// A slow query about a pod's data, whose result the [`MemberServers`] keep for later observations.
+/// A slow query about a pod's data, whose result the [`ReplicaGroupClient`] keep for later observations.
 #[derive(Clone, Copy, Debug)]
 pub enum DataInspection<'a> {
-    /// Compares the logs in this pod's group with [`MemberServers::compare`].
+    /// Compares the logs in this pod's group with [`ReplicaGroupClient::compare`].
     Log(&'a str),
-    /// Searches for data that only this pod has with [`MemberServers::inspect`].
+    /// Searches for data that only this pod has with [`ReplicaGroupClient::inspect`].
     SoleData(&'a str),
-    /// Compares the state outside the log with [`MemberServers::compare_state`].
+    /// Compares the state outside the log with [`ReplicaGroupClient::compare_state`].
     State { pod: &'a str, is_leaving: bool },
 }
 
@@ -162,7 +162,7 @@ pub trait Environment: Kubernetes {
     fn has_successor(&self, succession: &JobRank) -> Result<bool, Error>;
 
     /// Whether the run holds the lease. `None` if the lease does not exist.
-    fn hold(&self) -> Option<LeaseHold>;
+    fn hold(&self) -> Option<LeaseOwnership>;
 
     /// An extra key of the lease, unless it is empty.
     fn mark(&self, key: &str) -> Option<String>;
@@ -194,7 +194,7 @@ pub trait Environment: Kubernetes {
     /// Runs a switchover, a rebuild or a write stop.
     fn run_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure>;
@@ -203,20 +203,23 @@ pub trait Environment: Kubernetes {
     /// anything.
     fn plan_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
     ) -> Result<PlanningOutcome<MemberStep>, Failure>;
 
     /// The state of the groups with these names, as far as they respond.
     fn observe_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         groups: &[String],
     ) -> Result<Vec<Group>, Failure>;
 
     /// Runs these slow inspections of the pods' data, in order.
-    fn examine(&self, servers: &dyn MemberServers, all: &[DataInspection<'_>])
-    -> Result<(), Error>;
+    fn examine(
+        &self,
+        servers: &dyn ReplicaGroupClient,
+        all: &[DataInspection<'_>],
+    ) -> Result<(), Error>;
 
     /// Keeps an upgrade that turns on `restore` from locking out the clients of a running release.
     fn keep_open(&self, file: &DesiredFile) -> Result<(), Failure>;

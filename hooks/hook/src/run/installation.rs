@@ -40,7 +40,7 @@ const POLLS: u32 = 240;
 /// The live objects and the revisions of a release that has servers, as read when a run starts.
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub struct Installation {
+pub struct InstalledRelease {
     /// The revision that this run belongs to and, before the apply, the applied one.
     pub rollout: Rollout,
     /// The objects when the run started. Pods that need no restart count as up to date.
@@ -96,7 +96,7 @@ fn read_settled(env: &impl Environment, rollout: &Rollout) -> Result<Snapshot, F
     ))
 }
 
-impl Installation {
+impl InstalledRelease {
     /// Reads the release from the Kubernetes API. It also detects the deployment tool, so that
     /// later error messages suggest fixes for that tool.
     pub fn read(
@@ -500,7 +500,7 @@ mod tests {
         rollout.applied.insert(AppliedRevision::default()).desired =
             running.map(|(_, secret)| desired(secret));
         rollout.is_rollback = running.is_some_and(|(revision, _)| revision > 2);
-        let installation = Installation {
+        let installation = InstalledRelease {
             rollout,
             live: Snapshot::default(),
             succession: None,

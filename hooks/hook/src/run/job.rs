@@ -7,13 +7,13 @@ use midships_client_kubernetes::{Error, Reason, degradation};
 use midships_engine::report::Outcome;
 use midships_operations_guards::Rollout;
 
-use super::consent::{ConsentInputs, DataLossConsent};
+use super::consent::{DataLossConsent, DataLossConsentInputs};
 use super::environment::Environment;
-use super::installation::Installation;
+use super::installation::InstalledRelease;
 use super::triggers::{ReleaseState, StageSelector};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::succession::Trigger;
-use crate::engine::tenure::LeaseHold;
+use crate::engine::tenure::LeaseOwnership;
 use crate::families;
 use crate::families::registration::Release;
 use crate::input::arguments::{Phase, RequestedAction, SecretMounts};
@@ -30,7 +30,7 @@ pub struct Run<'a, E> {
     pub file: DesiredFile,
     pub release: Box<dyn Release>,
     /// Absent for a release without servers, whose stages do not use it.
-    pub installation: Option<Installation>,
+    pub installation: Option<InstalledRelease>,
     pub consent: DataLossConsent,
     /// The pods whose volumes this run has discarded and not refilled yet.
     pub rebuilt: RefCell<Vec<String>>,
@@ -86,8 +86,9 @@ impl<'a, E: Environment> Run<'a, E> {
             (run.release, run.file) = (env.release(&file)?, file);
         }
         let rollout = Rollout::new(desired, run.file.rendering.clone(), run.release.workloads());
-        let installation = Installation::read(env, rollout, run.file.revision, phase, succession)?;
-        let found = ConsentInputs {
+        let installation =
+            InstalledRelease::read(env, rollout, run.file.revision, phase, succession)?;
+        let found = DataLossConsentInputs {
             mark: &|key| env.mark(key),
             now: env.now(),
             down: installation.pods_down(),
@@ -122,7 +123,10 @@ impl<'a, E: Environment> Run<'a, E> {
         };
         StageSelector {
             phase: self.phase,
-            trigger: self.installation.as_ref().and_then(Installation::trigger),
+            trigger: self
+                .installation
+                .as_ref()
+                .and_then(InstalledRelease::trigger),
             action: self.requested.action,
             stops: self.file.rendering.is_stopped(),
             release: match &self.installation {
@@ -137,7 +141,7 @@ impl<'a, E: Environment> Run<'a, E> {
 
     /// Whether a Secret in use does not work, and Helm's apply may correct it. Failing the
     /// pre-upgrade hook would prevent that correction.
-    fn awaits_secret(&self, it: &Installation) -> bool {
+    fn awaits_secret(&self, it: &InstalledRelease) -> bool {
         let rendering = &self.file.rendering;
         if !rendering.creates_secrets || rendering.is_stopped() || !it.keeps_secrets() {
             return false;
@@ -153,7 +157,10 @@ impl<'a, E: Environment> Run<'a, E> {
         let consent = failure
             .problem()
             .and_then(|problem| self.consent.explain(problem));
-        let deployment = self.installation.as_ref().and_then(Installation::advice);
+        let deployment = self
+            .installation
+            .as_ref()
+            .and_then(InstalledRelease::advice);
         consent
             .into_iter()
             .chain(deployment)
@@ -162,7 +169,7 @@ impl<'a, E: Environment> Run<'a, E> {
 
     /// Ends the run if it has lost the lease.
     pub fn require_lease(&self) -> Result<(), Failure> {
-        if self.env.hold() == Some(LeaseHold::Ended) {
+        if self.env.hold() == Some(LeaseOwnership::Ended) {
             self.env.log(&Outcome::Superseded.to_string());
             return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
         }
@@ -171,11 +178,17 @@ impl<'a, E: Environment> Run<'a, E> {
 
     /// Whether self-healing has started the Job.
     pub fn is_scheduled(&self) -> bool {
-        self.installation.as_ref().and_then(Installation::trigger) == Some(Trigger::Schedule)
+        self.installation
+            .as_ref()
+            .and_then(InstalledRelease::trigger)
+            == Some(Trigger::Schedule)
     }
 
     /// Returns the installation if there is one and `applies` accepts it.
-    pub fn when(&self, applies: impl FnOnce(&Installation) -> bool) -> Option<&Installation> {
+    pub fn when(
+        &self,
+        applies: impl FnOnce(&InstalledRelease) -> bool,
+    ) -> Option<&InstalledRelease> {
         self.installation
             .as_ref()
             .filter(|installation| applies(installation))

@@ -20,7 +20,7 @@ use midships_client_rocketmq::ProductVersion;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::fill::{self, GroupTarget, StoreWriter};
+use super::fill::{self, BrokerGroupDestination, StoreWriter};
 use super::site::PlaintextBrokers;
 use crate::backup::storage;
 use crate::families::rocketmq::store::volume::{self, StoreLocation};
@@ -54,7 +54,7 @@ fn write(
     directory: &Path,
 ) -> Result<(String, Vec<MessageCounts>), Problem> {
     let runtime = fill::runtime()?;
-    let target = |number| GroupTarget {
+    let target = |number| BrokerGroupDestination {
         places: Vec::from_iter(
             groups
                 .contains(&number)

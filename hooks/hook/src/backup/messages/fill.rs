@@ -61,7 +61,7 @@ pub fn room_for(group: &GroupPlan) -> u64 {
 }
 
 /// The destinations of one group's store. A group without destinations is only verified.
-pub struct GroupTarget<'a> {
+pub struct BrokerGroupDestination<'a> {
     pub places: Vec<StoreLocation<'a>>,
     /// The metadata tables that the group has before the restore.
     pub tables: Tables,
@@ -82,7 +82,7 @@ pub struct StoreWriter<'a> {
     pub control: &'a Control,
     pub runtime: &'a Runtime,
     pub plan: &'a Plan<'a>,
-    pub targets: &'a [GroupTarget<'a>],
+    pub targets: &'a [BrokerGroupDestination<'a>],
     pub point: Point,
 }
 

@@ -19,7 +19,7 @@ use midships_engine::task::{Control, Task};
 use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use serde::{Deserialize, Serialize};
 
-use super::fill::{self, GroupTarget, StoreWriter};
+use super::fill::{self, BrokerGroupDestination, StoreWriter};
 use crate::backup::arguments::{Overwrite, RestoreArguments};
 use crate::backup::job::{ReleaseHandle, ReleaseSettings, mismatch, note};
 use crate::backup::{storage, times};
@@ -46,7 +46,7 @@ const NEW_RELEASE: &str = "restore into a new release, and start its clients aft
 /// The state of the restore in the journal.
 #[derive(Clone, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Checkpoint {
+struct MessageRestoreCheckpoint {
     /// The command-line flags with which the user can request the same restore again.
     request: String,
     point: Option<Point>,
@@ -57,7 +57,7 @@ struct Checkpoint {
     finished_by: Option<String>,
 }
 
-impl Checkpoint {
+impl MessageRestoreCheckpoint {
     /// The restore point that `job` must reuse, if any. A new Job resolves the requested time
     /// again, unless brokers may already have loaded the earlier point.
     fn point_for(&self, job: Option<&String>) -> Option<Point> {
@@ -205,7 +205,7 @@ fn require_fit(plan: &[GroupPlan], groups: &[Vec<BrokerStatus>]) -> Result<(), P
 
 impl RestoreJob<'_> {
     fn run(&self, request: &str, moment: &RecoveryTarget) -> Result<String, Problem> {
-        let (saved, earlier) = match self.control.checkpoint::<Checkpoint>() {
+        let (saved, earlier) = match self.control.checkpoint::<MessageRestoreCheckpoint>() {
             Some(it) if it.finished_by.is_some() && it.finished_by != job_name() => {
                 (None, it.point)
             }
@@ -221,9 +221,9 @@ impl RestoreJob<'_> {
                     remedy,
                 ));
             }
-            _ => Checkpoint {
+            _ => MessageRestoreCheckpoint {
                 request: request.to_owned(),
-                ..Checkpoint::default()
+                ..MessageRestoreCheckpoint::default()
             },
         };
         let point = state
@@ -268,7 +268,7 @@ impl RestoreJob<'_> {
             problem => problem,
         };
         if let Some(problem) = problem {
-            self.control.save(&Checkpoint {
+            self.control.save(&MessageRestoreCheckpoint {
                 staged: None,
                 ..state
             })?;
@@ -279,7 +279,7 @@ impl RestoreJob<'_> {
         {
             self.control.log(&format!("WARNING: {warning}"));
         }
-        self.control.save(&Checkpoint {
+        self.control.save(&MessageRestoreCheckpoint {
             finished_by: job_name(),
             ..state
         })?;
@@ -359,12 +359,12 @@ impl RestoreJob<'_> {
         &self,
         plan: &Plan<'_>,
         point: Point,
-        state: &Checkpoint,
+        state: &MessageRestoreCheckpoint,
     ) -> Result<StagedStores, Problem> {
         let mut targets = Vec::new();
         for ((number, members), places) in self.members().iter().enumerate().zip(self.places()) {
             let master = BrokerStatus::master(members, number)?;
-            targets.push(GroupTarget {
+            targets.push(BrokerGroupDestination {
                 places,
                 tables: self.runtime.block_on(self.brokers.tables(master))?,
                 retention: master.retention(),
@@ -515,7 +515,7 @@ mod tests {
             (json!("earlier"), staged, true),
         ] {
             let saved = json!({"point": {"time": 1}, "resolvedBy": resolved_by, "staged": staged});
-            let checkpoint = Checkpoint::deserialize(&saved).unwrap();
+            let checkpoint = MessageRestoreCheckpoint::deserialize(&saved).unwrap();
             assert_eq!(
                 checkpoint.point_for(Some(&"this".to_owned())).is_some(),
                 is_kept,

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use self::archive::Archive;
 use crate::input::arguments::ReleaseArguments;
-use crate::kubernetes::lookup::{UserApi, with_release};
+use crate::kubernetes::lookup::{UserKubernetesClient, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -66,7 +66,12 @@ pub fn report(arguments: &ReportArguments) -> Exit {
 }
 
 /// Writes all parts to the archive, and returns the number of missing ones.
-async fn write(file: File, name: String, api: &UserApi, place: &ReleaseRef) -> io::Result<usize> {
+async fn write(
+    file: File,
+    name: String,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<usize> {
     let (redactor, unknown) = secrets::redactor(api, place).await;
     let mut archive = Archive::new(file, name, redactor);
     for unknown in unknown {

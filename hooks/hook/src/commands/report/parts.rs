@@ -21,7 +21,9 @@ use serde_json::Value;
 
 use super::archive::Archive;
 use crate::commands::logs::{CONCURRENCY, MAX_BYTES, TIMEOUT};
-use crate::kubernetes::lookup::{COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserApi, unread};
+use crate::kubernetes::lookup::{
+    COPIES_JOURNAL, GUARD_JOURNAL, RESTORE_JOURNAL, UserKubernetesClient, unread,
+};
 
 const LOG_LINES: u32 = 5_000;
 
@@ -44,7 +46,7 @@ const KINDS: [(&str, &str); 11] = [
 /// Adds every part. Only a failure to write the archive is an error.
 pub(super) async fn add_all(
     archive: &mut Archive,
-    api: &UserApi,
+    api: &UserKubernetesClient,
     place: &ReleaseRef,
 ) -> io::Result<()> {
     findings(archive, api, place).await?;
@@ -55,7 +57,11 @@ pub(super) async fn add_all(
     saved_logs(archive, api, place).await
 }
 
-async fn findings(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
+async fn findings(
+    archive: &mut Archive,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     let Some(diagnosis) = archive.known("findings", Box::pin(examine(api, place)).await) else {
         return Ok(());
     };
@@ -64,7 +70,7 @@ async fn findings(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> i
 }
 
 async fn items(
-    api: &UserApi,
+    api: &UserKubernetesClient,
     place: &ReleaseRef,
     (group, kind): (&str, &str),
     labels: &str,
@@ -75,7 +81,11 @@ async fn items(
         .await
 }
 
-async fn objects(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
+async fn objects(
+    archive: &mut Archive,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     let labels = format!("{CLUSTER}={}", place.full_name);
     let lists = join_all(KINDS.map(|kind| items(api, place, kind, &labels))).await;
     for ((_, kind), list) in KINDS.into_iter().zip(lists) {
@@ -113,7 +123,11 @@ fn configuration(archive: &mut Archive, map: &Value) -> io::Result<()> {
     Ok(())
 }
 
-async fn events(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
+async fn events(
+    archive: &mut Archive,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     let (events, releases) = futures::join!(
         items(api, place, ("/api/v1", "events"), ""),
         full_names(api, &place.namespace)
@@ -148,7 +162,11 @@ fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
             .any(|other| other.len() > full_name.len() && is_named_after(other))
 }
 
-async fn journals(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
+async fn journals(
+    archive: &mut Archive,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL, COPIES_JOURNAL] {
         let name = format!("journal.{section}txt");
         let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
@@ -166,7 +184,7 @@ async fn journals(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> i
 
 async fn container_logs(
     archive: &mut Archive,
-    api: &UserApi,
+    api: &UserKubernetesClient,
     place: &ReleaseRef,
 ) -> io::Result<()> {
     let pods = archive.known("logs", pods_of(api, place).await);
@@ -187,7 +205,11 @@ async fn container_logs(
     Ok(())
 }
 
-async fn saved_logs(archive: &mut Archive, api: &UserApi, place: &ReleaseRef) -> io::Result<()> {
+async fn saved_logs(
+    archive: &mut Archive,
+    api: &UserKubernetesClient,
+    place: &ReleaseRef,
+) -> io::Result<()> {
     let Some(saved) = archive.known("saved-logs", SavedLogs::read(api, place).await) else {
         return Ok(());
     };

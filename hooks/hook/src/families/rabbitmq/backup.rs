@@ -9,7 +9,7 @@ use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::Desired;
 
 use super::credentials::{self, HOOK_PASSWORD};
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
 
 /// The request timeout. It is long because one request imports many definitions, and each quorum
@@ -19,9 +19,9 @@ pub(super) const TIMEOUT: Duration = Duration::from_mins(5);
 pub(super) fn subject(
     file: &rabbitmq::Desired,
     access: &SecretMounts,
-) -> Result<BackupSubject, Problem> {
+) -> Result<BackupOrRestoreServers, Problem> {
     let administrator = file.values.authentication.username.clone();
-    Ok(BackupSubject::Metadata(Box::new(
+    Ok(BackupOrRestoreServers::Metadata(Box::new(
         release(file, access, TIMEOUT)?.with_administrator(administrator),
     )))
 }

@@ -16,7 +16,7 @@ use midships_operations_rabbitmq::redundancy::is_unplaced;
 
 use super::nodes::NodeClient;
 use super::sole_data::{SingleCopyData, describe};
-use crate::engine::members::{MemberServers, declined};
+use crate::engine::members::{ReplicaGroupClient, declined};
 
 /// The nodes of a RabbitMQ release.
 pub struct RabbitmqMembers {
@@ -91,7 +91,7 @@ impl RabbitmqMembers {
     }
 }
 
-impl MemberServers for RabbitmqMembers {
+impl ReplicaGroupClient for RabbitmqMembers {
     fn groups(&self) -> Vec<Group> {
         vec![Group::new(
             "the nodes",

@@ -24,16 +24,18 @@ use clap::Subcommand;
 use midships_model::rabbitmq;
 
 use self::release::RabbitmqRelease;
-use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use super::registration::{
+    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+};
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The RabbitMQ entry in the registry of product families.
-pub const FAMILY: Registration = Registration {
+pub const FAMILY: ProductFamily = ProductFamily {
     charts: &[Chart {
         discard_fields: &[
-            DiscardField::for_loss("recovery.confirmation"),
-            DiscardField::for_scale_in("scaleIn.discardMessages"),
+            DataLossOptInField::for_loss("recovery.confirmation"),
+            DataLossOptInField::for_scale_in("scaleIn.discardMessages"),
         ],
         migration: "move the messages there with `migration`",
         ..Chart::cluster::<rabbitmq::Values>(|file| {

@@ -19,9 +19,9 @@ use super::credentials::{self, Credentials};
 use super::members::RabbitmqMembers;
 use super::nodes::NodeClient;
 use super::{backup, counts, leftovers, messages, migration, queue_types, tls};
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
-use crate::engine::members::MemberServers;
+use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::Session;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
@@ -181,11 +181,15 @@ impl Release for RabbitmqRelease {
         migration::clean_up(&self.file, access, phase)
     }
 
-    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupOrRestoreServers, Problem> {
         backup::subject(&self.file, access)
     }
 
-    fn members(&self, access: &SecretMounts, _: bool) -> Result<Rc<dyn MemberServers>, Failure> {
+    fn members(
+        &self,
+        access: &SecretMounts,
+        _: bool,
+    ) -> Result<Rc<dyn ReplicaGroupClient>, Failure> {
         let nodes = self.nodes(Credentials::read(
             &self.file,
             credentials::directory(access),

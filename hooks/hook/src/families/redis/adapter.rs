@@ -16,7 +16,7 @@ use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Command, Desired, Query, Server};
 
 use super::{site_state, source, stopping};
-use crate::engine::adapter::{self, Adapter, CallFault as _, PodRemoval};
+use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 

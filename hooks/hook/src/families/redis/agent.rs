@@ -47,7 +47,7 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
             (State::read(&stored.data), None, Instant::now());
         loop {
             // The kubelet updates the password and the CA in place.
-            let clients = Clients {
+            let clients = RedisClients {
                 own: client(access)?,
                 source: source::of_takeover(desired),
             };
@@ -125,12 +125,12 @@ async fn status(client: &Client, address: &str) -> Result<Information, String> {
 
 /// The Redis clients for the standby's own servers, and for the external Redis that the release is
 /// replacing, if any.
-struct Clients {
+struct RedisClients {
     own: Client,
     source: Option<Result<Client, Problem>>,
 }
 
-impl Clients {
+impl RedisClients {
     async fn primary_status(&self, address: &str) -> Result<Information, String> {
         match &self.source {
             None => status(&self.own, address).await,
@@ -162,7 +162,7 @@ impl Clients {
 /// Polls the standby's servers once, and blocks (locks) or allows (unlocks) each one's next sync
 /// from the primary. Returns the problem to report, if any.
 async fn guard(
-    clients: &Clients,
+    clients: &RedisClients,
     addresses: &[String],
     state: &mut State,
     discards: bool,
@@ -198,7 +198,7 @@ async fn guard(
 
 /// Locks every standby server before the agent exits. An unlocked server that has not connected yet
 /// could otherwise sync from an unchecked primary.
-async fn lock_all(clients: &Clients, addresses: &[String]) {
+async fn lock_all(clients: &RedisClients, addresses: &[String]) {
     let lock = async |address: &String| {
         let server = status(&clients.own, address)
             .await
@@ -217,7 +217,7 @@ async fn lock_all(clients: &Clients, addresses: &[String]) {
 
 /// Unlocks the servers when the agent is removed. After a promotion, or a rollback to a chart
 /// without an agent, they have to reconnect by themselves. Disconnected standbys stay locked.
-async fn unlock_linked(clients: &Clients, addresses: &[String]) {
+async fn unlock_linked(clients: &RedisClients, addresses: &[String]) {
     for address in addresses {
         let Ok(server) = status(&clients.own, address).await else {
             continue;

@@ -9,7 +9,7 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_operations_redis::Desired;
 
 use super::credentials;
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
 
 /// The servers at these addresses.
@@ -17,15 +17,18 @@ pub fn servers(
     addresses: Vec<String>,
     access: &SecretMounts,
     patience: Duration,
-) -> Result<BackupSubject, Problem> {
-    Ok(BackupSubject::Redis(Servers {
+) -> Result<BackupOrRestoreServers, Problem> {
+    Ok(BackupOrRestoreServers::Redis(Servers {
         client: credentials::client(access)?,
         addresses,
         patience,
     }))
 }
 
-pub(super) fn subject(desired: &Desired, access: &SecretMounts) -> Result<BackupSubject, Problem> {
+pub(super) fn subject(
+    desired: &Desired,
+    access: &SecretMounts,
+) -> Result<BackupOrRestoreServers, Problem> {
     // The Job's mounts come from the values of an upgrade or of redis-restore, which may differ
     // from those of the running servers.
     let uses_tls = desired.port == redis::TLS_PORT;

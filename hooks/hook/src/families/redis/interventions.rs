@@ -13,7 +13,7 @@ use midships_questions_releases::families::redis::connect_with;
 use super::arguments::CommonOptions;
 use super::queries::network;
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{self, UserApi};
+use crate::kubernetes::lookup::{self, UserKubernetesClient};
 use crate::kubernetes::write::{ApprovalFlags, ConfirmedWrite, WriteResult};
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -26,12 +26,12 @@ const TIMEOUTS: Timeouts = Timeouts {
 
 /// The subcommands that close a client connection, kill a script or end a pause.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum InterventionCommand {
     /// Close the client connections that match, on all servers. Replication links are never closed.
     #[command(group(ArgGroup::new("selector").required(true).multiple(true)))]
     KillClient {
         #[command(flatten)]
-        options: Options,
+        options: InterventionOptions,
         /// The client's address, as `redis clients` shows it
         #[arg(long, group = "selector", value_parser = client_address, value_name = "IP[:PORT]")]
         address: Option<String>,
@@ -46,11 +46,11 @@ pub enum Command {
         include_own: bool,
     },
     /// Kill the scripts and functions that block a server, unless they have written.
-    KillScript(Options),
+    KillScript(InterventionOptions),
     /// End `CLIENT PAUSE … WRITE` on all servers.
     Unpause {
         #[command(flatten)]
-        options: Options,
+        options: InterventionOptions,
         /// Also end a pause that a handover or a backup may have started. This can lose writes, or make the backup inconsistent
         #[arg(long)]
         include_own: bool,
@@ -60,14 +60,14 @@ pub enum Command {
 /// The options that `kill-client`, `kill-script` and `unpause` share.
 #[derive(Args, Debug)]
 #[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
-pub struct Options {
+pub struct InterventionOptions {
     #[command(flatten)]
     common: CommonOptions,
     #[command(flatten)]
     approval: ApprovalFlags,
 }
 
-impl Command {
+impl InterventionCommand {
     /// Previews the change, and applies it once it is approved.
     pub fn run(self) -> Exit {
         match self {
@@ -91,7 +91,7 @@ impl Command {
     }
 }
 
-impl Options {
+impl InterventionOptions {
     /// Runs an intervention. All connections stay in database 0, because a busy server refuses
     /// `SELECT`.
     fn run(&self, intervention: &Intervention, includes_own: bool) -> Exit {
@@ -151,7 +151,7 @@ impl Options {
         servers: &'a [String],
         connect: Connect<'a>,
         protection: &'a ProtectedClients,
-        release: Option<(&UserApi, &ReleaseRef)>,
+        release: Option<(&UserKubernetesClient, &ReleaseRef)>,
     ) -> Exit {
         let plan = intervention.plan(servers, connect, protection).await;
         let write = ConfirmedWrite {

@@ -14,7 +14,7 @@ use midships_model::redis::cluster_standby::Stream;
 use midships_operations_members::{Group, Kind, Lineage, Member, Role, ServerInstruction};
 use midships_operations_redis::{Desired, Server, standby};
 
-use crate::engine::members::{MemberServers, declined};
+use crate::engine::members::{ReplicaGroupClient, declined};
 
 const PRIORITY: &str = "replica-priority";
 /// Sentinels promote the replica with the lowest priority above 0.
@@ -280,7 +280,7 @@ impl RedisMembers {
     }
 }
 
-impl MemberServers for RedisMembers {
+impl ReplicaGroupClient for RedisMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = match desired.watch() {

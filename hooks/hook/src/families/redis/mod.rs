@@ -21,7 +21,9 @@ use clap::Subcommand;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::Desired;
 
-use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use super::registration::{
+    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+};
 use crate::input::arguments::{JobInput, SecretMounts};
 use crate::input::desired::{DesiredFile, Error};
 use crate::output::clock::Clock;
@@ -31,14 +33,14 @@ use crate::output::failure::Failure;
 const TAKEOVER: &str = "move the data there with `takeover` or a backup";
 
 /// The Redis and Valkey entry in the registry of product families.
-pub const FAMILY: Registration = Registration {
+pub const FAMILY: ProductFamily = ProductFamily {
     charts: &[
         Chart {
             migration: TAKEOVER,
             ..Chart::cluster::<redis::Values>(|file| Ok(Box::new(desired(file)?)))
         },
         Chart {
-            discard_fields: &[DiscardField::for_loss("shards.discardLostSlots")],
+            discard_fields: &[DataLossOptInField::for_loss("shards.discardLostSlots")],
             ..Chart::cluster::<redis_cluster::Values>(|file| Ok(Box::new(desired(file)?)))
         },
         Chart {
@@ -71,7 +73,7 @@ pub enum RedisSubcommand {
     #[command(flatten)]
     Question(arguments::QueryCommand),
     #[command(flatten)]
-    Intervention(interventions::Command),
+    Intervention(interventions::InterventionCommand),
 }
 
 impl FamilyCommand for RedisCommand {

@@ -21,9 +21,9 @@ use serde_json::Value;
 use super::adapter::RedisAdapter;
 use super::members::RedisMembers;
 use super::{backup, credentials, preflight, source, stopping, takeover, tls};
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
-use crate::engine::members::MemberServers;
+use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::Session;
 use crate::families::counts::DataCount;
 use crate::families::registration::{Release, RunContext};
@@ -236,11 +236,15 @@ impl Release for Desired {
         Ok(warnings)
     }
 
-    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupOrRestoreServers, Problem> {
         backup::subject(self, access)
     }
 
-    fn members(&self, access: &SecretMounts, _: bool) -> Result<Rc<dyn MemberServers>, Failure> {
+    fn members(
+        &self,
+        access: &SecretMounts,
+        _: bool,
+    ) -> Result<Rc<dyn ReplicaGroupClient>, Failure> {
         Ok(Rc::new(RedisMembers {
             desired: self.clone(),
             client: credentials::client(access)?,

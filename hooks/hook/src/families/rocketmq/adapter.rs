@@ -15,7 +15,7 @@ use midships_questions_releases::commit_log::CommitLog;
 use midships_questions_releases::replicas::{self, Peer};
 use tokio::sync::Mutex;
 
-use crate::engine::adapter::{self, Adapter, CallFault as _, PodRemoval};
+use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
 use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.

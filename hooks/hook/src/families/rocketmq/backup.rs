@@ -11,7 +11,7 @@ use midships_operations_rocketmq::{Broker, Desired};
 
 use super::wanted::ClusterValues;
 use super::{credentials, tls};
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::input::arguments::SecretMounts;
 
 /// The timeouts are longer than in a step, because these calls are not retried.
@@ -23,8 +23,10 @@ const TIMEOUTS: Timeouts = Timeouts {
 pub(super) fn subject(
     file: &ClusterValues,
     access: &SecretMounts,
-) -> Result<BackupSubject, Problem> {
-    Ok(BackupSubject::Metadata(Box::new(metadata(file, access)?)))
+) -> Result<BackupOrRestoreServers, Problem> {
+    Ok(BackupOrRestoreServers::Metadata(Box::new(metadata(
+        file, access,
+    )?)))
 }
 
 /// Creates the client that exports and imports a release's metadata.

@@ -19,7 +19,7 @@ use super::adapter::RocketmqAdapter;
 use super::copies::LogComparisons;
 use super::handover::SwitchoverTracker;
 use super::store::files::BrokerFiles;
-use crate::engine::members::{MemberServers, declined};
+use crate::engine::members::{ReplicaGroupClient, declined};
 
 const FLUSH_SETTING: &str = "flushDiskType";
 /// Without controllers, a replica that lags by fewer bytes than this counts as in sync. A volume is
@@ -215,7 +215,7 @@ impl RocketmqMembers {
     }
 }
 
-impl MemberServers for RocketmqMembers {
+impl ReplicaGroupClient for RocketmqMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = if desired.is_elected() {

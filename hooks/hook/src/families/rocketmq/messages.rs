@@ -20,7 +20,7 @@ use super::backup;
 use crate::backup::job::{ReleaseSettings, mismatch};
 use crate::input::arguments::JobInput;
 use crate::kubernetes::job_log::{cluster_flags, quoted};
-use crate::kubernetes::lookup::UserApi;
+use crate::kubernetes::lookup::UserKubernetesClient;
 use crate::kubernetes::write::{ConfirmedWrite, WriteResult};
 use crate::kubernetes::{admission, connection};
 use crate::output::exit::Exit;
@@ -29,7 +29,7 @@ use crate::output::log::{self, note};
 use crate::output::response::print;
 
 /// The release, unless the name servers are given by address.
-pub type TargetRelease<'a> = Option<(&'a UserApi, &'a ReleaseRef)>;
+pub type TargetRelease<'a> = Option<(&'a UserKubernetesClient, &'a ReleaseRef)>;
 
 /// The resend yields the lease to an upgrade, because that upgrade may repair the brokers.
 const TASK: Task = Task {

@@ -27,22 +27,24 @@ use clap::Subcommand;
 use midships_model::{rocketmq, rocketmq_topic_transfer};
 
 use self::wanted::{ClusterValues, DesiredRelease};
-use super::registration::{Chart, DiscardField, FamilyCommand, FamilyCommands, Registration};
+use super::registration::{
+    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+};
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
 
 /// The RocketMQ entry in the registry of product families.
-pub const FAMILY: Registration = Registration {
+pub const FAMILY: ProductFamily = ProductFamily {
     charts: &[
         Chart {
             discard_fields: &[
-                DiscardField {
+                DataLossOptInField {
                     path: "brokers.discardUnreadMessages",
                     covers_scale_in: true,
                     covers_loss: true,
                     sizes: &["/brokers/groups", "/brokers/replicasPerGroup"],
                 },
-                DiscardField::for_scale_in("brokers.discardDeadLetters"),
+                DataLossOptInField::for_scale_in("brokers.discardDeadLetters"),
             ],
             migration: "transfer the topics there",
             ..Chart::cluster::<rocketmq::Values>(|file| {

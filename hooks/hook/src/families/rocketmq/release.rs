@@ -24,14 +24,14 @@ use super::adapter::{RocketmqAdapter, addresses};
 use super::copies::LogComparisons;
 use super::handover::SwitchoverTracker;
 use super::members::RocketmqMembers;
-use super::restore::{RestorePlanner, SessionWithStores, StoreOperations};
+use super::restore::{RestorePlanner, SessionWithStoreRepairs, StoreOperations};
 use super::users::Users;
 use super::wanted::DesiredRelease;
 use super::{backup, counts, credentials, leftovers, preflight, renewal, tls};
-use crate::backup::subject::BackupSubject;
+use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::execution::PhaseExecution;
-use crate::engine::members::MemberServers;
+use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::Session;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
@@ -190,7 +190,7 @@ impl Release for DesiredRelease {
         })
     }
 
-    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupSubject, Problem> {
+    fn backup_subject(&self, access: &SecretMounts) -> Result<BackupOrRestoreServers, Problem> {
         match self {
             Self::Rocketmq { file } => backup::subject(file, access),
             Self::TopicTransfer(_) => Err(Problem::new(
@@ -205,7 +205,7 @@ impl Release for DesiredRelease {
         &self,
         access: &SecretMounts,
         is_stopping: bool,
-    ) -> Result<Rc<dyn MemberServers>, Failure> {
+    ) -> Result<Rc<dyn ReplicaGroupClient>, Failure> {
         let Self::Rocketmq { file } = self else {
             return Err(Failure::Usage("a topic transfer has no members".to_owned()));
         };
@@ -261,7 +261,7 @@ impl Release for DesiredRelease {
             work(&desired, phase, consents_to_loss)
         })?;
         Ok(match stores {
-            Some(stores) => Box::new(SessionWithStores {
+            Some(stores) => Box::new(SessionWithStoreRepairs {
                 session,
                 stores,
                 scope: context.scope,

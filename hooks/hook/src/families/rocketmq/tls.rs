@@ -82,7 +82,7 @@ pub fn check_secret(directory: &Path) -> Result<(), Problem> {
 
 /// Whether the connections to the servers use TLS.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Mode {
+enum TlsMode {
     /// Plaintext, because the values name no TLS Secret.
     Plain,
     /// TLS, with a fallback to plaintext for servers that do not support it.
@@ -95,9 +95,9 @@ enum Mode {
 /// Servers that do not respond are ignored.
 pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) -> Option<Problem> {
     let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
-        (false, _) => Mode::Plain,
-        (true, false) => Mode::Permissive,
-        (true, true) => Mode::Enforcing,
+        (false, _) => TlsMode::Plain,
+        (true, false) => TlsMode::Permissive,
+        (true, true) => TlsMode::Enforcing,
     };
     let servers = match wanted {
         // After the apply, the servers may not have restarted with the new settings yet.
@@ -131,7 +131,7 @@ pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) 
     let why = join_all(asked).await.into_iter().flatten().next()?;
     Some(match wanted {
         DesiredRelease::Rocketmq { .. } => Problem {
-            object: if mode == Mode::Enforcing {
+            object: if mode == TlsMode::Enforcing {
                 ENFORCED
             } else {
                 FIELD
@@ -139,10 +139,10 @@ pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) 
             .to_owned(),
             why,
             remedy: match mode {
-                Mode::Plain => format!(
+                TlsMode::Plain => format!(
                     "set {FIELD} to the servers' TLS Secret; to disable TLS, first upgrade with only {ENFORCED}=false"
                 ),
-                Mode::Permissive | Mode::Enforcing => format!(
+                TlsMode::Permissive | TlsMode::Enforcing => format!(
                     "to enable TLS, first upgrade with only {FIELD}, switch clients to TLS, then set {ENFORCED} to true; to change \
                      the CA, keep both CAs in `{AUTHORITIES_KEY}` until all servers present new certificates"
                 ),
@@ -168,8 +168,8 @@ fn each(request: &Request, servers: impl IntoIterator<Item = String>) -> Vec<(St
 }
 
 /// Returns why a server is unreachable in this TLS mode, if another mode would work.
-async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) -> Option<String> {
-    if mode == Mode::Enforcing {
+async fn asked(client: &Client, mode: TlsMode, address: &str, request: &Request) -> Option<String> {
+    if mode == TlsMode::Enforcing {
         return match client.certificate(address).await {
             Err(CallError::Untrusted { source, .. }) => Some(format!(
                 "server {address} presents no certificate issued by a CA in the Secret's `{AUTHORITIES_KEY}`: {source}"
@@ -184,8 +184,8 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
         return None;
     }
     let why = match mode {
-        Mode::Plain => "but no TLS Secret is set",
-        Mode::Permissive | Mode::Enforcing => {
+        TlsMode::Plain => "but no TLS Secret is set",
+        TlsMode::Permissive | TlsMode::Enforcing => {
             "but its certificate was not issued by a CA in the Secret"
         }
     };

@@ -110,9 +110,9 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
 
 /// Runs the Kubernetes queries and commands of the guards, which are the operations that protect a
 /// release's objects.
-pub struct GuardAdapter;
+pub struct GuardKubernetesClient;
 
-impl Adapter for GuardAdapter {
+impl Adapter for GuardKubernetesClient {
     type Query = Scope;
     type Answer = Arc<Snapshot>;
     type Command = Command;

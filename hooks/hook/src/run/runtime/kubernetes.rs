@@ -17,7 +17,7 @@ use midships_operations_members::Group;
 use serde_json::Value;
 
 use super::guards;
-use crate::engine::members::MemberAdapter;
+use crate::engine::members::SwitchoverAndRebuildAdapter;
 use crate::engine::reporter::Reporter;
 use crate::engine::tenure::LeaseKeeper;
 use crate::input::arguments::SecretMounts;
@@ -104,7 +104,7 @@ impl Kubernetes for JobRuntime {
 
     fn describe_members(&self, groups: &mut [Group]) -> Result<(), Error> {
         self.request(async |client| {
-            MemberAdapter::read_objects(client, &self.full_name, groups).await
+            SwitchoverAndRebuildAdapter::read_objects(client, &self.full_name, groups).await
         })
     }
 

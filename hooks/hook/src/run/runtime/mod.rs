@@ -19,14 +19,14 @@ use midships_operations_guards::Guard;
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::Value;
 
-use self::guards::GuardAdapter;
+use self::guards::GuardKubernetesClient;
 pub use self::kubernetes::JobRuntime;
 use super::environment::{DataInspection, Environment};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
-use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::members::{ReplicaGroupClient, SwitchoverAndRebuildAdapter};
 use crate::engine::succession::JobRank;
-use crate::engine::tenure::{LeaseHold, LeaseKeeper};
+use crate::engine::tenure::{LeaseKeeper, LeaseOwnership};
 use crate::engine::world::RealWorld;
 use crate::families::registration::Release;
 use crate::input::arguments::{Phase, RequestedAction, SecretMounts, job_name};
@@ -58,7 +58,10 @@ impl JobRuntime {
         }
     }
 
-    fn members_world(&self, members: MemberAdapter) -> Result<RealWorld<MemberAdapter>, Failure> {
+    fn members_world(
+        &self,
+        members: SwitchoverAndRebuildAdapter,
+    ) -> Result<RealWorld<SwitchoverAndRebuildAdapter>, Failure> {
         let store = |client| Store::new(client, &self.full_name).section(ACTION_JOURNAL);
         RealWorld::connect(self.clock, &self.namespace, store, members)
     }
@@ -123,7 +126,7 @@ impl Environment for JobRuntime {
         self.request(async |client| Ok(succession.has_successor(client).await))
     }
 
-    fn hold(&self) -> Option<LeaseHold> {
+    fn hold(&self) -> Option<LeaseOwnership> {
         self.tenure.get().map(LeaseKeeper::hold)
     }
 
@@ -162,13 +165,13 @@ impl Environment for JobRuntime {
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         let store = |client| Store::new(client, store).section(GUARD_JOURNAL);
-        let world = RealWorld::connect(self.clock, &self.namespace, store, GuardAdapter)?;
+        let world = RealWorld::connect(self.clock, &self.namespace, store, GuardKubernetesClient)?;
         execution.supervise(world, |world, identity| runner::run(world, guard, identity))
     }
 
     fn run_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
@@ -181,7 +184,7 @@ impl Environment for JobRuntime {
 
     fn plan_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
     ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         let mut world = self.members_world(members)?;
@@ -191,7 +194,7 @@ impl Environment for JobRuntime {
 
     fn observe_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         groups: &[String],
     ) -> Result<Vec<Group>, Failure> {
         let observed = self.members_world(members)?.ask(groups);
@@ -201,7 +204,7 @@ impl Environment for JobRuntime {
 
     fn examine(
         &self,
-        servers: &dyn MemberServers,
+        servers: &dyn ReplicaGroupClient,
         all: &[DataInspection<'_>],
     ) -> Result<(), Error> {
         self.request(async |client| {

@@ -15,7 +15,7 @@ use super::cases::Cases;
 use super::objects::CLASS;
 use super::release::{Accident, Ask, Ending, FAMILIES, Family, Release, STATES, State};
 use super::servers;
-use crate::engine::succession::{JobRank, LeaseMarks, Trigger};
+use crate::engine::succession::{JobRank, Trigger, UpgradeStateInLease};
 use crate::input::arguments::Action;
 use crate::run::consent;
 
@@ -246,7 +246,7 @@ fn interrupt(release: &Rc<Release>, first: &Ask, requests: usize, second: &Ask) 
     release.object_to("preflight");
     let is_refused = matches!(release.finish_other(), Some(Ending::Failed(_)));
     if has_yielded && is_refused && matches!(second, Ask::Upgrade(_)) {
-        let marks = LeaseMarks::read(|key| Some(&*release.mark(key)?.leak()));
+        let marks = UpgradeStateInLease::read(|key| Some(&*release.mark(key)?.leak()));
         let job = JobRank::new(Trigger::PostUpgrade, "r", created);
         assert!(job.refusal_since_start(&marks).is_some());
         let rank = job.rank(&marks, &release.lease.borrow(), release.clock.get());

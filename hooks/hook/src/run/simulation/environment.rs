@@ -15,9 +15,9 @@ use midships_operations_members::{Group, MemberOperation, MemberStep};
 use super::family::SimulatedFamily;
 use super::world::{self, Guards, Process, Stage, result};
 use crate::engine::execution::PhaseExecution;
-use crate::engine::members::{MemberAdapter, MemberServers};
+use crate::engine::members::{ReplicaGroupClient, SwitchoverAndRebuildAdapter};
 use crate::engine::succession::{JobRank, Trigger};
-use crate::engine::tenure::LeaseHold;
+use crate::engine::tenure::LeaseOwnership;
 use crate::families::registration::Release;
 use crate::input::arguments::{Phase, RequestedAction};
 use crate::input::desired::DesiredFile;
@@ -56,7 +56,7 @@ impl Environment for Rc<Process> {
         let (release, job) = (&self.release, self.succession.borrow().clone());
         if job.trigger == Trigger::Schedule {
             let lease = release.lease.borrow().clone();
-            self.hold.set(Some(LeaseHold::Optional(lease.epoch)));
+            self.hold.set(Some(LeaseOwnership::Optional(lease.epoch)));
             let is_free =
                 lease.holder.is_none() && job.apply_time_left(&self.marks(), self.now()).is_none();
             if !is_free && (release.is_upgrading.get() || release.is_operating.get()) {
@@ -69,7 +69,7 @@ impl Environment for Rc<Process> {
             .find("ConfigMap", "r-operations")
             .is_some()
         {
-            self.hold.set(Some(LeaseHold::Queued));
+            self.hold.set(Some(LeaseOwnership::Queued));
             let mut world = Stage::<world::Members>::new(self);
             result(runner::acquire(&mut world, &self.identity))?;
         }
@@ -85,9 +85,9 @@ impl Environment for Rc<Process> {
         Ok(self.is_outranked())
     }
 
-    fn hold(&self) -> Option<LeaseHold> {
+    fn hold(&self) -> Option<LeaseOwnership> {
         if self.is_killed.get() {
-            return Some(LeaseHold::Ended);
+            return Some(LeaseOwnership::Ended);
         }
         self.hold.get()
     }
@@ -97,13 +97,13 @@ impl Environment for Rc<Process> {
     }
 
     fn set_mark(&self, key: &str, value: &str) {
-        if self.hold() == Some(LeaseHold::Held) {
+        if self.hold() == Some(LeaseOwnership::Held) {
             self.release.set_mark(key, value);
         }
     }
 
     fn leave_mark(&self, key: &str, value: &str) {
-        if self.hold() != Some(LeaseHold::Ended) {
+        if self.hold() != Some(LeaseOwnership::Ended) {
             self.release.set_mark(key, value);
         }
     }
@@ -124,7 +124,7 @@ impl Environment for Rc<Process> {
 
     fn run_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
@@ -136,7 +136,7 @@ impl Environment for Rc<Process> {
 
     fn plan_members(
         &self,
-        members: MemberAdapter,
+        members: SwitchoverAndRebuildAdapter,
         operation: &MemberOperation,
     ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         self.release.checks_admission.set(members.checks_admission);
@@ -144,13 +144,17 @@ impl Environment for Rc<Process> {
             .map_err(|stop| Failure::Crash(stop.why))
     }
 
-    fn observe_members(&self, _: MemberAdapter, groups: &[String]) -> Result<Vec<Group>, Failure> {
+    fn observe_members(
+        &self,
+        _: SwitchoverAndRebuildAdapter,
+        groups: &[String],
+    ) -> Result<Vec<Group>, Failure> {
         let servers = self.release.servers();
         Ok(groups.iter().map(|name| servers.observe(name)).collect())
     }
 
     /// Every simulated observation already compares the data.
-    fn examine(&self, _: &dyn MemberServers, _: &[DataInspection<'_>]) -> Result<(), Error> {
+    fn examine(&self, _: &dyn ReplicaGroupClient, _: &[DataInspection<'_>]) -> Result<(), Error> {
         Ok(())
     }
 

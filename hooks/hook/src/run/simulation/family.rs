@@ -20,7 +20,7 @@ use serde_json::Value;
 use super::copies::{BROKERS, Copies};
 use super::world::{MAIN, Process, Stage, Stores, broker_pod};
 use crate::engine::execution::PhaseExecution;
-use crate::engine::members::MemberServers;
+use crate::engine::members::ReplicaGroupClient;
 use crate::engine::session::Session;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
@@ -249,7 +249,7 @@ impl Release for SimulatedFamily {
         &self,
         _: &SecretMounts,
         is_stopping: bool,
-    ) -> Result<Rc<dyn MemberServers>, Failure> {
+    ) -> Result<Rc<dyn ReplicaGroupClient>, Failure> {
         self.process.release.servers().is_stopping = is_stopping;
         Ok(Rc::new(self.clone()))
     }
@@ -263,7 +263,7 @@ impl Release for SimulatedFamily {
     }
 }
 
-impl MemberServers for SimulatedFamily {
+impl ReplicaGroupClient for SimulatedFamily {
     fn groups(&self) -> Vec<Group> {
         self.process.release.servers().groups()
     }

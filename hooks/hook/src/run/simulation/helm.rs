@@ -13,7 +13,7 @@ use super::release::{Ask, Ending, Other, Release};
 use super::servers::Pod;
 use super::world::{MAIN, Members, Process, Stage as World};
 use crate::engine::succession::{JobRank, Trigger};
-use crate::engine::tenure::LeaseHold;
+use crate::engine::tenure::LeaseOwnership;
 use crate::input::arguments::{Action, Phase, RequestedAction, SecretMounts};
 use crate::output::failure::Failure;
 use crate::run::job::Run;
@@ -108,7 +108,7 @@ impl Release {
                 continue;
             }
             let lease = self.lease.borrow().clone();
-            if !LeaseHold::Held.is_broken(&lease, &process.identity) {
+            if !LeaseOwnership::Held.is_broken(&lease, &process.identity) {
                 process.write_lease(
                     &LeaseRecord {
                         holder: None,

@@ -22,8 +22,8 @@ use midships_operations_rocketmq::restore_masters::vocabulary::{
 
 use super::release::{Accident, Release};
 use super::servers::{Pod, Server, Servers, declined};
-use crate::engine::succession::{JobRank, LeaseMarks, Trigger};
-use crate::engine::tenure::LeaseHold;
+use crate::engine::succession::{JobRank, Trigger, UpgradeStateInLease};
+use crate::engine::tenure::LeaseOwnership;
 use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
 use crate::output::failure::Failure;
 
@@ -36,7 +36,7 @@ pub struct Process {
     pub job: String,
     pub identity: String,
     pub succession: RefCell<JobRank>,
-    pub hold: Cell<Option<LeaseHold>>,
+    pub hold: Cell<Option<LeaseOwnership>>,
     pub is_killed: Cell<bool>,
     pub pauses: Cell<u32>,
     /// Whether it returns instead of waiting, because the run that it would wait for is further up the stack.
@@ -44,9 +44,9 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn marks(&self) -> LeaseMarks {
+    pub fn marks(&self) -> UpgradeStateInLease {
         let marks = self.release.marks.borrow();
-        LeaseMarks::read(|key| marks.get(key).map(String::as_str))
+        UpgradeStateInLease::read(|key| marks.get(key).map(String::as_str))
     }
 
     pub fn is_outranked(&self) -> bool {
@@ -335,7 +335,7 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             return Err(StoreFault::Conflict);
         }
         if lease.holder.as_ref() == Some(&self.process.identity) {
-            self.process.hold.set(Some(LeaseHold::Held));
+            self.process.hold.set(Some(LeaseOwnership::Held));
         }
         Ok(self.process.write_lease(lease, false))
     }

@@ -10,12 +10,12 @@ use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::{Environment, Kubernetes};
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// The checks that the templates can make only with `lookup`.
-pub fn rendering(env: &impl Environment, installation: &Installation) -> Result<(), Failure> {
-    let Installation { rollout, live, .. } = installation;
+pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Result<(), Failure> {
+    let InstalledRelease { rollout, live, .. } = installation;
     // The first sync under a new name, or of another chart, would start empty servers.
     if env.is_offline() && rollout.rendering.has_guards && rollout.applied.is_some() {
         let job = env.get(&rollout.object("before"))?.unwrap_or_default();
@@ -41,7 +41,7 @@ pub fn rendering(env: &impl Environment, installation: &Installation) -> Result<
 
 /// Warns about the changes that a return to earlier values undoes, and those that stay in effect.
 /// Refuses a rollback that would only appear to fix rejected clients.
-pub fn leftovers(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn leftovers(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
     let applied = it.rollout.applied.as_ref();
     let Some(applied) = applied.filter(|_| it.is_rollback() || it.is_return) else {
@@ -81,7 +81,10 @@ pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
 /// Refuses a restart or stop of servers while a PVC is being deleted. A rollback, an upgrade that
 /// adds replicas, and an upgrade while a server is down only get a warning, because rebuilding that
 /// pod may depend on them.
-pub fn deleted_claims(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn deleted_claims(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let Some(problem) = it.doomed_volume() else {
         return Ok(());
     };

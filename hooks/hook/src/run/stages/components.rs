@@ -11,7 +11,7 @@ use midships_engine::step::Problem;
 use crate::engine::stall::needs_a_fix;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 
 const POLL: Duration = Duration::from_secs(1);
 /// How long a rollout may make no progress, as in the default `progressDeadlineSeconds`.
@@ -46,7 +46,7 @@ fn pending(deployment: Deployment) -> Option<(String, String)> {
 }
 
 /// Returns when every Deployment has rolled out, and fails with the diagnosis when one cannot.
-pub fn wait(env: &impl Environment, it: &Installation) -> Result<(), Failure> {
+pub fn wait(env: &impl Environment, it: &InstalledRelease) -> Result<(), Failure> {
     // Argo CD checks the health of Deployments itself, and may create them in a later wave.
     if !it.rollout.rendering.has_deployments || env.is_offline() {
         return Ok(());

@@ -13,13 +13,13 @@ use crate::engine::execution::PhaseExecution;
 use crate::kubernetes::lookup::GUARD_JOURNAL;
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes};
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// Runs the operation of a stage. It takes the lease only if an object needs a change, or a killed run has left its plan open.
 pub fn run(
     run: &Run<'_, impl Environment>,
-    it: &Installation,
+    it: &InstalledRelease,
     stage: Stage,
 ) -> Result<(), Failure> {
     let (env, rollout) = (run.env, &it.rollout);

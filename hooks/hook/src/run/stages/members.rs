@@ -11,9 +11,9 @@ use midships_operations_members::{Group, Kind, MemberOperation, MemberStep, Requ
 use super::checks::unfinished;
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::{
-    InSyncRecord, MemberAdapter, MemberServers, unbroken_since, was_seen,
+    InSyncRecord, ReplicaGroupClient, SwitchoverAndRebuildAdapter, unbroken_since, was_seen,
 };
-use crate::engine::tenure::LeaseHold;
+use crate::engine::tenure::LeaseOwnership;
 use crate::input::arguments::Phase;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
@@ -29,17 +29,17 @@ const IN_SYNC: &str = "inSync";
 const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// Runs switchovers, rebuilds and write stops on the members of one release.
-pub struct MemberControl<'a, E> {
+pub struct SwitchoverAndRebuildRunner<'a, E> {
     run: &'a Run<'a, E>,
-    pub servers: Rc<dyn MemberServers>,
+    pub servers: Rc<dyn ReplicaGroupClient>,
     execution: PhaseExecution<'a>,
 }
 
 /// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
 /// cause more precisely, and may fix it.
 pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
-    let reopened = MemberControl::of(run).and_then(|members| {
-        MemberControl {
+    let reopened = SwitchoverAndRebuildRunner::of(run).and_then(|members| {
+        SwitchoverAndRebuildRunner {
             execution,
             ..members
         }
@@ -56,7 +56,7 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
 /// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
 /// because that Job may fail before it does the same.
 pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
-    if run.env.hold() == Some(LeaseHold::Held) {
+    if run.env.hold() == Some(LeaseOwnership::Held) {
         reopen(
             run,
             PhaseExecution {
@@ -72,7 +72,7 @@ pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
 /// a later rebuild only requires consent.
 pub fn record_in_sync(run: &Run<'_, impl Environment>) {
     let is_thorough = run.requested.action.is_some();
-    if MemberControl::of(run)
+    if SwitchoverAndRebuildRunner::of(run)
         .and_then(|members| members.record_in_sync(is_thorough))
         .is_err()
     {
@@ -81,7 +81,7 @@ pub fn record_in_sync(run: &Run<'_, impl Environment>) {
     }
 }
 
-impl<'a, E: Environment> MemberControl<'a, E> {
+impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Reads the credentials for the servers.
     pub fn of(run: &'a Run<'a, E>) -> Result<Self, Failure> {
         Ok(Self {
@@ -93,9 +93,9 @@ impl<'a, E: Environment> MemberControl<'a, E> {
         })
     }
 
-    fn adapter(&self, request: &Request, is_preview: bool) -> MemberAdapter {
+    fn adapter(&self, request: &Request, is_preview: bool) -> SwitchoverAndRebuildAdapter {
         let claims = request.claims();
-        MemberAdapter {
+        SwitchoverAndRebuildAdapter {
             is_preview,
             // Before the apply, the StatefulSets do not have the templates of the replacements yet.
             checks_admission: self.execution.checks_admission

@@ -24,9 +24,9 @@ use midships_client_kubernetes::Reason;
 use midships_engine::report::Outcome;
 use midships_operations_members::Request;
 
-use self::members::MemberControl;
+use self::members::SwitchoverAndRebuildRunner;
 use super::environment::Environment;
-use super::installation::Installation;
+use super::installation::InstalledRelease;
 use super::job::Run;
 use super::triggers::Stage;
 use crate::output::failure::Failure;
@@ -75,12 +75,12 @@ fn perform_without_servers(run: &Run<'_, impl Environment>, stage: Stage) -> Res
 
 fn perform(
     run: &Run<'_, impl Environment>,
-    installation: &Installation,
+    installation: &InstalledRelease,
     stage: Stage,
 ) -> Result<(), Failure> {
     let (env, release, access) = (run.env, &run.release, run.access);
     let (rollout, values) = (&installation.rollout, run.file.values());
-    let members = || MemberControl::of(run);
+    let members = || SwitchoverAndRebuildRunner::of(run);
     match stage {
         Stage::AdmitClients => operations::admit_clients(run, installation)?,
         Stage::AnnounceReturn => checks::leftovers(run, installation)?,

@@ -12,7 +12,7 @@ use crate::families::registration::{OperationScope, RunContext};
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// The servers' memory limit, if it is below that of the values. Outdated pods are ignored, because
@@ -58,7 +58,7 @@ fn connect_within(
         scope,
         skips_restarts: phase == Phase::After
             && run.when(|it| it.doomed_volume().is_some()).is_some(),
-        has_deleted_claim: run.when(Installation::has_deleted_claim).is_some(),
+        has_deleted_claim: run.when(InstalledRelease::has_deleted_claim).is_some(),
         memory_limit,
         given_up: run.consent.given_up.as_ref(),
     })
@@ -67,7 +67,7 @@ fn connect_within(
 /// Runs the operations of the run's phase.
 pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     connect(run, run.phase, scope(run))?.run(&run.execution())?;
-    let Some(Installation { rollout, .. }) =
+    let Some(InstalledRelease { rollout, .. }) =
         run.when(|it| run.phase == Phase::After && it.rollout.rendering.has_guards)
     else {
         return Ok(());
@@ -87,7 +87,7 @@ pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
 }
 
 fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
-    let heals_restarts = |Installation { rollout, .. }: &Installation| {
+    let heals_restarts = |InstalledRelease { rollout, .. }: &InstalledRelease| {
         let desired = &rollout.desired;
         run.is_scheduled()
             && rollout.rendering.heals_restarts()
@@ -107,7 +107,7 @@ fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
 
 /// Makes the servers that this run may restart save their data, so that the check before each
 /// eviction detects a failed save.
-pub fn save_data(run: &Run<'_, impl Environment>, it: &Installation) {
+pub fn save_data(run: &Run<'_, impl Environment>, it: &InstalledRelease) {
     let pods = it.pending_restarts();
     if !pods.is_empty() && (!run.is_scheduled() || scope(run) == OperationScope::HealingRestarts) {
         run.release.save(run.access, Some(&pods));
@@ -124,7 +124,10 @@ pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> 
 
 /// Lets clients connect again if an upgrade has turned off an unfinished restore. Such a restore is
 /// recognized by its Job, which still exists.
-pub fn admit_clients(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn admit_clients(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let restore = it.rollout.object("restore");
     if it.live.jobs.iter().any(|job| job.name() == restore) {
         run.env.abandon_restore(&run.file)?;

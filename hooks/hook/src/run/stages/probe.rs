@@ -23,7 +23,7 @@ use crate::input::arguments::Phase;
 use crate::input::late_secrets::MOUNT_SECONDS;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 const POLL: Duration = Duration::from_millis(500);
@@ -43,7 +43,7 @@ pub const NOT_STOPPED: &str = ", so no server was stopped";
 /// Checks that the pods which replace the restarted servers can be admitted, scheduled and started.
 pub fn check_replacements(
     run: &Run<'_, impl Environment>,
-    it: &Installation,
+    it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let Some(trigger) = it.trigger().filter(|_| !it.is_rollback()) else {
         return Ok(());
@@ -77,7 +77,7 @@ pub fn check_replacements(
 /// pod templates, and the obstacle for the current ones.
 pub fn check_start(
     env: &impl Environment,
-    Installation { rollout, live, .. }: &Installation,
+    InstalledRelease { rollout, live, .. }: &InstalledRelease,
 ) -> Result<(Option<Problem>, Option<Problem>), Failure> {
     let obstacle = |pods: &[Replacement<'_>]| match run_probes(env, rollout, live, pods) {
         Err(Failure::Refused(problem)) => Ok(Some(problem)),
@@ -147,7 +147,7 @@ fn run_probes(
     let is_before = rollout.applied.is_some();
     let job = env.get::<Job>(&rollout.object(if is_before { "before" } else { "after" }))?;
     let is_early = is_before && rollout.rendering.creates_secrets;
-    let probe = Probe {
+    let probe = ProbePodRunner {
         env,
         live,
         name: rollout.object("probe"),
@@ -203,7 +203,7 @@ fn conclude(
 }
 
 /// Runs probe pods one at a time, under the only pod name that the Job's Role allows.
-struct Probe<'a, E> {
+struct ProbePodRunner<'a, E> {
     env: &'a E,
     live: &'a Snapshot,
     name: String,
@@ -217,7 +217,7 @@ struct Probe<'a, E> {
     is_applied: bool,
 }
 
-impl<E: Environment> Probe<'_, E> {
+impl<E: Environment> ProbePodRunner<'_, E> {
     fn remove(&self) -> Result<(), Error> {
         self.env.delete::<Pod>(&self.name)
     }

@@ -14,14 +14,14 @@ use midships_operations_guards::objects::Object;
 use midships_operations_members::{MemberStep, Request};
 
 use super::checks::unfinished;
-use super::members::MemberControl;
+use super::members::SwitchoverAndRebuildRunner;
 use super::{grown_claims, operations};
 use crate::engine::execution::PhaseExecution;
 use crate::families::registration::OperationScope;
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// How long the repairs may take to copy the data to the new volumes.
@@ -118,8 +118,8 @@ fn dispensable(
 /// Records the pods whose volumes are discarded, and the sizes that their new PVCs need.
 fn note_rebuilt<E: Environment>(
     run: &Run<'_, E>,
-    it: &Installation,
-    members: &MemberControl<'_, E>,
+    it: &InstalledRelease,
+    members: &SwitchoverAndRebuildRunner<'_, E>,
     pods: Vec<String>,
 ) {
     grown_claims::remember(run.env, &it.live, &members.servers.groups(), &pods);
@@ -129,9 +129,9 @@ fn note_rebuilt<E: Environment>(
 /// Discards the PVCs that the user has named by their UIDs. Data that no other member holds is given up only with `--accept-data-loss`.
 pub fn discard_requested(
     run: &Run<'_, impl Environment>,
-    it: &Installation,
+    it: &InstalledRelease,
 ) -> Result<(), Failure> {
-    let (members, pods) = (MemberControl::of(run)?, &run.requested.pod);
+    let (members, pods) = (SwitchoverAndRebuildRunner::of(run)?, &run.requested.pod);
     note_rebuilt(run, it, &members, pods.clone());
     members.run(&Request::DiscardAll {
         claims: pods
@@ -144,12 +144,15 @@ pub fn discard_requested(
 }
 
 /// Discards the dispensable volumes of a lost node, if the values allow that. It is unattended, so it never accepts a loss.
-pub fn discard_stranded(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn discard_stranded(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let healing = &run.file.rendering.values.self_healing;
     if !healing.rebuild_after_node_loss {
         return Ok(());
     }
-    let members = MemberControl::of(run)?;
+    let members = SwitchoverAndRebuildRunner::of(run)?;
     let skip = |why: &str| run.env.log(&format!("self-healing skipped: {why}"));
     let found = stranded(run.env, &it.rollout.desired.full_name)
         .inspect_err(|error| skip(&error.to_string()))
@@ -174,7 +177,7 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
     if pods.is_empty() {
         return Ok(());
     }
-    let (env, members) = (run.env, MemberControl::of(run)?);
+    let (env, members) = (run.env, SwitchoverAndRebuildRunner::of(run)?);
     grown_claims::restore(env, &run.file.desired.full_name, pods)?;
     let others: Vec<_> = members
         .unready()?

@@ -10,7 +10,7 @@ use midships_questions_releases::long_stop;
 use crate::engine::succession::{Trigger, UPGRADE_REFUSED};
 use crate::run::consent;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// Records the consent to data loss as used, so that a `discard…` field that stays on does not
@@ -23,7 +23,7 @@ pub fn consent_used(run: &Run<'_, impl Environment>) {
 
 /// Records that this upgrade was refused, so that a Job which has yielded to it can continue.
 pub fn refusal(run: &Run<'_, impl Environment>) {
-    let is_pre_upgrade = |it: &Installation| it.trigger() == Some(Trigger::PreUpgrade);
+    let is_pre_upgrade = |it: &InstalledRelease| it.trigger() == Some(Trigger::PreUpgrade);
     if run.when(is_pre_upgrade).is_some()
         && let Some(started) = run.env.mark(UPGRADE_STARTED)
     {
@@ -33,7 +33,7 @@ pub fn refusal(run: &Run<'_, impl Environment>) {
 
 /// Records a successful run in the ConfigMap `FULLNAME-synced`. The alert `HooksSkipped` compares
 /// its `resourceVersion` with that of the applied values.
-pub fn success(env: &impl Environment, it: &Installation) -> Result<(), Error> {
+pub fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Error> {
     let rollout = &it.rollout;
     if !rollout.rendering.has_guards {
         return Ok(());

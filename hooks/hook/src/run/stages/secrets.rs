@@ -5,7 +5,7 @@ use crate::input::late_secrets;
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 /// Waits for the Secrets that the apply creates.
@@ -20,7 +20,10 @@ pub fn wait(run: &Run<'_, impl Environment>) {
 }
 
 /// Refuses the changes that cannot be applied until the Job's Secret is created or corrected.
-pub fn check_deferrable(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn check_deferrable(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let obstacle = run.release.missing_secret(run.access).map_or_else(
         || "a Secret is unusable, or the running servers reject it".to_owned(),
         |missing| format!("{missing} does not exist yet"),
@@ -33,7 +36,7 @@ pub fn check_deferrable(run: &Run<'_, impl Environment>, it: &Installation) -> R
 /// Checks the credentials Secret, and waits until the servers admit this pod.
 pub fn check_credentials(
     run: &Run<'_, impl Environment>,
-    it: &Installation,
+    it: &InstalledRelease,
 ) -> Result<(), Failure> {
     if let Some(mount) = &run.access.credentials {
         run.warn(

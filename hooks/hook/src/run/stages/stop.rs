@@ -20,7 +20,7 @@ use super::probe;
 use crate::input::late_secrets;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 const CONSENT: &str = "allowDataLossOnStop";
@@ -103,7 +103,7 @@ fn loses_data(model: &Model, wanted: &Value, description: &Description) -> bool 
 
 /// Refuses a TLS change that is not possible across a stop. This release's servers all start with
 /// the new settings, but those of a linked release do not.
-fn check_tls(change: &Change, it: &Installation) -> Result<(), Problem> {
+fn check_tls(change: &Change, it: &InstalledRelease) -> Result<(), Problem> {
     let complete = |desired: &Desired<Value>, rendering: &Rendering| {
         manifest::restore(desired.values.clone(), &json!(rendering.manifest))
     };
@@ -121,7 +121,7 @@ fn check_tls(change: &Change, it: &Installation) -> Result<(), Problem> {
 }
 
 /// Refuses the changes that cannot accompany a stop or reach a stopped release.
-pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Problem> {
+pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Problem> {
     let (tls, mut others): (Vec<_>, Vec<_>) = it
         .changes()?
         .into_iter()
@@ -161,7 +161,7 @@ pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), P
 }
 
 /// Refuses a stop whose own change would keep the pods from starting, and warns of any other obstacle.
-pub fn check_start(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn check_start(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let obstacle = match probe::check_start(run.env, it)? {
         (Some(own), None) if !it.is_rollback() => return Err(own.into()),
         (own, other) => own.or(other),
@@ -192,7 +192,7 @@ pub fn refusal_of_actions() -> Problem {
 }
 
 /// Warns of the data that the servers drop when they start after a long stop.
-pub fn warn_of_losses(run: &Run<'_, impl Environment>, it: &Installation) {
+pub fn warn_of_losses(run: &Run<'_, impl Environment>, it: &InstalledRelease) {
     if let Some(since) = run.env.mark(long_stop::STOPPED_AT) {
         run.warn(&long_stop::losses(
             &it.rollout.desired,

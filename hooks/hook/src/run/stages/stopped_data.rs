@@ -19,10 +19,10 @@ use crate::input::arguments::{Action, SecretMounts};
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::{Run, applied_file};
 
-/// The lease key with the [`StopCounts`], from a stop until the next start.
+/// The lease key with the [`DataCountsAtStop`], from a stop until the next start.
 const COUNTS: &str = "countsAtStop";
 /// The time between the two readings that show how fast clients remove data.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -35,7 +35,7 @@ const LATEST_COMPARISON: SignedDuration = SignedDuration::from_hours(1);
 
 /// The minimum counts that the next start must find, and the time at which they were taken.
 #[derive(Deserialize, Serialize)]
-struct StopCounts {
+struct DataCountsAtStop {
     seconds: i64,
     floors: BTreeMap<String, u64>,
 }
@@ -54,7 +54,7 @@ fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, SecretM
 ///
 /// This check also precedes a TLS change, after which the Job can no longer query the servers that
 /// it restarts.
-pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn check_risks(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let changes = it.changes().unwrap_or_default();
     if !run.file.rendering.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
         return Ok(());
@@ -87,7 +87,10 @@ pub fn check_risks(run: &Run<'_, impl Environment>, it: &Installation) -> Result
 
 /// Records the minimum counts that the next start must find. Servers that do not respond are
 /// skipped.
-pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn record_counts(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let (env, (release, access)) = (run.env, running(run)?);
     let mut floors = BTreeMap::new();
     if !it.consents_to_stop() {
@@ -106,7 +109,7 @@ pub fn record_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Resu
     }
     floors.retain(|_, floor| *floor > 0);
     let seconds = env.time().as_second();
-    let record = serde_json::json!(StopCounts { seconds, floors });
+    let record = serde_json::json!(DataCountsAtStop { seconds, floors });
     env.set_mark(COUNTS, &record.to_string());
     Ok(())
 }
@@ -129,11 +132,12 @@ fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
 /// clients may have removed data unnoticed.
 fn floors(
     run: &Run<'_, impl Environment>,
-    it: &Installation,
+    it: &InstalledRelease,
 ) -> Result<BTreeMap<String, u64>, Failure> {
     let env = run.env;
-    let record = (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<StopCounts>(&text).ok());
-    let Some(StopCounts { seconds, floors }) = record else {
+    let record =
+        (env.mark(COUNTS)).and_then(|text| serde_json::from_str::<DataCountsAtStop>(&text).ok());
+    let Some(DataCountsAtStop { seconds, floors }) = record else {
         return Ok(BTreeMap::new());
     };
     let stopped = (env.mark(LAST_STOP)).and_then(|text| text.parse::<Timestamp>().ok());
@@ -178,7 +182,10 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
 
 /// Fails a start that finds less data than the stop recorded. Later runs only warn, because they
 /// may be the repair.
-pub fn compare_counts(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn compare_counts(
+    run: &Run<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let env = run.env;
     if run.requested.action == Some(Action::Reconcile) && run.requested.accept_data_loss {
         env.set_mark(LOST_IN_STOP, "");

@@ -13,13 +13,13 @@ use midships_operations_guards::volumes::{VolumeReplacement, moves, new_template
 use midships_operations_members::Role;
 use serde_json::json;
 
-use super::members::MemberControl;
+use super::members::SwitchoverAndRebuildRunner;
 use super::volume_order::{await_quorum, discard, next, obstacle};
 use super::{guards, rebuild};
 use crate::families;
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes};
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
 const POLL: Duration = Duration::from_millis(500);
@@ -27,19 +27,19 @@ const POLLS: u32 = 40;
 
 /// The PVCs that the revision replaces. It is refused if it changes a StorageClass without `replaceVolumes`.
 fn due(
-    Installation { rollout, live, .. }: &Installation,
+    InstalledRelease { rollout, live, .. }: &InstalledRelease,
 ) -> Result<Vec<VolumeReplacement>, Problem> {
     new_templates(rollout, live)?;
     Ok(moves(rollout, live))
 }
 
 /// Before the apply, checks that every volume can be replaced without losing data.
-pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());
     }
-    let members = MemberControl::of(run)?;
+    let members = SwitchoverAndRebuildRunner::of(run)?;
     if let Some(one) = moves.iter().find(|one| one.loses_growth) {
         let (field, size) = (format!("{}.storage.size", one.section), one.old.mebibytes);
         return Err(Problem::new(
@@ -79,12 +79,12 @@ pub fn check(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), F
 
 /// Discards and refills one PVC at a time, and never accepts a loss. The PVCs to replace are marked
 /// in Kubernetes, so a retry finds the remaining ones.
-pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(), Failure> {
+pub fn replace(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());
     }
-    let members = MemberControl::of(run)?;
+    let members = SwitchoverAndRebuildRunner::of(run)?;
     let mut due: Vec<_> = moves
         .iter()
         .map(|one| (one.pod.clone(), one.uid.clone()))
@@ -117,7 +117,7 @@ pub fn replace(run: &Run<'_, impl Environment>, it: &Installation) -> Result<(),
 /// Checks that other members hold each member's data, as `rebuild` does. Volumes whose replacement
 /// has begun are checked only when their turn comes, because a member may be down.
 fn check_copies(
-    members: &MemberControl<'_, impl Environment>,
+    members: &SwitchoverAndRebuildRunner<'_, impl Environment>,
     moves: &[VolumeReplacement],
     chart: &str,
 ) -> Result<(), Failure> {

@@ -13,13 +13,13 @@ use serde::Deserialize;
 
 use crate::output::failure::Failure;
 use crate::run::environment::Kubernetes;
-use crate::run::installation::Installation;
+use crate::run::installation::InstalledRelease;
 
 /// The components whose pods hold copies of the same state, unless their shard or group differs.
 const REPLICATED: [&str; 5] = ["server", "sentinel", "broker", "name-server", "controller"];
 
 /// Refuses a release with `zones.enabled` that would not survive the loss of one zone. A rollback is never refused.
-pub fn check(env: &impl Kubernetes, it: &Installation) -> Result<(), Failure> {
+pub fn check(env: &impl Kubernetes, it: &InstalledRelease) -> Result<(), Failure> {
     let desired = &it.rollout.desired;
     let is_enabled = Zones::deserialize(&desired.values["zones"]).is_ok_and(|zones| zones.enabled);
     if !is_enabled || it.is_rollback() {

@@ -14,7 +14,7 @@ use crate::output::log;
 
 /// The progress of the conversion to controllers, as read from the brokers' volumes.
 #[derive(Default)]
-pub struct ConversionStatus {
+pub struct ControllerConversionStatus {
     /// Whether any volume still has a fixed role.
     pub is_due: bool,
     /// Whether a volume could not be read.
@@ -28,8 +28,8 @@ pub struct ConversionStatus {
 }
 
 /// Reads the conversion state from each broker's volume, without waiting.
-pub async fn survey(client: &Client, desired: &Desired) -> ConversionStatus {
-    let mut survey = ConversionStatus::default();
+pub async fn survey(client: &Client, desired: &Desired) -> ControllerConversionStatus {
+    let mut survey = ControllerConversionStatus::default();
     for group in groups(desired) {
         let reports = join_all(
             group
@@ -52,7 +52,7 @@ pub async fn survey(client: &Client, desired: &Desired) -> ConversionStatus {
 }
 
 /// Waits until each group has a running pod, as after an install or a start. The other operations report a group that stays down.
-pub async fn await_survey(client: &Client, desired: &Desired) -> ConversionStatus {
+pub async fn await_survey(client: &Client, desired: &Desired) -> ControllerConversionStatus {
     let started = Instant::now();
     loop {
         let found = survey(client, desired).await;

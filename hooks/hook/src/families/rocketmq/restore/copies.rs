@@ -18,9 +18,9 @@ use midships_operations_rocketmq::{Broker, Desired};
 use midships_questions_releases::commit_log::{self, CommitLog};
 
 use super::seeding::{copy, prune, seal, stage};
-use crate::engine::adapter::{Adapter, CallFault as _, deleted_files_refusal};
+use crate::engine::adapter::{Adapter, ServerCallError as _, deleted_files_refusal};
 use crate::engine::background::BackgroundRequest;
-use crate::engine::members::MemberAdapter;
+use crate::engine::members::SwitchoverAndRebuildAdapter;
 use crate::families::rocketmq::adapter::RocketmqAdapter;
 use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, CopyRunner, fault};
 use crate::families::rocketmq::store::{queues, volume};
@@ -37,7 +37,7 @@ type BackgroundRead<T> = BackgroundRequest<Result<T, Unanswered>>;
 type ReplicaAndMaster = [(Broker, u64); 2];
 
 /// The engine adapter for seeding replicas, rewinding offsets and registering broker groups.
-pub struct ReplicaAdapter {
+pub struct ReplicaRepairAdapter {
     servers: RocketmqAdapter,
     desired: Desired,
     retention: Duration,
@@ -51,7 +51,7 @@ pub struct ReplicaAdapter {
     restarted: RefCell<BTreeMap<String, BTreeSet<u64>>>,
 }
 
-impl ReplicaAdapter {
+impl ReplicaRepairAdapter {
     pub fn new(servers: RocketmqAdapter, desired: Desired, retention: Duration) -> Self {
         Self {
             servers,
@@ -116,7 +116,9 @@ impl ReplicaAdapter {
 
     async fn pod(&self, client: &Client, broker: &Broker) -> Result<Pod, Unanswered> {
         let mut groups = [Group::new("", Kind::Fixed, [broker.pod.clone()])];
-        let read = MemberAdapter::read_objects(client, &self.desired.full_name, &mut groups).await;
+        let read =
+            SwitchoverAndRebuildAdapter::read_objects(client, &self.desired.full_name, &mut groups)
+                .await;
         read.map_err(|error| error.unanswered())?;
         let mut pod = Pod::default();
         if let Some(member) = groups[0].member(&broker.pod) {
@@ -249,7 +251,7 @@ fn unsupported(what: &impl std::fmt::Debug) -> Unanswered {
     }
 }
 
-impl Adapter for ReplicaAdapter {
+impl Adapter for ReplicaRepairAdapter {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;

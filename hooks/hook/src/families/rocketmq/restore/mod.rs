@@ -25,7 +25,7 @@ use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 
 use self::adapter::RestoreAdapter;
-use self::copies::ReplicaAdapter;
+use self::copies::ReplicaRepairAdapter;
 use super::adapter::RocketmqAdapter;
 use super::users::Users;
 use crate::engine::adapter::{Adapter, PhaseOperations};
@@ -197,7 +197,7 @@ impl StoreOperations {
         desired.digest = identity(execution.clock);
         let (operation, world) = (
             CopyOperation::new(task, desired),
-            self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?,
+            self.world((COPIES_JOURNAL, ReplicaRepairAdapter::new), execution)?,
         );
         Ok(is_needed(world, &operation).then_some(operation))
     }
@@ -211,7 +211,7 @@ impl StoreOperations {
             },
             self.restores.desired.clone(),
         );
-        let mut world = self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?;
+        let mut world = self.world((COPIES_JOURNAL, ReplicaRepairAdapter::new), execution)?;
         if open_operation(&mut world)?.as_deref() == Some(recovery.name()) {
             Err(Problem::new(
                 "controllers",
@@ -229,7 +229,7 @@ impl StoreOperations {
                 break;
             };
             carry_out(
-                self.world((COPIES_JOURNAL, ReplicaAdapter::new), execution)?,
+                self.world((COPIES_JOURNAL, ReplicaRepairAdapter::new), execution)?,
                 &operation,
                 execution,
             )?;
@@ -429,7 +429,7 @@ impl StoreOperations {
 }
 
 /// A session that also runs the store operations, before and after the release's other operations.
-pub struct SessionWithStores {
+pub struct SessionWithStoreRepairs {
     /// The release's other operations.
     pub session: Box<dyn Session>,
     /// The operations that restore masters and fill replicas, before and after the other
@@ -441,7 +441,7 @@ pub struct SessionWithStores {
     pub users: Option<Users>,
 }
 
-impl Session for SessionWithStores {
+impl Session for SessionWithStoreRepairs {
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let stores = &self.stores;
         if self.scope == OperationScope::Reconcile {
