@@ -7,7 +7,7 @@ use midships_operations_workloads::discard::{Lineage, LogRange};
 
 /// How the members of a group depend on each other.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Kind {
+pub enum GroupKind {
     /// A master with replicas, whose servers coordinate a switchover themselves: a shard of a Redis Cluster.
     Coordinated,
     /// A master with replicas, where monitors choose the master and announce it to clients: Redis
@@ -24,7 +24,7 @@ pub enum Kind {
     Peers,
 }
 
-impl Kind {
+impl GroupKind {
     pub(crate) fn has_switchover(self) -> bool {
         matches!(self, Self::Coordinated | Self::Monitored | Self::Elected)
     }
@@ -135,7 +135,7 @@ pub struct Group {
     /// Its name in messages, such as `shard 0`.
     pub name: String,
     /// How its members depend on each other.
-    pub kind: Kind,
+    pub kind: GroupKind,
     /// The members that the values define.
     pub members: Vec<Member>,
     /// The pod that all failover monitors (Redis Sentinels) name as the master.
@@ -146,7 +146,7 @@ impl Group {
     /// Creates a group whose members have not been observed yet.
     pub fn new(
         name: impl Into<String>,
-        kind: Kind,
+        kind: GroupKind,
         pods: impl IntoIterator<Item = String>,
     ) -> Self {
         let members = pods.into_iter().map(|pod| Member {
@@ -174,7 +174,7 @@ impl Group {
         self.members.iter().all(|member| {
             // With fixed roles, a replica that is ahead of its master is never reset to the master's log.
             let is_ahead =
-                self.kind == Kind::Fixed && member.offset > master.and_then(|it| it.offset);
+                self.kind == GroupKind::Fixed && member.offset > master.and_then(|it| it.offset);
             (member.is_ready && master == Some(member))
                 || (member.follows() && member.lineage == Lineage::Shared && !is_ahead)
         })

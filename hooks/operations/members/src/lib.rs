@@ -4,7 +4,8 @@
 //! Each family describes its servers as [`Group`]s of [`Member`]s and carries out [`ServerInstruction`]s. The
 //! decisions are the same for all families.
 //!
-//! Start with [`Request`]. A [`MemberOperation`] validates a request and plans its [`MemberStep`]s.
+//! Start with [`MemberRequest`]. A [`MemberOperation`] validates a request and plans its
+//! [`MemberStep`]s.
 //! The checks before a volume is discarded are in `rebuild.rs` and `redundancy.rs`.
 
 mod group;
@@ -14,9 +15,13 @@ mod redundancy;
 mod step;
 mod switchover;
 
+/// The former name of [`GroupKind`].
+pub use group::GroupKind as Kind;
 /// The former name of [`ServerInstruction`].
 pub use group::ServerInstruction as Order;
-pub use group::{Command, Group, Kind, Member, Role, ServerInstruction};
+pub use group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
 pub use midships_operations_workloads::discard::Lineage;
-pub use operation::{MemberOperation, Request};
+/// The former name of [`MemberRequest`].
+pub use operation::MemberRequest as Request;
+pub use operation::{MemberOperation, MemberRequest};
 pub use step::MemberStep;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem};
 
-use crate::group::{Group, Kind, Member, Role};
+use crate::group::{Group, GroupKind, Member, Role};
 use crate::rebuild;
 use crate::step::{MemberStep, Observation, StepGoal, observed};
 use crate::switchover::{NextAction, releases, reopenings, stop_writes};
@@ -13,7 +13,7 @@ use crate::switchover::{NextAction, releases, reopenings, stop_writes};
 /// The operation that a user has requested.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Request {
+pub enum MemberRequest {
     /// Makes a pod the master of its group. Without a pod name, every group switches to its best replica.
     Switchover(Option<String>),
     /// Discards a pod's PVC, given the pod's name and the PVC's UID. The replacement PVC has
@@ -24,7 +24,7 @@ pub enum Request {
     /// Makes each elected master read-only and lets its replicas catch up, because any of them may
     /// be elected after the next start.
     Stop,
-    /// Like [`Request::Discard`], for several pods that are down, such as those of a lost node.
+    /// Like [`MemberRequest::Discard`], for several pods that are down, such as those of a lost node.
     DiscardAll {
         /// The UID of each pod's PVC.
         claims: BTreeMap<String, String>,
@@ -36,7 +36,7 @@ pub enum Request {
     Reopen,
 }
 
-impl Request {
+impl MemberRequest {
     /// The pods whose PVCs it discards, each with the UID of that PVC.
     #[must_use]
     pub fn claims(&self) -> Vec<(&String, &String)> {
@@ -57,10 +57,10 @@ impl Request {
     }
 }
 
-/// Validates a [`Request`] against the groups of a release, and plans its steps.
+/// Validates a [`MemberRequest`] against the groups of a release, and plans its steps.
 #[derive(Clone, Debug)]
 pub struct MemberOperation {
-    request: Request,
+    request: MemberRequest,
     groups: Vec<Group>,
     job: String,
     open_plan: Option<Problem>,
@@ -76,16 +76,18 @@ enum PlanningObstacle {
 impl MemberOperation {
     /// `groups` are all groups of the release. `job` identifies the request, so that only a retry resumes its plan.
     #[must_use]
-    pub fn new(request: Request, mut groups: Vec<Group>, job: &str) -> Self {
+    pub fn new(request: MemberRequest, mut groups: Vec<Group>, job: &str) -> Self {
         let pods = request.pods();
         groups.retain(|group| {
             let is_named = pods.iter().any(|pod| group.member(pod).is_some());
             match &request {
-                Request::Switchover(pod) => {
+                MemberRequest::Switchover(pod) => {
                     group.kind.has_switchover() && (is_named || pod.is_none())
                 }
-                Request::Stop => group.kind == Kind::Elected,
-                Request::Reopen => !matches!(group.kind, Kind::Voters | Kind::Peers),
+                MemberRequest::Stop => group.kind == GroupKind::Elected,
+                MemberRequest::Reopen => {
+                    !matches!(group.kind, GroupKind::Voters | GroupKind::Peers)
+                }
                 _ => is_named,
             }
         });
@@ -149,7 +151,7 @@ impl MemberOperation {
             |why: &str, remedy: &str| Problem::new(format!("pod {}", member.pod), why, remedy);
         let accepts_loss = matches!(
             self.request,
-            Request::DiscardAll {
+            MemberRequest::DiscardAll {
                 accepts_loss: true,
                 ..
             }
@@ -200,14 +202,14 @@ impl MemberOperation {
     fn goals(&self, group: &Group, now: Moment) -> Result<Vec<StepGoal>, PlanningObstacle> {
         let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
         match &self.request {
-            Request::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
+            MemberRequest::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
                 PlanningObstacle::Lasting(Problem::new(
                     "switchover",
                     why,
                     "choose a replica that `topology` shows in sync, or repair one first as `doctor` advises",
                 ))
             }),
-            Request::Discard(..) | Request::DiscardAll { .. } => {
+            MemberRequest::Discard(..) | MemberRequest::DiscardAll { .. } => {
                 let mut goals = Vec::new();
                 for (pod, claim) in self.request.claims() {
                     let has_claim = |member: &&Member| {
@@ -219,18 +221,18 @@ impl MemberOperation {
                 }
                 Ok(goals)
             }
-            Request::Refill(pod) => when(
+            MemberRequest::Refill(pod) => when(
                 !group
                     .member(pod)
                     .is_some_and(|member| rebuild::is_refilled(group, member)),
                 StepGoal::MemberRefilled { pod: pod.clone() },
             ),
             // An unhealthy group must not keep the release from being stopped.
-            Request::Stop => when(
+            MemberRequest::Stop => when(
                 !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
                 StepGoal::WritesStopped,
             ),
-            Request::Reopen => when(!reopenings(group).is_empty(), StepGoal::MastersReopened),
+            MemberRequest::Reopen => when(!reopenings(group).is_empty(), StepGoal::MastersReopened),
         }
     }
 
@@ -238,7 +240,7 @@ impl MemberOperation {
     fn unsuitable_member(&self) -> Option<Problem> {
         let is_member = |pod: &&String| self.groups.iter().any(|group| group.member(pod).is_some());
         match &self.request {
-            Request::Switchover(pod) if self.groups.is_empty() => Some(Problem::new(
+            MemberRequest::Switchover(pod) if self.groups.is_empty() => Some(Problem::new(
                 pod.as_ref()
                     .map_or_else(|| "switchover".to_owned(), |pod| format!("pod {pod}")),
                 "only the data servers of Redis Sentinel 6.2 or later, Redis Cluster and RocketMQ with controllers can switch over",
@@ -261,16 +263,16 @@ impl Operation for MemberOperation {
 
     fn name(&self) -> &'static str {
         match self.request {
-            Request::Switchover(_) => "switch_over",
-            Request::Discard(..) | Request::DiscardAll { .. } => "discard_volume",
-            Request::Refill(_) => "refill_member",
-            Request::Stop => "stop_writes",
-            Request::Reopen => "reopen_masters",
+            MemberRequest::Switchover(_) => "switch_over",
+            MemberRequest::Discard(..) | MemberRequest::DiscardAll { .. } => "discard_volume",
+            MemberRequest::Refill(_) => "refill_member",
+            MemberRequest::Stop => "stop_writes",
+            MemberRequest::Reopen => "reopen_masters",
         }
     }
 
     fn phase(&self) -> &'static str {
-        if self.request == Request::Stop {
+        if self.request == MemberRequest::Stop {
             "before"
         } else {
             "after"
@@ -302,7 +304,7 @@ impl Operation for MemberOperation {
                 Ok(group) => self.goals(group, seen.now),
                 // Skip a group that cannot be observed, so that the other groups are still made
                 // writable.
-                Err(_) if self.request == Request::Reopen => continue,
+                Err(_) if self.request == MemberRequest::Reopen => continue,
                 Err(why) => Err(PlanningObstacle::Passing(Problem::new(
                     name,
                     why,
@@ -329,8 +331,10 @@ impl Operation for MemberOperation {
             return PlanningOutcome::Steps(steps);
         }
         let why = match self.request {
-            Request::Stop if self.groups.is_empty() => "the masters keep their roles across a stop",
-            Request::Reopen => "no master has its writes blocked",
+            MemberRequest::Stop if self.groups.is_empty() => {
+                "the masters keep their roles across a stop"
+            }
+            MemberRequest::Reopen => "no master has its writes blocked",
             _ => "the request has been carried out already",
         };
         PlanningOutcome::Nothing {

@@ -3,7 +3,7 @@
 use midships_client_kubernetes::nodes::OUT_OF_SERVICE;
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, Kind, Member, Role, ServerInstruction};
+use crate::group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
 use crate::redundancy::{self, DiscardObjection};
 use crate::switchover::{NextAction, reopenings, stop_writes, wait_while_serving};
 
@@ -69,7 +69,7 @@ pub(crate) fn next(
         return Ok(wait_while_serving(commands, why));
     }
     if member.role == Role::Master {
-        if group.kind != Kind::Fixed {
+        if group.kind != GroupKind::Fixed {
             return Err(format!("pod {pod} has become the master again"));
         }
         // The master will be restored from any replica that has the whole log, so stop writes until
@@ -84,7 +84,7 @@ pub(crate) fn next(
     let mut commands: Vec<_> = deletion.into_iter().chain(eviction).collect();
     // The Job may end between the two commands, and a failover must never find a replica on a PVC that is being deleted.
     // Sentinels before Redis 6.2 have no switchover, but they do have failovers.
-    if is_replica(member) || (group.kind == Kind::Elected && member.is_ready) {
+    if is_replica(member) || (group.kind == GroupKind::Elected && member.is_ready) {
         commands.reverse();
     }
     Ok(NextAction::Act(
@@ -107,8 +107,8 @@ pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
 /// Whether a rebuilt member has its data again.
 pub(crate) fn is_refilled(group: &Group, member: &Member) -> bool {
     match group.kind {
-        Kind::Voters | Kind::Peers => member.is_ready,
-        Kind::Fixed
+        GroupKind::Voters | GroupKind::Peers => member.is_ready,
+        GroupKind::Fixed
             if group
                 .master()
                 .is_ok_and(|master| member.log_start > master.log_start) =>

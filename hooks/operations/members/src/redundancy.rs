@@ -4,7 +4,7 @@ use midships_client_kubernetes::inventory::CREATED_TOGETHER;
 use midships_engine::step::Moment;
 use midships_operations_workloads::discard::{self, Lineage, LogRange, Risk};
 
-use crate::group::{Group, Kind, Member, Role};
+use crate::group::{Group, GroupKind, Member, Role};
 
 /// How long a new replica may need for its initial copy.
 const INITIAL_COPY: Moment = 3_600_000;
@@ -65,7 +65,7 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
     match group.kind {
         // Without a running majority, discard nothing: pods that are only down may return and
         // restore it.
-        Kind::Voters if ready * 2 <= size => Err(DiscardObjection::new(
+        GroupKind::Voters if ready * 2 <= size => Err(DiscardObjection::new(
             format!("{name} would lose their quorum: {ready} of {size} would remain"),
             if size == 2 {
                 "scale out to three first"
@@ -74,8 +74,8 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
             },
         )
         .acceptable_if(member.is_unschedulable)),
-        Kind::Voters => check_queues(member),
-        Kind::Peers => match serving().max_by_key(|other| other.extent().end) {
+        GroupKind::Voters => check_queues(member),
+        GroupKind::Peers => match serving().max_by_key(|other| other.extent().end) {
             None => Err(DiscardObjection::new(
                 format!("none of the other pods of {name} is ready, so no other copy is known"),
                 START_OTHERS,
@@ -154,7 +154,10 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
     })?;
     // Restoring a master copies its most advanced replica, so every replica must respond to show
     // which one that is.
-    for replica in group.others(master).filter(|_| group.kind == Kind::Fixed) {
+    for replica in group
+        .others(master)
+        .filter(|_| group.kind == GroupKind::Fixed)
+    {
         if replica.offset.is_none() {
             return Err(DiscardObjection::new(
                 format!("replica {} does not respond", replica.pod),
@@ -184,7 +187,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
     })?;
     let mut heirs = group
         .others(master)
-        .filter(|it| group.kind == Kind::Fixed || it.pod == successor.pod);
+        .filter(|it| group.kind == GroupKind::Fixed || it.pod == successor.pod);
     heirs.clone().try_for_each(require_comparison)?;
     if let Some(why) = heirs.find_map(Member::unfit) {
         return Err(DiscardObjection::new(
@@ -213,7 +216,7 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
         ));
     }
     if member.offset.is_some() {
-        let is_prefix = group.kind == Kind::Fixed && member.lineage == Lineage::Shared;
+        let is_prefix = group.kind == GroupKind::Fixed && member.lineage == Lineage::Shared;
         let remedy = if is_prefix {
             "to keep that data, rebuild the master instead, before it accepts more writes"
         } else {
@@ -244,7 +247,7 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), D
         _ if is_intact || is_newer || holder.was_seen_in_sync => false,
         // Assume that the member may be ahead. A replica with a fixed role is never reset to its
         // master's log, and a replaced pod may have been down since before `holder` restarted.
-        (Kind::Fixed, _) | (_, None) => true,
+        (GroupKind::Fixed, _) | (_, None) => true,
         // A member's log is reset to that of `holder` when it connects. It can therefore be ahead
         // only if it has been down ever since `holder` restarted.
         (_, Some(down)) => holder
@@ -278,7 +281,7 @@ fn check_without_master(
     let is_usable = |other: &Member| other.lineage != Lineage::Diverged;
     if let Some(replica) = responding()
         .next()
-        .filter(|_| group.kind == Kind::Fixed && !responding().any(is_usable))
+        .filter(|_| group.kind == GroupKind::Fixed && !responding().any(is_usable))
     {
         return Err(DiscardObjection::new(
             format!(

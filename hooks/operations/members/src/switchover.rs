@@ -2,7 +2,7 @@
 
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, Kind, Member, Role, ServerInstruction};
+use crate::group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
 
 /// How long a master rejects writes during a switchover if it is never released, in milliseconds.
 const FENCE: Moment = 120_000;
@@ -127,18 +127,18 @@ pub(crate) fn next(
         return Ok(wait_while_serving(reopenings(group), why));
     }
     let prepared = match group.kind {
-        Kind::Monitored if group.announced.as_ref() != Some(&master.pod) => {
+        GroupKind::Monitored if group.announced.as_ref() != Some(&master.pod) => {
             NextAction::Wait("the Sentinels do not agree on the master".to_owned())
         }
-        Kind::Monitored if !target.is_preferred => order(
+        GroupKind::Monitored if !target.is_preferred => order(
             target,
             ServerInstruction::Prefer,
             format!("making pod {to} the first choice of the Sentinels"),
         ),
-        Kind::Monitored if !target.is_favorite => NextAction::Wait(format!(
+        GroupKind::Monitored if !target.is_favorite => NextAction::Wait(format!(
             "the Sentinels have not seen the new priority of pod {to}"
         )),
-        Kind::Elected => hand_over(master, &[target], now),
+        GroupKind::Elected => hand_over(master, &[target], now),
         _ => NextAction::Done,
     };
     Ok(match prepared {
@@ -152,7 +152,7 @@ pub(crate) fn next(
 }
 
 fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
-    if group.kind == Kind::Monitored && group.announced.as_ref() != Some(&master.pod) {
+    if group.kind == GroupKind::Monitored && group.announced.as_ref() != Some(&master.pod) {
         return order(
             master,
             ServerInstruction::Announce,

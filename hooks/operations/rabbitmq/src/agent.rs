@@ -27,7 +27,7 @@ pub enum Role {
 /// `Normal` accepts client connections.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Mode {
+pub enum NodeMode {
     /// Regular operation.
     #[default]
     Normal,
@@ -37,16 +37,19 @@ pub enum Mode {
     Recovering,
 }
 
+/// The former name of [`NodeMode`].
+pub use self::NodeMode as Mode;
+
 /// The agent's state, stored on the data volume.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Record {
+pub struct VolumeRecord {
     /// A random identifier of the volume. It changes whenever the node starts over with an empty data directory.
     pub volume: String,
     /// The membership state of the data on the volume.
     pub role: Role,
     /// The temporary state, such as leaving the cluster, that a hook Job has set.
-    pub mode: Mode,
+    pub mode: NodeMode,
     /// The node name under which the data was written.
     pub node: String,
     /// The cluster's ID, which is the volume identifier of the node that founded it.
@@ -63,17 +66,23 @@ pub struct Record {
     pub next_cookie: Option<String>,
 }
 
+/// The former name of [`VolumeRecord`].
+pub use self::VolumeRecord as Record;
+
 /// The version and cluster view that a running server reports.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Server {
+pub struct ServerView {
     /// Its RabbitMQ version.
     pub version: String,
     /// The cluster members that it knows.
     pub members: Vec<Node>,
 }
 
-impl Server {
+/// The former name of [`ServerView`].
+pub use self::ServerView as Server;
+
+impl ServerView {
     /// Whether it lists `node` as a member.
     #[must_use]
     pub fn lists(&self, node: &str) -> bool {
@@ -102,9 +111,9 @@ pub struct Report {
     /// The pod's ordinal.
     pub ordinal: u32,
     /// The stored state.
-    pub record: Record,
+    pub record: VolumeRecord,
     /// The server's view, if it responds.
-    pub server: Option<Server>,
+    pub server: Option<ServerView>,
     /// Whether the server rejects the internal user.
     pub is_locked_out: bool,
     /// Whether the agent currently lets the server run.
@@ -132,7 +141,7 @@ impl Report {
 
     /// Whether this is a member whose last known members do not include `node`.
     pub(crate) fn omits(&self, node: &String) -> bool {
-        let Record { role, members, .. } = &self.record;
+        let VolumeRecord { role, members, .. } = &self.record;
         match self.established() {
             Some(server) => !server.lists(node),
             None => *role == Role::Member && !members.is_empty() && !members.contains(node),
@@ -141,15 +150,16 @@ impl Report {
 
     /// The server's view, if this node is an established part of its cluster.
     #[must_use]
-    pub fn established(&self) -> Option<&Server> {
-        let Record {
+    pub fn established(&self) -> Option<&ServerView> {
+        let VolumeRecord {
             role,
             mode,
             restart,
             ..
         } = self.record;
-        let is_established =
-            matches!(role, Role::Founding | Role::Member) && mode != Mode::Recovering && !restart;
+        let is_established = matches!(role, Role::Founding | Role::Member)
+            && mode != NodeMode::Recovering
+            && !restart;
         self.server.as_ref().filter(|_| is_established)
     }
 }
@@ -158,10 +168,10 @@ impl Report {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AgentInstruction {
-    /// Sets or clears [`Record::join_limit`].
+    /// Sets or clears [`VolumeRecord::join_limit`].
     LimitJoins(Option<u32>),
     /// Enters a mode, restarting the server if necessary.
-    Enter(Mode),
+    Enter(NodeMode),
     /// Restarts the server with the mounted cookie, which must have this digest.
     AdoptCookie(String),
     /// Stops the server and gives up the data on the volume with this identifier. The identifier
@@ -172,7 +182,7 @@ pub enum AgentInstruction {
 /// The former name of [`AgentInstruction`].
 pub use self::AgentInstruction as Order;
 
-impl Record {
+impl VolumeRecord {
     /// Applies a hook's instruction to this record. `cookie` is the digest of the Erlang cookie on
     /// the volume.
     pub fn obey(&mut self, order: &AgentInstruction, cookie: &str) {
@@ -181,7 +191,7 @@ impl Record {
             AgentInstruction::Enter(mode) if self.mode != *mode => {
                 self.mode = *mode;
                 // A node whose removal is canceled may already have been stopped with `stop_app`.
-                self.restart |= *mode != Mode::Leaving;
+                self.restart |= *mode != NodeMode::Leaving;
             }
             AgentInstruction::AdoptCookie(digest) if digest != cookie => {
                 self.next_cookie = Some(digest.clone());
@@ -207,7 +217,7 @@ impl Record {
 
     /// Stores the version and member list that a running server reports. Hook Jobs need them if the
     /// server no longer starts.
-    pub fn remember(&mut self, server: &Server) {
+    pub fn remember(&mut self, server: &ServerView) {
         self.version.clone_from(&server.version);
         if matches!(self.role, Role::Founding | Role::Member) {
             self.members = server

@@ -13,8 +13,10 @@ use midships_client_rabbitmq::{FeatureFlag, Queue};
 use midships_engine::step::{Problem, Responses, Unanswered};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
-use crate::agent::{Mode, Report, Server};
-use crate::{Answer, CommandActivity, Inspection, Names, PodQuery, Query, StreamReplica, health};
+use crate::agent::{NodeMode, Report, ServerView};
+use crate::{
+    AdditionalPodQuery, Answer, CommandActivity, Names, PodQuery, Query, StreamReplica, health,
+};
 
 pub(crate) type Observation = Responses<Query, Answer>;
 
@@ -221,7 +223,11 @@ impl<'a> Cluster<'a> {
     }
 
     /// Runs a query that does not need the management API.
-    pub(crate) fn inspect(&self, ordinal: u32, inspection: Inspection) -> Result<&'a [String]> {
+    pub(crate) fn inspect(
+        &self,
+        ordinal: u32,
+        inspection: AdditionalPodQuery,
+    ) -> Result<&'a [String]> {
         let query = Query::Pod(ordinal, PodQuery::Inspect(inspection));
         Ok(read!(self.seen, query, Names))
     }
@@ -242,8 +248,8 @@ impl<'a> Cluster<'a> {
     pub(crate) fn entry(&self) -> Result<Broker<'a>> {
         // In a scale-in to one node, the other node is stopped before it is forgotten.
         let leaving =
-            self.matching(|report| report.record.mode == Mode::Leaving && report.has_data());
-        let is_last_pair = |server: &Server| {
+            self.matching(|report| report.record.mode == NodeMode::Leaving && report.has_data());
+        let is_last_pair = |server: &ServerView| {
             server.members.len() == 2
                 && leaving
                     .iter()
@@ -293,7 +299,7 @@ impl<'a> Cluster<'a> {
 pub(crate) struct Broker<'a> {
     seen: &'a Observation,
     pub(crate) ordinal: u32,
-    pub(crate) server: &'a Server,
+    pub(crate) server: &'a ServerView,
 }
 
 impl<'a> Broker<'a> {
@@ -314,27 +320,29 @@ impl<'a> Broker<'a> {
     }
 
     pub(crate) fn busy_queues(self) -> Result<&'a [Queue]> {
-        let query = self.query(PodQuery::Inspect(Inspection::BusyQueues));
+        let query = self.query(PodQuery::Inspect(AdditionalPodQuery::BusyQueues));
         Ok(read!(self.seen, query, Queues))
     }
 
-    fn definitions(self, selection: Inspection) -> Result<&'a Definitions> {
+    fn definitions(self, selection: AdditionalPodQuery) -> Result<&'a Definitions> {
         let query = self.query(PodQuery::Inspect(selection));
         Ok(read!(self.seen, query, Definitions))
     }
 
     /// The virtual hosts, and the hook's own permissions and parameters.
     pub(crate) fn bookkeeping(self) -> Result<&'a Definitions> {
-        self.definitions(Inspection::Bookkeeping)
+        self.definitions(AdditionalPodQuery::Bookkeeping)
     }
 
     /// The definitions of those `ids` that exist.
     pub(crate) fn objects(self, ids: impl IntoIterator<Item = Id>) -> Result<&'a Definitions> {
-        self.definitions(Inspection::Objects(Arc::new(ids.into_iter().collect())))
+        self.definitions(AdditionalPodQuery::Objects(Arc::new(
+            ids.into_iter().collect(),
+        )))
     }
 
     pub(crate) fn bindings(self, queues: BTreeSet<Id>) -> Result<&'a Definitions> {
-        self.definitions(Inspection::Bindings(Arc::new(queues)))
+        self.definitions(AdditionalPodQuery::Bindings(Arc::new(queues)))
     }
 
     pub(crate) fn flags(self) -> Result<&'a [FeatureFlag]> {

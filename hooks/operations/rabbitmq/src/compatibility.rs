@@ -2,7 +2,7 @@
 
 use midships_model::rabbitmq::version::Version;
 
-use crate::agent::{Record, Report, Role};
+use crate::agent::{Report, Role, VolumeRecord};
 use crate::formation::Decision;
 
 /// Holds a server of the series `image` back if it cannot use its volume.
@@ -17,7 +17,7 @@ pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&st
 
 /// The RabbitMQ release series that wrote the data. If the agent has recorded no version, the
 /// enabled feature flags give a lower bound.
-fn writer(record: &Record, flags: Option<&str>) -> Option<Version> {
+fn writer(record: &VolumeRecord, flags: Option<&str>) -> Option<Version> {
     Version::of(&record.version).or_else(|| {
         let flags = flags.filter(|_| record.role == Role::Member && record.cluster.is_empty())?;
         let is_enabled =
@@ -31,7 +31,7 @@ fn writer(record: &Record, flags: Option<&str>) -> Option<Version> {
     })
 }
 
-fn obstacle(record: &Record, image: Version, flags: Option<&str>) -> Option<String> {
+fn obstacle(record: &VolumeRecord, image: Version, flags: Option<&str>) -> Option<String> {
     if !record.version.is_empty() && Version::of(&record.version).is_none() {
         return Some(format!(
             "RabbitMQ {} must not start on data that was written by {}, which this chart version does not support; \
@@ -75,10 +75,10 @@ mod tests {
             ("", "[]", V4_3, false),
             ("", "['rabbitmq_4.1.0','rabbitmq_4.2.0']", V4_1, false),
         ] {
-            let record = Record {
+            let record = VolumeRecord {
                 role: Role::Member,
                 version: version.to_owned(),
-                ..Record::default()
+                ..VolumeRecord::default()
             };
             assert_eq!(
                 obstacle(&record, image, Some(flags)).is_none(),
@@ -90,9 +90,9 @@ mod tests {
 
     #[test]
     fn without_its_feature_flags_only_the_same_series_starts() {
-        let record = Record {
+        let record = VolumeRecord {
             version: "4.2.5".to_owned(),
-            ..Record::default()
+            ..VolumeRecord::default()
         };
         assert!(obstacle(&record, V4_3, None).is_some());
         assert!(obstacle(&record, V4_2, None).is_none());

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use midships_engine::journal::hash;
 
 use crate::Names;
-use crate::agent::{Mode, Record, Report, Role, Server};
+use crate::agent::{NodeMode, Report, Role, ServerView, VolumeRecord};
 
 /// The inputs of an agent's decision.
 #[derive(Clone, Copy, Debug)]
@@ -41,9 +41,9 @@ pub enum Decision {
     /// Store this membership state in the record on the data volume.
     Become(Role),
     /// Once the server has stopped, move any data aside, adopt the mounted cookie, store this record and start.
-    Initialize(Record),
+    Initialize(VolumeRecord),
     /// Once the server has stopped, adopt the new Erlang cookie if a hook has requested that, and
-    /// clear [`Record::restart`].
+    /// clear [`VolumeRecord::restart`].
     Restart,
 }
 
@@ -64,7 +64,7 @@ impl FormationInputs<'_> {
         self.names.node(self.ordinal)
     }
 
-    fn established(&self) -> impl Iterator<Item = (&Report, &Server)> {
+    fn established(&self) -> impl Iterator<Item = (&Report, &ServerView)> {
         self.peers
             .values()
             .filter_map(|peer| Some((peer, peer.established()?)))
@@ -128,7 +128,8 @@ impl FormationInputs<'_> {
             let record = &peer.record;
             let is_holder = |node: &String| holders().any(|other| other.record.node == *node);
             (peer.is_locked_out || peer.server.is_some())
-                && (record.role, record.mode, record.restart) == (Role::Member, Mode::Normal, false)
+                && (record.role, record.mode, record.restart)
+                    == (Role::Member, NodeMode::Normal, false)
                 && record.cluster == own.cluster
                 && record.join_limit.is_none_or(|limit| self.ordinal < limit)
                 && record.members.len() == 2
@@ -149,7 +150,7 @@ impl FormationInputs<'_> {
     fn is_disowned(&self) -> bool {
         let own = &self.own.record;
         self.peers.values().any(|peer| {
-            let has_majority = peer.established().is_some_and(Server::has_majority);
+            let has_majority = peer.established().is_some_and(ServerView::has_majority);
             peer.record.cluster == own.cluster
                 && own.members.contains(&peer.record.node)
                 && peer.omits(&own.node)
@@ -163,13 +164,13 @@ impl FormationInputs<'_> {
         // confirmation for the former data does not apply to it.
         let volume = || hash(&self.own.record.volume);
         let initialize = |role, cluster: &str, members| {
-            Decision::Initialize(Record {
+            Decision::Initialize(VolumeRecord {
                 volume: volume(),
                 role,
                 node: self.node(),
                 cluster: cluster.to_owned(),
                 members,
-                ..Record::default()
+                ..VolumeRecord::default()
             })
         };
         if self.is_listed() {
@@ -290,12 +291,12 @@ impl FormationInputs<'_> {
             return Decision::Become(Role::Removed);
         }
         match record.mode {
-            Mode::Normal if self.is_disowned() => Decision::Run(
+            NodeMode::Normal if self.is_disowned() => Decision::Run(
                 "another member does not list this node; if that lasts, delete the pods that the others do not list",
             ),
-            Mode::Normal => Decision::Serve,
-            Mode::Leaving => Decision::Run("a scale-in is removing this node"),
-            Mode::Recovering => Decision::Run("a forced recovery is in progress"),
+            NodeMode::Normal => Decision::Serve,
+            NodeMode::Leaving => Decision::Run("a scale-in is removing this node"),
+            NodeMode::Recovering => Decision::Run("a forced recovery is in progress"),
         }
     }
 }

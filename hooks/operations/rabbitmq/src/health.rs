@@ -7,7 +7,7 @@ use midships_client_rabbitmq::Node;
 use midships_engine::remedy::Remedy::Rollback;
 
 use crate::Names;
-use crate::agent::{Report, Role, Server};
+use crate::agent::{Report, Role, ServerView};
 use crate::names::{listed, short};
 
 const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
@@ -45,7 +45,7 @@ pub(crate) fn unresponsive_problem(
 
 /// Why one node's view is not that of a complete, running and unpartitioned cluster of `replicas` nodes.
 #[must_use]
-pub fn membership_problem(names: &Names, replicas: u32, server: &Server) -> Option<String> {
+pub fn membership_problem(names: &Names, replicas: u32, server: &ServerView) -> Option<String> {
     let expected: BTreeSet<String> = (0..replicas).map(|ordinal| names.node(ordinal)).collect();
     let found: BTreeSet<String> = server
         .members
@@ -79,7 +79,7 @@ pub fn membership_problem(names: &Names, replicas: u32, server: &Server) -> Opti
 /// Describes the first memory or disk alarm that a server reports, and names the Helm value that
 /// resolves it.
 #[must_use]
-pub fn alarm(server: &Server) -> Option<String> {
+pub fn alarm(server: &ServerView) -> Option<String> {
     let member = server
         .members
         .iter()

@@ -25,6 +25,10 @@ mod vocabulary;
 
 pub use desired::Desired;
 pub use names::Names;
+/// The former name of [`AdditionalPodCommand`].
+pub use vocabulary::AdditionalPodCommand as Action;
+/// The former name of [`AdditionalPodQuery`].
+pub use vocabulary::AdditionalPodQuery as Inspection;
 /// The former name of [`CommandActivity`].
 pub use vocabulary::CommandActivity as Activity;
 /// The former name of [`PodCommand`].
@@ -32,6 +36,6 @@ pub use vocabulary::PodCommand as Write;
 /// The former name of [`PodQuery`].
 pub use vocabulary::PodQuery as Read;
 pub use vocabulary::{
-    Action, Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
-    StreamReplica,
+    AdditionalPodCommand, AdditionalPodQuery, Answer, Command, CommandActivity, PodCommand,
+    PodQuery, Query, StreamReplica,
 };

@@ -48,15 +48,15 @@ pub enum PodQuery {
     Voters(String, String),
     /// The running replicas of a stream: virtual host and name.
     StreamReplicas(String, String),
-    /// One of the further queries in [`Inspection`].
-    Inspect(Inspection),
+    /// One of the further queries in [`AdditionalPodQuery`].
+    Inspect(AdditionalPodQuery),
 }
 
 /// Additional queries to one pod, sent through [`PodQuery::Inspect`]. The response is
 /// [`Answer::Names`] unless noted.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
 #[non_exhaustive]
-pub enum Inspection {
+pub enum AdditionalPodQuery {
     /// The virtual hosts, and the hook's own permissions and parameters, as [`Answer::Definitions`].
     Bookkeeping,
     /// The definitions of the given objects that exist, without secrets, as
@@ -81,7 +81,7 @@ pub enum Inspection {
 /// Additional commands for one pod, sent through [`PodCommand::Act`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Action {
+pub enum AdditionalPodCommand {
     /// Reports queues that lose their messages, in Events and in the release's status.
     RecordLoss {
         /// The pod that hosted the queues.
@@ -172,8 +172,8 @@ pub enum PodCommand {
     EnableFlag(String),
     /// Starts rebalancing queue leaders.
     Rebalance,
-    /// One of the further writes in [`Action`].
-    Act(Action),
+    /// One of the further writes in [`AdditionalPodCommand`].
+    Act(AdditionalPodCommand),
 }
 
 impl PodCommand {

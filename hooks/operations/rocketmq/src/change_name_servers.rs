@@ -28,7 +28,7 @@ use crate::fixed;
 use crate::health::{self, Health};
 use crate::recovery::stateful_sets;
 use crate::scene::PlanContext;
-use crate::steps::{self, BrokerNameServers, Reason, RocketmqStep};
+use crate::steps::{self, BrokerNameServers, RestartReason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait};
 use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
 use crate::vocabulary::{Answer, Query};
@@ -786,7 +786,7 @@ impl ChangeNameServers {
             steps.push(RocketmqStep::BrokerRestarted {
                 scene: scene.clone(),
                 pod: broker.pod.clone(),
-                reason: Reason::NameServers,
+                reason: RestartReason::NameServers,
             });
         }
         steps.push(RocketmqStep::BrokersRegistered { scene });

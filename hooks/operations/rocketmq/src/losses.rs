@@ -19,7 +19,7 @@ const NAMED: usize = 5;
 
 /// The conditions under which a scale-in was planned.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Safeguards {
+pub struct ScaleInSafeguards {
     /// The remaining brokers that are or may become masters. Empty in plans written before this field existed.
     pub remaining: Vec<Broker>,
     /// The replicas that are removed from remaining groups, each with its master.
@@ -30,7 +30,7 @@ pub struct Safeguards {
     pub discard_unread: bool,
 }
 
-impl Safeguards {
+impl ScaleInSafeguards {
     pub(crate) fn queries(&self, removed: &[Broker], view: View<'_>) -> Vec<Query> {
         let mut wanted = Vec::new();
         for broker in self.remaining.iter().chain(removed) {

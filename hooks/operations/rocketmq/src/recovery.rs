@@ -18,7 +18,7 @@ use crate::vocabulary::{Answer, Query};
 
 /// The job of one recovery operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Task {
+pub enum RecoveryTask {
     /// Pins HostPath pods whose nodes are known.
     PinKnownPods,
     /// Waits until every HostPath pod has started, then pins it.
@@ -39,18 +39,24 @@ pub enum Task {
     ServeOrder,
 }
 
+/// The former name of [`RecoveryTask`].
+pub use self::RecoveryTask as Task;
+
 /// One recovery operation on a release.
 #[derive(Clone, Debug)]
-pub struct Recovery {
-    task: Task,
+pub struct RecoveryOperation {
+    task: RecoveryTask,
     desired: Desired,
     phase: Phase,
 }
 
-impl Recovery {
+/// The former name of [`RecoveryOperation`].
+pub use self::RecoveryOperation as Recovery;
+
+impl RecoveryOperation {
     /// The operation that performs a task in a phase.
     #[must_use]
-    pub fn new(task: Task, desired: Desired, phase: Phase) -> Self {
+    pub fn new(task: RecoveryTask, desired: Desired, phase: Phase) -> Self {
         Self {
             task,
             desired,
@@ -59,19 +65,19 @@ impl Recovery {
     }
 }
 
-impl Operation for Recovery {
+impl Operation for RecoveryOperation {
     type Step = RocketmqStep;
 
     fn name(&self) -> &'static str {
         match self.task {
-            Task::PinKnownPods | Task::PinAllPods => "pin_pods",
-            Task::ResetStatefulSets => "reset_stateful_sets",
-            Task::DeleteLeftovers => "delete_leftovers",
-            Task::RestoreKeyValues => "restore_key_values",
-            Task::ReopenBrokers => "reopen_brokers",
-            Task::CheckLostVolumes => "check_lost_volumes",
-            Task::CheckBrokerNames => "check_broker_names",
-            Task::ServeOrder => "serve_order",
+            RecoveryTask::PinKnownPods | RecoveryTask::PinAllPods => "pin_pods",
+            RecoveryTask::ResetStatefulSets => "reset_stateful_sets",
+            RecoveryTask::DeleteLeftovers => "delete_leftovers",
+            RecoveryTask::RestoreKeyValues => "restore_key_values",
+            RecoveryTask::ReopenBrokers => "reopen_brokers",
+            RecoveryTask::CheckLostVolumes => "check_lost_volumes",
+            RecoveryTask::CheckBrokerNames => "check_broker_names",
+            RecoveryTask::ServeOrder => "serve_order",
         }
     }
 
@@ -96,29 +102,31 @@ impl Operation for Recovery {
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
         let (desired, view) = (&self.desired, View::new(seen));
         view.unasked(match self.task {
-            Task::PinKnownPods | Task::PinAllPods => vec![ask_inventory(&desired.full_name)],
-            Task::ResetStatefulSets => stateful_sets::queries(desired),
-            Task::DeleteLeftovers => leftovers::queries(desired, view),
-            Task::RestoreKeyValues => key_values::queries(desired),
-            Task::ReopenBrokers => read_only::queries(desired),
-            Task::CheckLostVolumes => lost_volumes::queries(desired, view),
-            Task::CheckBrokerNames => broker_names::queries(desired),
-            Task::ServeOrder => order_serving::queries(&desired.name_servers),
+            RecoveryTask::PinKnownPods | RecoveryTask::PinAllPods => {
+                vec![ask_inventory(&desired.full_name)]
+            }
+            RecoveryTask::ResetStatefulSets => stateful_sets::queries(desired),
+            RecoveryTask::DeleteLeftovers => leftovers::queries(desired, view),
+            RecoveryTask::RestoreKeyValues => key_values::queries(desired),
+            RecoveryTask::ReopenBrokers => read_only::queries(desired),
+            RecoveryTask::CheckLostVolumes => lost_volumes::queries(desired, view),
+            RecoveryTask::CheckBrokerNames => broker_names::queries(desired),
+            RecoveryTask::ServeOrder => order_serving::queries(&desired.name_servers),
         })
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let (desired, view) = (&self.desired, View::new(seen));
         let planned = match self.task {
-            Task::PinKnownPods => host_paths::plan(desired, self.phase, view),
-            Task::PinAllPods => host_paths::plan_all(desired, view),
-            Task::ResetStatefulSets => stateful_sets::plan(desired, seen.now, view),
-            Task::DeleteLeftovers => leftovers::plan(desired, view),
-            Task::RestoreKeyValues => Ok(key_values::plan(desired, view)),
-            Task::ReopenBrokers => Ok(read_only::plan(desired, view)),
-            Task::CheckLostVolumes => Ok(lost_volumes::plan(desired, view)),
-            Task::CheckBrokerNames => broker_names::plan(desired, view),
-            Task::ServeOrder => {
+            RecoveryTask::PinKnownPods => host_paths::plan(desired, self.phase, view),
+            RecoveryTask::PinAllPods => host_paths::plan_all(desired, view),
+            RecoveryTask::ResetStatefulSets => stateful_sets::plan(desired, seen.now, view),
+            RecoveryTask::DeleteLeftovers => leftovers::plan(desired, view),
+            RecoveryTask::RestoreKeyValues => Ok(key_values::plan(desired, view)),
+            RecoveryTask::ReopenBrokers => Ok(read_only::plan(desired, view)),
+            RecoveryTask::CheckLostVolumes => Ok(lost_volumes::plan(desired, view)),
+            RecoveryTask::CheckBrokerNames => broker_names::plan(desired, view),
+            RecoveryTask::ServeOrder => {
                 order_serving::commands(&desired.name_servers, view).map(|commands| {
                     let step = RocketmqStep::OrderServed {
                         name_servers: desired.name_servers.clone(),

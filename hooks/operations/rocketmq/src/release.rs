@@ -9,7 +9,7 @@ use crate::declare_topics::DeclareTopics;
 use crate::desired::{Desired, Phase};
 use crate::elected::ElectedMastersOperation;
 use crate::grow_volumes::GrowVolumes;
-use crate::recovery::{Recovery, Task};
+use crate::recovery::{RecoveryOperation, RecoveryTask};
 use crate::remove_brokers::RemoveBrokers;
 use crate::renew_pods::RenewPods;
 use crate::restart_brokers::RestartBrokers;
@@ -61,15 +61,15 @@ fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOpera
     let removal = operation(scaling, phase, RemoveBrokers::new);
     let mut operations = renewal(desired, phase);
     if phase == Phase::After {
-        operations.push(recovery(Task::DeleteLeftovers, scaling, phase));
+        operations.push(recovery(RecoveryTask::DeleteLeftovers, scaling, phase));
     } else {
-        operations.push(recovery(Task::CheckBrokerNames, desired, phase));
+        operations.push(recovery(RecoveryTask::CheckBrokerNames, desired, phase));
     }
     operations.push(operation(desired, phase, ChangeNameServers::new));
     if phase == Phase::After {
-        operations.extend(pinning(Task::PinAllPods, desired, phase));
+        operations.extend(pinning(RecoveryTask::PinAllPods, desired, phase));
     }
-    operations.push(recovery(Task::RestoreKeyValues, desired, phase));
+    operations.push(recovery(RecoveryTask::RestoreKeyValues, desired, phase));
     let (first, last) = match phase {
         Phase::After => (Some(removal), None),
         // Brokers being removed become read-only as late as possible, so that clients can use them
@@ -81,15 +81,15 @@ fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOpera
     operations.push(Box::new(RestartNameServers::new(desired.clone(), phase)));
     operations.push(operation(desired, phase, RestartBrokers::new));
     if phase == Phase::After && desired.declared.serves_order {
-        operations.push(recovery(Task::ServeOrder, desired, phase));
+        operations.push(recovery(RecoveryTask::ServeOrder, desired, phase));
     }
     operations.extend(last);
     if phase == Phase::Before {
-        operations.push(recovery(Task::ResetStatefulSets, desired, phase));
+        operations.push(recovery(RecoveryTask::ResetStatefulSets, desired, phase));
         // This must act last, because it deletes StatefulSets that the other operations read.
         operations.push(Box::new(GrowVolumes::new(desired.clone())));
     } else {
-        operations.push(recovery(Task::CheckLostVolumes, desired, phase));
+        operations.push(recovery(RecoveryTask::CheckLostVolumes, desired, phase));
     }
     // Declare topics only after the check for lost volumes. Otherwise producers could write to an
     // empty master whose replica has the only copy of its messages.
@@ -107,16 +107,16 @@ pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
     let phase = Phase::After;
     let desired = &keeping_data(desired);
     let mut repairs = renewal(desired, phase);
-    repairs.push(recovery(Task::RestoreKeyValues, desired, phase));
+    repairs.push(recovery(RecoveryTask::RestoreKeyValues, desired, phase));
     repairs.push(operation(desired, phase, AddBrokers::repairing));
-    repairs.push(recovery(Task::ReopenBrokers, desired, phase));
+    repairs.push(recovery(RecoveryTask::ReopenBrokers, desired, phase));
     repairs
 }
 
 /// The operation that makes masters writable again after another operation left them read-only.
 #[must_use]
 pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
-    vec![recovery(Task::ReopenBrokers, desired, phase)]
+    vec![recovery(RecoveryTask::ReopenBrokers, desired, phase)]
 }
 
 /// The operations that give failing pods the template that lets them start.
@@ -124,16 +124,16 @@ pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
 pub fn renewal(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     // Pin HostPath pods to their nodes before any is replaced, so that each returns to the node
     // with its data.
-    let mut operations = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
+    let mut operations = Vec::from_iter(pinning(RecoveryTask::PinKnownPods, desired, phase));
     operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
     operations
 }
 
-fn recovery(task: Task, desired: &Desired, phase: Phase) -> BoxedOperation {
-    Box::new(Recovery::new(task, desired.clone(), phase))
+fn recovery(task: RecoveryTask, desired: &Desired, phase: Phase) -> BoxedOperation {
+    Box::new(RecoveryOperation::new(task, desired.clone(), phase))
 }
 
-fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<BoxedOperation> {
+fn pinning(task: RecoveryTask, desired: &Desired, phase: Phase) -> Option<BoxedOperation> {
     (!desired.host_paths.is_empty()).then(|| recovery(task, desired, phase))
 }
 

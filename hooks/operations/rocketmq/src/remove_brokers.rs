@@ -28,11 +28,11 @@ use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 use crate::desired::{Broker, Desired, Phase, without_one_master};
 use crate::health::{self, Health};
 use crate::lag;
-use crate::losses::{self, Safeguards, check_topics_remain_writable, dead_letters};
+use crate::losses::{self, ScaleInSafeguards, check_topics_remain_writable, dead_letters};
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
 use crate::scene::PlanContext;
 use crate::steps::key_values::{disagreement, order_queries};
-use crate::steps::{BrokerRemoval, RemovalPart, RocketmqStep, ShortenedEntry};
+use crate::steps::{BrokerRemoval, RemovalPart, RocketmqStep, ShortenedOrderEntry};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive, waiting};
 use crate::view::{View, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
@@ -457,7 +457,7 @@ impl RemoveBrokers {
             .into_iter()
             .filter(|_| !discard_unread);
         let removal = BrokerRemoval {
-            safeguards: Safeguards {
+            safeguards: ScaleInSafeguards {
                 remaining,
                 replicas: replicas
                     .map(|(replica, master)| (replica, master.clone()))
@@ -526,15 +526,15 @@ impl RemoveBrokers {
         masters: &[Broker],
         name_servers: &[String],
         view: View<'_>,
-    ) -> Result<Result<BTreeMap<String, ShortenedEntry>, Problem>, Unanswered> {
+    ) -> Result<Result<BTreeMap<String, ShortenedOrderEntry>, Problem>, Unanswered> {
         let leaving: BTreeSet<&str> = masters.iter().map(|master| master.name.as_str()).collect();
         let leaves = |place: &str| leaving.contains(place.split(':').next().unwrap_or(place));
-        let mut found: BTreeMap<&str, (&str, ShortenedEntry)> = BTreeMap::new();
+        let mut found: BTreeMap<&str, (&str, ShortenedOrderEntry)> = BTreeMap::new();
         for server in name_servers {
             for (topic, previous) in view.key_values(server, ORDER_CONFIGURATION)? {
                 let places = previous.split(PLACES).filter(|place| !leaves(place));
                 let wanted = places.collect::<Vec<_>>().join(&PLACES.to_string());
-                let entry = ShortenedEntry {
+                let entry = ShortenedOrderEntry {
                     previous: previous.clone(),
                     wanted,
                 };
@@ -556,7 +556,7 @@ impl RemoveBrokers {
         }
         let mut entries = BTreeMap::new();
         for (topic, (_, entry)) in found {
-            let ShortenedEntry { previous, wanted } = &entry;
+            let ShortenedOrderEntry { previous, wanted } = &entry;
             if wanted == previous {
                 continue;
             }

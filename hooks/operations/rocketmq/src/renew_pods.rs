@@ -14,7 +14,7 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use crate::desired::{Desired, Phase};
 use crate::guard;
 use crate::health::{self, Health};
-use crate::restart_targets::{Server, UnresponsivePod};
+use crate::restart_targets::{ServerKind, UnresponsivePod};
 use crate::steps::RocketmqStep;
 use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::View;
@@ -42,14 +42,14 @@ impl RenewPods {
             pod: pod.clone(),
             stateful_set: desired.name_server_set(),
             address: desired.own_address(pod),
-            server: Server::NameServer,
+            server: ServerKind::NameServer,
         });
         let brokers = desired.brokers.iter().map(|broker| UnresponsivePod {
             cluster: desired.full_name.clone(),
             pod: broker.pod.clone(),
             stateful_set: broker.stateful_set().to_owned(),
             address: broker.address.clone(),
-            server: Server::Broker,
+            server: ServerKind::Broker,
         });
         let controllers = desired
             .controllers
@@ -60,7 +60,7 @@ impl RenewPods {
                 pod: format!("{}-{number}", desired.controller_set()),
                 stateful_set: desired.controller_set(),
                 address: address.clone(),
-                server: Server::Controller,
+                server: ServerKind::Controller,
             });
         name_servers.chain(brokers).chain(controllers)
     }
@@ -110,7 +110,7 @@ impl Operation for RenewPods {
             let Some(set) = sets.iter().find(|set| set.name == silent.stateful_set) else {
                 continue;
             };
-            let loses_messages = silent.server == Server::Broker
+            let loses_messages = silent.server == ServerKind::Broker
                 && set.data == DataVolume::EmptyDir
                 && !Health::of(cluster, view).never_started(&pod.name);
             if loses_messages && !self.desired.drain.discard_unread {

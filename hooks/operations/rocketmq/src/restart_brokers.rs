@@ -19,7 +19,7 @@ use crate::health::{self, Health};
 use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
 use crate::scene::PlanContext;
-use crate::steps::{BrokerSettingsChange, Reason, RocketmqStep};
+use crate::steps::{BrokerSettingsChange, RestartReason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive};
 use crate::version;
 use crate::view::{BrokerSettings, View, ask_log_end};
@@ -271,7 +271,7 @@ impl RestartBrokers {
                 .map(|broker| RocketmqStep::BrokerRestarted {
                     scene: scene.clone(),
                     pod: broker.pod.clone(),
-                    reason: Reason::Template,
+                    reason: RestartReason::Template,
                 }),
         );
         steps.push(RocketmqStep::BrokersRegistered { scene });

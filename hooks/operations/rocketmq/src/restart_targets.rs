@@ -41,13 +41,13 @@ pub struct UnresponsivePod {
     /// The address of the server in it.
     pub address: String,
     /// The kind of server in the pod.
-    pub server: Server,
+    pub server: ServerKind,
 }
 
 /// The kind of a RocketMQ server.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Server {
+pub enum ServerKind {
     /// A name server, which gives clients their routes.
     NameServer,
     /// A broker, which stores messages.
@@ -61,10 +61,10 @@ impl UnresponsivePod {
     #[must_use]
     pub fn query(&self) -> Query {
         let request = match self.server {
-            Server::NameServer => Request::ClusterInfo,
-            Server::Broker => Request::BrokerConfiguration,
+            ServerKind::NameServer => Request::ClusterInfo,
+            ServerKind::Broker => Request::BrokerConfiguration,
             // Followers respond too. The group name is a placeholder that no controller knows.
-            Server::Controller => Request::Elections {
+            ServerKind::Controller => Request::Elections {
                 groups: BTreeSet::from([self.cluster.clone()]),
             },
         };

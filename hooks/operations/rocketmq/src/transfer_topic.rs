@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 
 use midships_client_rocketmq::ClusterInfo;
 
-use self::refusal::{NoTransfer, refused};
+use self::refusal::{EarlyPlanningOutcome, refused};
 use self::wish::TransferRequest;
 use crate::desired::Broker;
 use crate::steps::transfer::UnreadMessagePolicy;
@@ -82,7 +82,7 @@ impl TransferTopic {
         masters.iter().filter(has).collect()
     }
 
-    fn refused(&self, why: String, remedy: &str) -> NoTransfer {
+    fn refused(&self, why: String, remedy: &str) -> EarlyPlanningOutcome {
         refused(format!("topic {}", self.wish.topic), why, remedy)
     }
 

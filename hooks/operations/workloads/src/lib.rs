@@ -3,7 +3,7 @@
 //! Each product keeps its own serialized steps, because journals store them, and delegates the
 //! decisions to the pure functions here:
 //!
-//! - [`volumes`] expands PVCs, through [`volumes::Planner`].
+//! - [`volumes`] expands PVCs, through [`volumes::ExpansionPlanner`].
 //! - [`reset`] deletes the StatefulSets that Helm cannot patch.
 //! - [`restart`] tracks a pod through a rolling restart.
 //! - [`discard`] decides whether a copy of replicated data is safe to delete.

@@ -13,7 +13,7 @@ use crate::verdict::{act, wait};
 
 /// The StatefulSets to delete before Helm applies a revision.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Reset {
+pub struct StatefulSetResets {
     /// The StatefulSets to delete while their pods keep running.
     pub orphaned: Vec<String>,
     /// The StatefulSets to delete with their pods and PVCs. This requires that no PVC is bound, so
@@ -21,7 +21,10 @@ pub struct Reset {
     pub unbound: Vec<String>,
 }
 
-impl Reset {
+/// The former name of [`StatefulSetResets`].
+pub use self::StatefulSetResets as Reset;
+
+impl StatefulSetResets {
     /// Adds the StatefulSet `name` if Helm cannot patch it to the desired storage and template digest.
     pub fn consider(
         &mut self,
@@ -75,7 +78,7 @@ pub fn needs_clean_template(
     has_failed && !loses_pin && workload.set.template.as_ref() != template
 }
 
-/// Evaluates the deletion of the StatefulSets in a [`Reset`].
+/// Evaluates the deletion of the StatefulSets in a [`StatefulSetResets`].
 #[must_use]
 pub fn assess(orphaned: &[String], unbound: &[String], inventory: &Inventory) -> Verdict<Change> {
     let set = |name: &String| Some(inventory.workload(name)?.set.clone());

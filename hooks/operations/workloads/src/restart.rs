@@ -6,7 +6,7 @@ use midships_engine::step::Unanswered;
 
 /// The progress of one pod's restart.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Stage<'a> {
+pub enum RestartStage<'a> {
     /// The pod is on an outdated revision and has to be evicted.
     Outdated(&'a Pod),
     /// The pod is terminating, missing or starting. The text describes its state.
@@ -14,6 +14,9 @@ pub enum Stage<'a> {
     /// The pod is on the current revision and ready.
     Ready,
 }
+
+/// The former name of [`RestartStage`].
+pub use self::RestartStage as Stage;
 
 /// Whether a pod is on an outdated revision of the named StatefulSet.
 ///
@@ -42,17 +45,19 @@ pub fn stage<'a>(
     stateful_set: &str,
     pods: impl IntoIterator<Item = &'a Pod>,
     sets: impl IntoIterator<Item = &'a StatefulSet>,
-) -> Result<Stage<'a>, Unanswered> {
+) -> Result<RestartStage<'a>, Unanswered> {
     let Some(pod) = pods.into_iter().find(|pod| pod.name == name) else {
-        return Ok(Stage::Replacing(format!("pod {name} is being created")));
+        return Ok(RestartStage::Replacing(format!(
+            "pod {name} is being created"
+        )));
     };
     Ok(
         if !pod.terminating && is_outdated(pod, stateful_set, sets)? {
-            Stage::Outdated(pod)
+            RestartStage::Outdated(pod)
         } else if pod.terminating || !pod.ready {
-            Stage::Replacing(pod.described())
+            RestartStage::Replacing(pod.described())
         } else {
-            Stage::Ready
+            RestartStage::Ready
         },
     )
 }

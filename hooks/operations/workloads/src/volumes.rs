@@ -43,7 +43,7 @@ pub fn has_bound_claim(set: &StatefulSet, claims: &[Claim]) -> bool {
 
 /// Plans the expansion of a release's volumes. Each product implements it to supply the desired
 /// sizes and its own step type.
-pub trait Planner {
+pub trait ExpansionPlanner {
     /// The product's step type.
     type Step;
 
@@ -90,6 +90,9 @@ pub trait Planner {
         plan(&resized, claims, allows_smaller, expand, orphan)
     }
 }
+
+/// The former name of [`ExpansionPlanner`].
+pub use self::ExpansionPlanner as Planner;
 
 /// The reason to report when no volume needs to grow.
 pub const UNCHANGED: &str = "volume sizes are unchanged";

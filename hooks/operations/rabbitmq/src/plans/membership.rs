@@ -4,7 +4,7 @@ use midships_model::rabbitmq::MAX_REPLICAS;
 
 use super::recovery::check_confirmed;
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::Inspection;
+use crate::AdditionalPodQuery;
 use crate::agent::Report;
 use crate::cluster::{PendingReason, refuse};
 use crate::names::{listed, short};
@@ -184,7 +184,7 @@ fn check_unreplicated(
         let count = match cluster.names.ordinal(node) {
             _ if !retains_messages(plugins) => None,
             Some(ordinal) if cluster.entry()?.server.sees(node) => cluster
-                .inspect(ordinal, Inspection::RetainedMessages)?
+                .inspect(ordinal, AdditionalPodQuery::RetainedMessages)?
                 .first()
                 .map(String::as_str),
             _ => Some(UNKNOWN_COUNT),

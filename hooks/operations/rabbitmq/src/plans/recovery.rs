@@ -8,7 +8,7 @@ use midships_model::rabbitmq::MAX_REPLICAS;
 use serde_json::{Value, json};
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::agent::{Mode, Record, Report, Role};
+use crate::agent::{NodeMode, Report, Role, VolumeRecord};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::listed;
 use crate::steps::classic::QueuesRestored;
@@ -62,7 +62,7 @@ fn volumes(cluster: &Cluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
 /// The surviving members of a cluster that has permanently lost its majority.
 fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
     // A removed node can still list its former peers, whose volumes are blank, while the real cluster is merely restarting.
-    let is_removed = |record: &Record| {
+    let is_removed = |record: &VolumeRecord| {
         cluster.reports.values().any(|other| {
             record.members.contains(&other.record.node)
                 && other.omits(&record.node)
@@ -79,7 +79,7 @@ fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
 pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
     let cluster = &context.cluster;
     let recovering =
-        cluster.matching(|report| report.has_data() && report.record.mode == Mode::Recovering);
+        cluster.matching(|report| report.has_data() && report.record.mode == NodeMode::Recovering);
     let candidates = match cluster.entry() {
         // Stay with the node on which a forced recovery has begun, because its data may already
         // have been changed.

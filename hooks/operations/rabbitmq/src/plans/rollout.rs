@@ -7,7 +7,7 @@ use crate::steps::credentials::CookieAdopted;
 use crate::steps::lockout::UnmanagedPodReplaced;
 use crate::steps::replicas::ReplicasAdded;
 use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
-use crate::{Inspection, PodQuery, Query};
+use crate::{AdditionalPodQuery, PodQuery, Query};
 
 pub(crate) fn replace_pods(context: &PlanContext<'_>) -> Plan {
     context.ensure(DeadPodsReplaced {
@@ -28,7 +28,12 @@ pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
     // added through it.
     let mut needed = Vec::new();
     if pods.len() > 1 && cluster.entry().is_err() {
-        let obstacles = |ordinal| Query::Pod(ordinal, PodQuery::Inspect(Inspection::StopObstacles));
+        let obstacles = |ordinal| {
+            Query::Pod(
+                ordinal,
+                PodQuery::Inspect(AdditionalPodQuery::StopObstacles),
+            )
+        };
         prefetch(
             cluster.seen,
             pods.iter().map(|(ordinal, _)| obstacles(*ordinal)),
@@ -36,7 +41,7 @@ pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
         for &(ordinal, _) in &pods {
             if matches!(cluster.seen.answer(&obstacles(ordinal)), Some(Err(_)))
                 || !cluster
-                    .inspect(ordinal, Inspection::StopObstacles)?
+                    .inspect(ordinal, AdditionalPodQuery::StopObstacles)?
                     .is_empty()
             {
                 needed.push(ordinal);

@@ -15,7 +15,7 @@ use super::replicas::{BATCH, id};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::{listed, short};
 use crate::topology::StoredList;
-use crate::{Action, Command, PodCommand};
+use crate::{AdditionalPodCommand, Command, PodCommand};
 
 /// The advice to the user when a node's messages cannot be counted. If an interrupted scale-in has
 /// stopped the node, an upgrade starts it again.
@@ -116,7 +116,8 @@ pub(crate) fn record_loss<'a>(
     }
     pods.into_iter()
         .map(|(pod, queues)| {
-            PodCommand::Act(Action::RecordLoss { pod, cause, queues }).on(entry.ordinal)
+            PodCommand::Act(AdditionalPodCommand::RecordLoss { pod, cause, queues })
+                .on(entry.ordinal)
         })
         .collect()
 }

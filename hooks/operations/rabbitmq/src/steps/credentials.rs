@@ -12,7 +12,7 @@ use crate::agent::{AgentInstruction, Report};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster};
 use crate::topology::{difference, full_access};
-use crate::{Inspection, PodCommand};
+use crate::{AdditionalPodQuery, PodCommand};
 
 /// If the server still rejects the hook's user after this many attempts to restore it, the cause is
 /// assumed to be the server's configuration, which only a restart changes.
@@ -23,7 +23,10 @@ pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
     let Some(&ordinal) = cluster.matching(|report| report.is_locked_out).first() else {
         return Ok(Verdict::Done);
     };
-    let may_help = cluster.inspect(ordinal, Inspection::AccessAttempts)?.len() < ACCESS_ATTEMPTS;
+    let may_help = cluster
+        .inspect(ordinal, AdditionalPodQuery::AccessAttempts)?
+        .len()
+        < ACCESS_ATTEMPTS;
     Ok(act(
         may_help.then(|| PodCommand::Cli(Cli::RestoreAccess).on(ordinal)),
         format!("restoring the user `{INTERNAL_USER}`"),

@@ -10,10 +10,10 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::ReplicasAdded;
 use super::restart::stage;
-use crate::agent::{Report, Role, Server};
+use crate::agent::{Report, Role, ServerView};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, PendingReason};
-use crate::{Inspection, PodCommand};
+use crate::{AdditionalPodQuery, PodCommand};
 
 /// How long a server must keep rejecting the hook before its pod is replaced, to rule out a slow
 /// node or a stale readiness status.
@@ -35,7 +35,7 @@ fn third_node(cluster: &Cluster<'_>, members: &[String], joining: &[u32]) -> Opt
         members.contains(&report.record.node) && (report.is_locked_out || report.server.is_some())
     });
     let is_usable = |ordinal: &u32| {
-        let is_alone = |server: &Server| server.members.len() == 1;
+        let is_alone = |server: &ServerView| server.members.len() == 1;
         cluster.pod(*ordinal).is_some_and(|pod| pod.restarts == 0)
             && cluster.report(*ordinal).is_ok_and(|report| {
                 !report.is_locked_out && !report.server.as_ref().is_some_and(is_alone)
@@ -74,7 +74,7 @@ impl Condition for UnmanagedPodReplaced {
         if (pod.ready || report.is_locked_out)
             && !blocks_repair
             && let Some(count) = cluster
-                .inspect(self.ordinal, Inspection::StopObstacles)?
+                .inspect(self.ordinal, AdditionalPodQuery::StopObstacles)?
                 .first()
         {
             // The loss of management API access may have interrupted a scale-out before the queues

@@ -9,7 +9,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::restore_user;
 use super::replicas::ReplicasRemoved;
 use super::restart::explain_critical;
-use crate::agent::{AgentInstruction, Mode};
+use crate::agent::{AgentInstruction, NodeMode};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, PendingReason};
 use crate::names::short;
@@ -29,13 +29,13 @@ impl Condition for JoinsLimited {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let leaving =
-            cluster.matching(|report| report.has_data() && report.record.mode == Mode::Leaving);
+            cluster.matching(|report| report.has_data() && report.record.mode == NodeMode::Leaving);
         let kept = leaving
             .into_iter()
             .filter(|ordinal| *ordinal < cluster.replicas);
         require!(act(
             kept.map(
-                |ordinal| PodCommand::Order(AgentInstruction::Enter(Mode::Normal)).on(ordinal)
+                |ordinal| PodCommand::Order(AgentInstruction::Enter(NodeMode::Normal)).on(ordinal)
             ),
             "restarting the node that an unfinished scale-in stopped",
         ));
@@ -76,7 +76,7 @@ impl Condition for NodeRemoved {
         let is_running = entry.server.sees(node);
         let report = ordinal.and_then(|ordinal| cluster.reports.get(&ordinal));
         let was_checked =
-            !is_running && report.is_some_and(|report| report.record.mode == Mode::Leaving);
+            !is_running && report.is_some_and(|report| report.record.mode == NodeMode::Leaving);
         if !self.discards_messages && !was_checked {
             classic::check_empty(cluster, std::slice::from_ref(node))?;
         }
@@ -109,7 +109,7 @@ impl Condition for NodeRemoved {
                 return explain_critical(cluster, ordinal, critical);
             }
             let writes = vec![
-                PodCommand::Order(AgentInstruction::Enter(Mode::Leaving)),
+                PodCommand::Order(AgentInstruction::Enter(NodeMode::Leaving)),
                 PodCommand::Cli(Cli::StopApp),
             ];
             return Ok(act(

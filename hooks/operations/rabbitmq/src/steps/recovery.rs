@@ -10,7 +10,7 @@ use super::classic;
 use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
-use crate::agent::{AgentInstruction, Mode};
+use crate::agent::{AgentInstruction, NodeMode};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, PendingReason, Result, refuse};
 use crate::names::listed;
@@ -180,7 +180,7 @@ impl MajorityForced {
         )
     }
 
-    fn enter(&self, mode: Mode, why: &str) -> Verdict<Command> {
+    fn enter(&self, mode: NodeMode, why: &str) -> Verdict<Command> {
         act(
             [PodCommand::Order(AgentInstruction::Enter(mode)).on(self.survivor)],
             why,
@@ -209,7 +209,7 @@ impl MajorityForced {
             ));
         }
         Ok(self.enter(
-            Mode::Normal,
+            NodeMode::Normal,
             "restarting the survivor with its regular configuration",
         ))
     }
@@ -225,7 +225,7 @@ impl Condition for MajorityForced {
         if !report.has_data() {
             return Err(cluster.waiting_for(self.survivor, "has lost its data too"));
         }
-        if report.record.mode != Mode::Recovering {
+        if report.record.mode != NodeMode::Recovering {
             if cluster.entry().is_ok() {
                 return Ok(Verdict::Done);
             }
@@ -234,9 +234,9 @@ impl Condition for MajorityForced {
             }
         }
         self.check_volumes(cluster)?;
-        if report.record.mode != Mode::Recovering {
+        if report.record.mode != NodeMode::Recovering {
             return Ok(self.enter(
-                Mode::Recovering,
+                NodeMode::Recovering,
                 "restarting the survivor without its peers",
             ));
         }

@@ -14,7 +14,7 @@ use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, PendingReason, prefetch};
 use crate::names::{listed, short};
 use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
-use crate::{Inspection, PodCommand, PodQuery};
+use crate::{AdditionalPodQuery, PodCommand, PodQuery};
 
 /// How many queues are inspected or changed between two observations.
 pub(crate) const BATCH: usize = 32;
@@ -271,7 +271,7 @@ impl Condition for CoordinatorGrown {
         {
             return Ok(Verdict::Done);
         }
-        match cluster.inspect(entry.ordinal, Inspection::UncoordinatedNodes) {
+        match cluster.inspect(entry.ordinal, AdditionalPodQuery::UncoordinatedNodes) {
             Ok([]) => Ok(Verdict::Done),
             Err(queries @ PendingReason::Queries(_)) => Err(queries),
             // Wait only for a limited time. The stream coordinator keeps adding nodes by itself, so

@@ -12,7 +12,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::ReplicasAdded;
 use crate::cluster::{Cluster, PendingReason, Result};
 use crate::names::{listed, short};
-use crate::{Inspection, PodQuery};
+use crate::{AdditionalPodQuery, PodQuery};
 
 pub(super) fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
     let names = cluster.names;
@@ -43,7 +43,7 @@ pub(super) fn explain_critical(
     critical: &[String],
 ) -> Assessment {
     let broker = cluster.broker(ordinal)?;
-    let mirrored = broker.names(PodQuery::Inspect(Inspection::UnsynchronizedQueues))?;
+    let mirrored = broker.names(PodQuery::Inspect(AdditionalPodQuery::UnsynchronizedQueues))?;
     let mut offline = broker.queues()?.iter().filter_map(|queue| {
         Some((
             queue,

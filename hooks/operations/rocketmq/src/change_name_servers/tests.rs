@@ -16,7 +16,7 @@ use crate::fixed;
 use crate::scene::PlanContext;
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, version};
-use crate::steps::{Reason, RocketmqStep};
+use crate::steps::{RestartReason, RocketmqStep};
 use crate::surveying::{names, surveyed};
 use crate::vocabulary::Command;
 
@@ -415,7 +415,7 @@ fn judged(cluster: &mut Cluster, memory: &Memory) -> Verdict<Command> {
     let step = RocketmqStep::BrokerRestarted {
         scene,
         pod: MASTER.to_owned(),
-        reason: Reason::NameServers,
+        reason: RestartReason::NameServers,
     };
     let now = cluster.now();
     let mut seen = Responses::new(now, memory.clone());

@@ -14,6 +14,8 @@ mod seed;
 mod step;
 pub mod vocabulary;
 
-pub use operation::{CopyOperation, Task};
+/// The former name of [`CopyTask`].
+pub use operation::CopyTask as Task;
+pub use operation::{CopyOperation, CopyTask};
 pub use seed::CHECKPOINT;
 pub use step::CopyStep;

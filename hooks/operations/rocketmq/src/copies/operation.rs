@@ -14,7 +14,7 @@ use crate::restore_masters::restorable;
 /// The condition that a copy operation establishes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Task {
+pub enum CopyTask {
     /// Each replica has everything that its master retains.
     SeedReplicas,
     /// Like `SeedReplicas`, but does not restart a replica that has lacked older messages since an
@@ -29,7 +29,7 @@ pub enum Task {
         /// Whether the user accepts the loss of messages that the best copy lacks.
         accepts_loss: bool,
     },
-    /// Like [`Task::SeedReplicas`], and no replica would respond differently from its master.
+    /// Like [`CopyTask::SeedReplicas`], and no replica would respond differently from its master.
     RepairReplicas,
     /// Like `RepairReplicas`, and also removes the queues of deleted topics, before a change of
     /// master.
@@ -44,10 +44,10 @@ pub enum Task {
     CancelHolds,
 }
 
-/// The operation that runs one `Task` on a release.
+/// The operation that runs one `CopyTask` on a release.
 #[derive(Clone, Debug)]
 pub struct CopyOperation {
-    task: Task,
+    task: CopyTask,
     desired: Desired,
 }
 
@@ -74,7 +74,7 @@ fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
 
 /// The steps that register a group. `drain` is the time in seconds that producers need to leave the
 /// master, if there is another group to switch to.
-fn registering(recovery: &registration::Recovery<'_>, drain: Option<u64>) -> Vec<CopyStep> {
+fn registering(recovery: &registration::RegistrationPlan<'_>, drain: Option<u64>) -> Vec<CopyStep> {
     let (master, mut steps) = (recovery.master, Vec::new());
     if let Some(seconds) = drain.filter(|_| recovery.is_conversion && !recovery.is_registered) {
         steps.push(CopyStep::new(master, StepGoal::MasterDrained { seconds }));
@@ -104,7 +104,7 @@ fn registering(recovery: &registration::Recovery<'_>, drain: Option<u64>) -> Vec
 impl CopyOperation {
     /// A plan is resumed only under the same `desired.digest`.
     #[must_use]
-    pub fn new(task: Task, desired: Desired) -> Self {
+    pub fn new(task: CopyTask, desired: Desired) -> Self {
         Self { task, desired }
     }
 
@@ -121,45 +121,45 @@ impl CopyOperation {
             desired.brokers.iter().map(plan).collect()
         };
         match self.task {
-            Task::SeedNewReplicas => seeds(seed::SeedScope::New),
-            Task::SeedReplicas => seeds(seed::SeedScope::Partial),
-            Task::RepairReplicas => seeds(seed::SeedScope::Inconsistent),
-            Task::AlignReplicas => seeds(seed::SeedScope::Successors),
-            Task::MergeReplicas => restorable(desired)
+            CopyTask::SeedNewReplicas => seeds(seed::SeedScope::New),
+            CopyTask::SeedReplicas => seeds(seed::SeedScope::Partial),
+            CopyTask::RepairReplicas => seeds(seed::SeedScope::Inconsistent),
+            CopyTask::AlignReplicas => seeds(seed::SeedScope::Successors),
+            CopyTask::MergeReplicas => restorable(desired)
                 .map(|master| {
                     seed::mergeable_replicas(master, desired, facts)?
                         .map_or_else(nothing, |[newer, older]| seeding(newer, older, 0, facts))
                 })
                 .collect(),
-            Task::RewindOffsets => desired
+            CopyTask::RewindOffsets => desired
                 .brokers
                 .iter()
                 .map(|broker| rewinding(broker, facts))
                 .collect(),
-            Task::RecoverControllers { accepts_loss } => {
+            CopyTask::RecoverControllers { accepts_loss } => {
                 self.each_group(|group| self.register(group, accepts_loss, facts))
             }
-            Task::EnableControllers => self.each_group(|group| {
+            CopyTask::EnableControllers => self.each_group(|group| {
                 if conversion::is_due(group, facts)? {
                     self.register(group, false, facts)
                 } else {
                     nothing()
                 }
             }),
-            Task::CancelHolds => self.each_group(|group| {
+            CopyTask::CancelHolds => self.each_group(|group| {
                 let held = conversion::needed_for_restore(group, facts)?.into_iter();
                 Ok(Ok(held
                     .map(|it| CopyStep::new(it, StepGoal::HoldCanceled))
                     .collect()))
             }),
-            Task::CheckMode if desired.is_elected() => self.each_group(|group| {
+            CopyTask::CheckMode if desired.is_elected() => self.each_group(|group| {
                 if conversion::has_begun(group, facts)? {
                     return nothing();
                 }
                 let version = conversion::other_version(group, &desired.broker_tag, facts)?;
                 Ok(refusing(version.or(registration::sole_copy(group, facts)?)))
             }),
-            Task::CheckMode => desired
+            CopyTask::CheckMode => desired
                 .brokers
                 .iter()
                 .map(|broker| conversion::irreversible(broker, facts).map(refusing))
@@ -199,14 +199,16 @@ impl Operation for CopyOperation {
 
     fn name(&self) -> &'static str {
         match self.task {
-            Task::SeedReplicas
-            | Task::SeedNewReplicas
-            | Task::MergeReplicas
-            | Task::RepairReplicas
-            | Task::AlignReplicas => "seed_replicas",
-            Task::RewindOffsets => "rewind_offsets",
-            Task::RecoverControllers { .. } => "recover_controllers",
-            Task::EnableControllers | Task::CheckMode | Task::CancelHolds => "enable_controllers",
+            CopyTask::SeedReplicas
+            | CopyTask::SeedNewReplicas
+            | CopyTask::MergeReplicas
+            | CopyTask::RepairReplicas
+            | CopyTask::AlignReplicas => "seed_replicas",
+            CopyTask::RewindOffsets => "rewind_offsets",
+            CopyTask::RecoverControllers { .. } => "recover_controllers",
+            CopyTask::EnableControllers | CopyTask::CheckMode | CopyTask::CancelHolds => {
+                "enable_controllers"
+            }
         }
     }
 
@@ -221,12 +223,12 @@ impl Operation for CopyOperation {
     fn limits(&self) -> Limits {
         Limits {
             seconds: match self.task {
-                Task::RewindOffsets => 900,
+                CopyTask::RewindOffsets => 900,
                 // The controllers are still starting.
-                Task::EnableControllers => self.desired.patience_seconds,
-                Task::CheckMode => 30,
+                CopyTask::EnableControllers => self.desired.patience_seconds,
+                CopyTask::CheckMode => 30,
                 // Each replica is compared in turn.
-                Task::RepairReplicas | Task::AlignReplicas => {
+                CopyTask::RepairReplicas | CopyTask::AlignReplicas => {
                     180 + 60 * self.desired.brokers.len() as u64
                 }
                 _ => 180,
@@ -267,11 +269,13 @@ impl Operation for CopyOperation {
             (None, Some(problem)) => PlanningOutcome::Refused(problem),
             (None, None) => PlanningOutcome::Nothing {
                 why: match self.task {
-                    Task::RewindOffsets => "no consumer offset is beyond the end of its queue",
-                    Task::RecoverControllers { .. } => "the controllers know every broker group",
-                    Task::EnableControllers => "no broker has a fixed role",
-                    Task::CheckMode => "every broker is fit for the change",
-                    Task::CancelHolds => "no restore is waiting for a held replica",
+                    CopyTask::RewindOffsets => "no consumer offset is beyond the end of its queue",
+                    CopyTask::RecoverControllers { .. } => {
+                        "the controllers know every broker group"
+                    }
+                    CopyTask::EnableControllers => "no broker has a fixed role",
+                    CopyTask::CheckMode => "every broker is fit for the change",
+                    CopyTask::CancelHolds => "no restore is waiting for a held replica",
                     _ => "no replica is waiting for older messages",
                 }
                 .to_owned(),

@@ -16,7 +16,7 @@ pub type Queue = (String, u32);
 /// The committed offset of a consumer group in one queue.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Position {
+pub struct CommittedOffset {
     /// The name of the consumer group.
     pub group: String,
     /// The topic and queue ID.
@@ -27,7 +27,10 @@ pub struct Position {
     pub stored: Range<u64>,
 }
 
-impl Position {
+/// The former name of [`CommittedOffset`].
+pub use self::CommittedOffset as Position;
+
+impl CommittedOffset {
     /// Creates the position of `group` in a queue that holds the offsets `stored`.
     #[must_use]
     pub fn new(group: &str, queue: Queue, offset: u64, stored: Range<u64>) -> Self {
@@ -49,20 +52,23 @@ impl Position {
 /// How a copied store is adjusted so that no group skips a new message.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Continuation {
+pub struct OffsetAdjustment {
     /// The offsets of the padding entries to append to each consume queue, so that it reaches the
     /// committed offsets.
     pub padded: BTreeMap<Queue, Range<u64>>,
     /// The lowered offsets of the consumer groups whose queue cannot be padded up to their
     /// committed offset.
-    pub lowered: Vec<Position>,
+    pub lowered: Vec<CommittedOffset>,
 }
 
-impl Continuation {
+/// The former name of [`OffsetAdjustment`].
+pub use self::OffsetAdjustment as Continuation;
+
+impl OffsetAdjustment {
     /// Computes the adjustment for a store whose commit log starts at `log_start`. Pass `false` for
     /// `is_editable` if the queues are stored in `RocksDB`.
     #[must_use]
-    pub fn of(positions: &[Position], log_start: u64, is_editable: bool) -> Self {
+    pub fn of(positions: &[CommittedOffset], log_start: u64, is_editable: bool) -> Self {
         let mut plan = Self::default();
         for position in positions.iter().filter(|it| it.is_beyond_end()) {
             let end = position.stored.end;
@@ -110,7 +116,7 @@ fn listed(items: impl ExactSizeIterator<Item = String>) -> String {
 /// Describes the unread messages that a replica lacks because they are older than the start of its
 /// commit log.
 #[must_use]
-pub fn describe_unread(positions: &[Position]) -> String {
+pub fn describe_unread(positions: &[CommittedOffset]) -> String {
     let (mut queues, mut groups, mut unknown) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
     for position in positions {
         let unread = position.stored.start.saturating_sub(position.offset);
@@ -148,8 +154,8 @@ pub fn describe_unread(positions: &[Position]) -> String {
 mod tests {
     use super::*;
 
-    fn at(group: &str, topic: &str, offset: u64, stored: Range<u64>) -> Position {
-        Position::new(group, (topic.to_owned(), 0), offset, stored)
+    fn at(group: &str, topic: &str, offset: u64, stored: Range<u64>) -> CommittedOffset {
+        CommittedOffset::new(group, (topic.to_owned(), 0), offset, stored)
     }
 
     #[test]
@@ -161,7 +167,7 @@ mod tests {
         for (pair, end) in pairs.flat_map(|pair| [(pair, 0), (pair, 7)]) {
             for (log_start, is_editable) in [(0, true), (64, true), (64, false)] {
                 let before = [at("a", "t", pair[0], 0..end), at("b", "t", pair[1], 0..end)];
-                let plan = Continuation::of(&before, log_start, is_editable);
+                let plan = OffsetAdjustment::of(&before, log_start, is_editable);
                 let new_end = plan.padded.values().next().map_or(end, |it| it.end);
                 for old in &before {
                     let new = plan.lowered.iter().find(|it| it.group == old.group);

@@ -12,7 +12,7 @@ use super::vocabulary::{Assessment, Command, CopyView, Log, MissingInput, Volume
 use crate::desired::Broker;
 
 /// The observed state of a broker that is running, or that its start script keeps stopped.
-struct Member<'a> {
+struct ObservedBroker<'a> {
     broker: &'a Broker,
     volume: &'a Volume,
     log: Log,
@@ -21,7 +21,7 @@ struct Member<'a> {
     is_fixed_master: bool,
 }
 
-impl<'a> Member<'a> {
+impl<'a> ObservedBroker<'a> {
     fn read(broker: &'a Broker, facts: CopyView<'a>) -> Result<Self, MissingInput> {
         let volume = facts.volume(broker)?;
         Ok(Self {
@@ -80,7 +80,7 @@ fn refusal(broker: &Broker, why: &str) -> Problem {
 }
 
 /// The registrations that a group needs, in order.
-pub(super) struct Recovery<'a> {
+pub(super) struct RegistrationPlan<'a> {
     /// The broker whose log the group keeps.
     pub master: &'a Broker,
     /// Whether an earlier run has already registered the master with the controllers.
@@ -95,14 +95,14 @@ pub(super) struct Recovery<'a> {
 fn members<'a>(
     brokers: &[&'a Broker],
     facts: CopyView<'a>,
-) -> Result<Vec<Member<'a>>, MissingInput> {
+) -> Result<Vec<ObservedBroker<'a>>, MissingInput> {
     let mut ordered = Vec::new();
     for broker in brokers {
         ordered.push((is_master(broker, facts)?, *broker));
     }
     // A master's log is read last, so that no replica appears to be ahead of it.
     ordered.sort();
-    let read = |(_, broker)| Member::read(broker, facts);
+    let read = |(_, broker)| ObservedBroker::read(broker, facts);
     let mut members = ordered
         .into_iter()
         .map(read)
@@ -147,7 +147,7 @@ pub(super) fn plan<'a>(
     brokers: &[&'a Broker],
     accepts_loss: bool,
     facts: CopyView<'a>,
-) -> Result<Result<Option<Recovery<'a>>, Problem>, MissingInput> {
+) -> Result<Result<Option<RegistrationPlan<'a>>, Problem>, MissingInput> {
     let Some(first) = brokers.first() else {
         return Ok(Ok(None));
     };
@@ -165,8 +165,9 @@ pub(super) fn plan<'a>(
         running.all(|it| it.is_among(record.brokers()))
     };
     let record = record.filter(is_known);
-    let is_electable = |member: &Member<'_>| record.is_some_and(|it| member.is_among(&it.in_sync));
-    if record.is_some() && !members.iter().any(Member::needs_registration) {
+    let is_electable =
+        |member: &ObservedBroker<'_>| record.is_some_and(|it| member.is_among(&it.in_sync));
+    if record.is_some() && !members.iter().any(ObservedBroker::needs_registration) {
         if members.iter().any(is_electable) {
             return Ok(Ok(None));
         }
@@ -204,7 +205,7 @@ pub(super) fn plan<'a>(
         .iter()
         .filter(|it| it.broker != master && (it.needs_registration() || !is_registered))
         .map(|it| (it.broker, risks.iter().any(|(copy, _)| *copy == it.broker)));
-    Ok(Ok(Some(Recovery {
+    Ok(Ok(Some(RegistrationPlan {
         master,
         is_registered,
         is_conversion: members.iter().any(|it| it.volume.has_fixed_role),
@@ -223,7 +224,7 @@ pub(super) fn hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
 }
 
 /// Waits until a broker that was allowed to start again is ready and in sync.
-fn await_sync(member: &Member<'_>, facts: CopyView<'_>) -> Assessment {
+fn await_sync(member: &ObservedBroker<'_>, facts: CopyView<'_>) -> Assessment {
     let is_in_sync = facts
         .record(member.broker)?
         .is_some_and(|it| member.is_among(&it.in_sync));
@@ -237,7 +238,7 @@ fn await_sync(member: &Member<'_>, facts: CopyView<'_>) -> Assessment {
 }
 
 pub(super) fn register_master(master: &Broker, facts: CopyView<'_>) -> Assessment {
-    let member = Member::read(master, facts)?;
+    let member = ObservedBroker::read(master, facts)?;
     if !member.is_held() {
         return await_sync(&member, facts);
     }
@@ -266,11 +267,11 @@ pub(super) fn register_replica(
     is_given_up: bool,
     facts: CopyView<'_>,
 ) -> Assessment {
-    let copy = Member::read(replica, facts)?;
+    let copy = ObservedBroker::read(replica, facts)?;
     if !copy.is_held() {
         return await_sync(&copy, facts);
     }
-    let holder = Member::read(master, facts)?;
+    let holder = ObservedBroker::read(master, facts)?;
     if let Some(risk) = copy
         .risk(&holder, facts)?
         .filter(|_| !is_given_up || holder.log.end == 0)

@@ -3,7 +3,9 @@
 use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Assessment, Command, CopyView, MissingInput, Observation, Query};
+use super::vocabulary::{
+    Assessment, Command, CopyQueryAnswer, CopyView, MissingInput, Observation, Query,
+};
 use super::{conversion, offsets, registration, seed};
 use crate::desired::Broker;
 use crate::restore_masters::steps::{COPY_SECONDS, await_pod};
@@ -61,7 +63,7 @@ impl CopyStep {
 
 impl Step for CopyStep {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = CopyQueryAnswer;
     type Command = Command;
 
     fn name(&self) -> String {

@@ -7,7 +7,7 @@ use midships_engine::step::{Responses, Unanswered, Verdict};
 use midships_operations_workloads::discard::{Lineage, LogRange};
 
 use super::comparison::Comparison;
-use super::queue_ends::Position;
+use super::queue_ends::CommittedOffset;
 use crate::desired::Broker;
 
 /// A broker's commit log.
@@ -143,7 +143,7 @@ pub enum Query {
 /// The response to the [`Query`] of the same name.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Answer {
+pub enum CopyQueryAnswer {
     /// The extent of the commit log.
     Log(Log),
     /// Whether the broker acts as a master.
@@ -159,12 +159,15 @@ pub enum Answer {
     /// The record, if the controllers have one.
     Record(Option<Election>),
     /// The offsets, or nothing while they are still being read.
-    Positions(Option<Vec<Position>>),
+    Positions(Option<Vec<CommittedOffset>>),
     /// The differences, or nothing while they are still being read.
     Comparison(Option<Comparison>),
     /// Whether the master is writable.
     IsOpen(bool),
 }
+
+/// The former name of [`CopyQueryAnswer`].
+pub use self::CopyQueryAnswer as Answer;
 
 /// A change that a copy operation makes. A copy may outlast its command; repeating the command then
 /// waits for the same copy.
@@ -197,12 +200,12 @@ pub enum Command {
     /// Starts a broker that [`Command::Hold`] stopped, with an empty store.
     Empty(Broker),
     /// Moves a consumer group to the start of a queue, if its offset is unchanged.
-    Rewind(Broker, Position),
+    Rewind(Broker, CommittedOffset),
     /// Routes producers away from a master, until it restarts.
     Close(Broker),
 }
 
-pub(super) type Observation = Responses<Query, Answer>;
+pub(super) type Observation = Responses<Query, CopyQueryAnswer>;
 
 /// Why an evaluation cannot continue.
 pub(super) enum MissingInput {
@@ -257,7 +260,7 @@ macro_rules! read {
     ($facts:expr, $query:expr, $variant:ident) => {{
         let query = $query;
         match $facts.0.answer(&query) {
-            Some(Ok(Answer::$variant(payload))) => Ok(payload),
+            Some(Ok(CopyQueryAnswer::$variant(payload))) => Ok(payload),
             Some(Err(unanswered)) => Err(MissingInput::Pending(unanswered.clone())),
             _ => Err(MissingInput::Unasked(Box::new(query))),
         }
@@ -338,7 +341,7 @@ impl<'a> CopyView<'a> {
             })
     }
 
-    pub fn positions(self, broker: &Broker) -> Result<&'a [Position], MissingInput> {
+    pub fn positions(self, broker: &Broker) -> Result<&'a [CommittedOffset], MissingInput> {
         read!(self, Query::Positions(broker.clone()), Positions)?
             .as_deref()
             .ok_or_else(|| MissingInput::pending(broker, "reading its consumer offsets"))

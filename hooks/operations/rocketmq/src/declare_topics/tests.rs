@@ -6,7 +6,7 @@ use midships_engine::step::Verdict;
 use serde_json::{Value, from_value, json};
 
 use super::*;
-use crate::recovery::{Recovery, Task};
+use crate::recovery::{RecoveryOperation, RecoveryTask};
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, elected, version};
 use crate::surveying::{assessed, nothing, refusal, surveyed};
@@ -179,7 +179,7 @@ fn reserved_names_are_refused() {
 fn running_name_servers_start_serving_the_order() {
     let wanted = declaring(json!([]));
     let mut cluster = with_events(&wanted, 2);
-    let operation = Recovery::new(Task::ServeOrder, wanted, Phase::After);
+    let operation = RecoveryOperation::new(RecoveryTask::ServeOrder, wanted, Phase::After);
     let properties = [("orderMessageEnable".to_owned(), "true".to_owned())].into();
     assert_eq!(
         converge(&operation, &mut cluster),

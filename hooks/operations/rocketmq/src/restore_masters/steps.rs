@@ -5,7 +5,9 @@ use midships_engine::step::{Direction, Limits, Problem, Responses, Step, Unanswe
 use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Command, Observation, Query, RestoreView, SourceReplica};
+use super::vocabulary::{
+    Command, Observation, Query, RestoreQueryAnswer, RestoreView, SourceReplica,
+};
 use crate::desired::Broker;
 
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
@@ -176,7 +178,7 @@ impl RestoreStep {
 
 impl Step for RestoreStep {
     type Query = Query;
-    type Answer = Answer;
+    type Answer = RestoreQueryAnswer;
     type Command = Command;
 
     fn name(&self) -> String {

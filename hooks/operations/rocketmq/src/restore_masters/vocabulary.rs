@@ -42,7 +42,7 @@ pub enum Query {
 /// The response to a [`Query`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Answer {
+pub enum RestoreQueryAnswer {
     /// The response to [`Query::UnreadyMasters`].
     Unready(Vec<UnreadyMaster>),
     /// The response to [`Query::LogEnd`], in bytes.
@@ -70,6 +70,9 @@ pub enum Answer {
         log_end: i64,
     },
 }
+
+/// The former name of [`RestoreQueryAnswer`].
+pub use self::RestoreQueryAnswer as Answer;
 
 /// A master that is not ready.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -114,7 +117,7 @@ pub enum Command {
     Release(Broker),
 }
 
-pub(super) type Observation = Responses<Query, Answer>;
+pub(super) type Observation = Responses<Query, RestoreQueryAnswer>;
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
@@ -124,7 +127,7 @@ impl<'a> RestoreView<'a> {
     fn read<T>(
         self,
         query: &Query,
-        payload: impl FnOnce(&'a Answer) -> Option<T>,
+        payload: impl FnOnce(&'a RestoreQueryAnswer) -> Option<T>,
     ) -> Result<T, Unanswered> {
         let missing = || Unanswered {
             object: format!("{query:?}"),
@@ -142,7 +145,7 @@ impl<'a> RestoreView<'a> {
 
     pub fn unready(self) -> Result<&'a [UnreadyMaster], Unanswered> {
         self.read(&Query::UnreadyMasters, |answer| {
-            if let Answer::Unready(masters) = answer {
+            if let RestoreQueryAnswer::Unready(masters) = answer {
                 Some(masters.as_slice())
             } else {
                 None
@@ -152,9 +155,9 @@ impl<'a> RestoreView<'a> {
 
     pub fn log_end(self, broker: &Broker) -> Result<i64, Unanswered> {
         self.read(&Query::LogEnd(broker.clone()), |answer| {
-            if let Answer::LogEnd(end)
-            | Answer::Partial { log_end: end, .. }
-            | Answer::Unreadable { log_end: end, .. } = answer
+            if let RestoreQueryAnswer::LogEnd(end)
+            | RestoreQueryAnswer::Partial { log_end: end, .. }
+            | RestoreQueryAnswer::Unreadable { log_end: end, .. } = answer
             {
                 Some(*end)
             } else {
@@ -166,7 +169,7 @@ impl<'a> RestoreView<'a> {
     /// Where a broker's log starts, or 0 if it has everything that is retained.
     pub fn log_start(self, broker: &Broker) -> u64 {
         match self.0.answer(&Query::LogEnd(broker.clone())) {
-            Some(Ok(Answer::Partial { log_start, .. })) => *log_start,
+            Some(Ok(RestoreQueryAnswer::Partial { log_start, .. })) => *log_start,
             _ => 0,
         }
     }
@@ -174,14 +177,14 @@ impl<'a> RestoreView<'a> {
     /// How many bytes at the end of its log a broker cannot serve, if any.
     pub fn unreadable(self, broker: &Broker) -> Option<u64> {
         match self.0.answer(&Query::LogEnd(broker.clone()))? {
-            Ok(Answer::Unreadable { bytes, .. }) => Some(*bytes),
+            Ok(RestoreQueryAnswer::Unreadable { bytes, .. }) => Some(*bytes),
             _ => None,
         }
     }
 
     pub fn is_empty(self, broker: &Broker) -> Result<bool, Unanswered> {
         self.read(&Query::IsEmpty(broker.clone()), |answer| {
-            if let Answer::IsEmpty(is_empty) = answer {
+            if let RestoreQueryAnswer::IsEmpty(is_empty) = answer {
                 Some(*is_empty)
             } else {
                 None
@@ -195,7 +198,7 @@ impl<'a> RestoreView<'a> {
 
     pub fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, Unanswered> {
         self.read(query, |answer| {
-            if let Answer::Parts(parts) = answer {
+            if let RestoreQueryAnswer::Parts(parts) = answer {
                 Some(parts)
             } else {
                 None
@@ -205,7 +208,7 @@ impl<'a> RestoreView<'a> {
 
     pub fn unsynced_topics(self, broker: &Broker) -> Result<&'a BTreeMap<String, u32>, Unanswered> {
         self.read(&Query::UnsyncedTopics(broker.clone()), |answer| {
-            if let Answer::Topics(topics) = answer {
+            if let RestoreQueryAnswer::Topics(topics) = answer {
                 Some(topics)
             } else {
                 None

@@ -38,7 +38,7 @@ const STORING_SECONDS: Moment = 3;
 /// Why a broker must restart or give up its master role.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Reason {
+pub enum RestartReason {
     /// Its name server list differs from the desired one.
     NameServers,
     /// Its pod is on an outdated revision of its StatefulSet.
@@ -51,7 +51,7 @@ pub enum Reason {
 pub(crate) struct BrokerRestarted<'a> {
     pub scene: &'a PlanContext,
     pub pod: &'a str,
-    pub reason: Reason,
+    pub reason: RestartReason,
 }
 
 impl Condition for BrokerRestarted<'_> {
@@ -122,7 +122,7 @@ impl Condition for BrokerRestarted<'_> {
 struct BrokerObservation<'a> {
     scene: &'a PlanContext,
     broker: &'a Broker,
-    reason: Reason,
+    reason: RestartReason,
     view: View<'a>,
     seen: &'a Observation,
 }
@@ -144,9 +144,14 @@ fn affected<'a>(scene: &'a PlanContext, broker: &'a Broker) -> Option<&'a Broker
 
 /// The queries for the broker, its group and the other masters. While the broker is outdated and
 /// its master is writable, they include each master's topics.
-fn queries(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
+fn queries(
+    scene: &PlanContext,
+    broker: &Broker,
+    reason: RestartReason,
+    view: View<'_>,
+) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&scene.cluster)];
-    if reason == Reason::Template {
+    if reason == RestartReason::Template {
         wanted.push(ask_stateful_sets(&scene.cluster));
     }
     wanted.extend(affected(scene, broker).map(settings_query));
@@ -166,11 +171,11 @@ fn queries(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>)
         return wanted;
     };
     let outdated = match reason {
-        Reason::Template => scene.is_outdated(broker, view) != Ok(false),
-        Reason::NameServers => view
+        RestartReason::Template => scene.is_outdated(broker, view) != Ok(false),
+        RestartReason::NameServers => view
             .settings(&broker.address)
             .is_ok_and(|settings| !scene.is_list(settings.name_servers())),
-        Reason::Leaves => broker.is_master(),
+        RestartReason::Leaves => broker.is_master(),
     };
     if outdated && scene.is_elected() {
         let tables = [Request::TopicConfigurations, Request::SubscriptionGroups];
@@ -198,7 +203,7 @@ fn queries(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>)
 }
 
 /// Whether the step is only waiting for the pod, so that no broker needs to be queried.
-fn is_awaited(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'_>) -> bool {
+fn is_awaited(scene: &PlanContext, broker: &Broker, reason: RestartReason, view: View<'_>) -> bool {
     let Ok(pods) = view.pods(&scene.cluster) else {
         return true;
     };
@@ -206,9 +211,9 @@ fn is_awaited(scene: &PlanContext, broker: &Broker, reason: Reason, view: View<'
         return true;
     };
     let goes = match reason {
-        Reason::Template => scene.is_outdated(broker, view) != Ok(false),
-        Reason::NameServers => false,
-        Reason::Leaves => true,
+        RestartReason::Template => scene.is_outdated(broker, view) != Ok(false),
+        RestartReason::NameServers => false,
+        RestartReason::Leaves => true,
     };
     pod.terminating || (!pod.ready && !goes)
 }
@@ -223,8 +228,9 @@ impl BrokerObservation<'_> {
         if pod.terminating {
             return Ok(wait(view.describe_pod(&scene.cluster, &broker.pod)));
         }
-        let by_template = self.reason == Reason::Template && scene.is_outdated(broker, view)?;
-        if self.reason == Reason::Leaves && !broker.is_master() {
+        let by_template =
+            self.reason == RestartReason::Template && scene.is_outdated(broker, view)?;
+        if self.reason == RestartReason::Leaves && !broker.is_master() {
             return self.finish_switchover();
         }
         if !pod.ready && !by_template {
@@ -245,11 +251,11 @@ impl BrokerObservation<'_> {
             let why = format!("broker {} is on an outdated revision", broker.pod);
             return self.leaving(pod, settings, &why);
         }
-        if self.reason == Reason::NameServers && !scene.is_list(settings.name_servers()) {
+        if self.reason == RestartReason::NameServers && !scene.is_list(settings.name_servers()) {
             let why = format!("broker {} uses an outdated name server list", broker.pod);
             return self.leaving(pod, settings, &why);
         }
-        if self.reason == Reason::Leaves {
+        if self.reason == RestartReason::Leaves {
             let why = format!(
                 "broker {} is being removed but is still the master of its group",
                 broker.pod

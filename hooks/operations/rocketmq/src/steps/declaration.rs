@@ -35,7 +35,7 @@ pub struct Declaration {
 }
 
 /// A master and what it reported.
-struct Master<'a> {
+struct ObservedMaster<'a> {
     broker: &'a Broker,
     version: ProductVersion,
     topics: &'a BTreeMap<String, TopicConfiguration>,
@@ -165,7 +165,7 @@ impl Declaration {
         &self,
         topic: &Topic,
         entry: Option<OrderEntry>,
-        masters: &[Master<'_>],
+        masters: &[ObservedMaster<'_>],
     ) -> OrderEntry {
         let mut is_ordered = entry.is_some() || topic.is_ordered();
         let mut current = OrderEntry::default();
@@ -217,7 +217,10 @@ impl Declaration {
 
 /// The masters in the order in which producers sort them, so that creating a topic's first queue
 /// list maps no message key to another queue.
-fn masters<'a>(scene: &'a PlanContext, view: View<'a>) -> Result<Vec<Master<'a>>, Unanswered> {
+fn masters<'a>(
+    scene: &'a PlanContext,
+    view: View<'a>,
+) -> Result<Vec<ObservedMaster<'a>>, Unanswered> {
     if let Some(group) = without_one_master(&scene.brokers.iter()) {
         return Err(Unanswered {
             object: format!("group {group}"),
@@ -226,7 +229,7 @@ fn masters<'a>(scene: &'a PlanContext, view: View<'a>) -> Result<Vec<Master<'a>>
     }
     let mut masters = Vec::new();
     for broker in scene.brokers.iter().filter(|broker| broker.is_master()) {
-        masters.push(Master {
+        masters.push(ObservedMaster {
             broker,
             version: view.settings(&broker.address)?.version,
             topics: view.topic_configurations(&broker.address)?,
@@ -237,7 +240,7 @@ fn masters<'a>(scene: &'a PlanContext, view: View<'a>) -> Result<Vec<Master<'a>>
     Ok(masters)
 }
 
-impl Master<'_> {
+impl ObservedMaster<'_> {
     fn group_request(&self, declared: &ConsumerGroup) -> Option<Request> {
         let found = self.groups.get(&declared.name);
         let mut group = found.cloned().unwrap_or_else(|| SubscriptionGroup {
@@ -270,7 +273,7 @@ impl Master<'_> {
         &self,
         declared: &Topic,
         queues: u32,
-        masters: &[Master<'_>],
+        masters: &[ObservedMaster<'_>],
         view: View<'_>,
     ) -> Result<Vec<Request>, Unanswered> {
         let name = &declared.name;

@@ -30,13 +30,17 @@ use serde::{Deserialize, Serialize};
 
 use self::condition::Condition;
 use crate::desired::{Broker, Desired};
-pub use crate::losses::Safeguards;
+pub use crate::losses::ScaleInSafeguards;
+/// The former name of [`ScaleInSafeguards`].
+pub use crate::losses::ScaleInSafeguards as Safeguards;
 use crate::query::Observation;
 /// The former name of [`NameServerRestart`].
 pub use crate::restart_targets::NameServerRestart as NameServerRenewal;
+/// The former name of [`ServerKind`].
+pub use crate::restart_targets::ServerKind as Server;
 /// The former name of [`UnresponsivePod`].
 pub use crate::restart_targets::UnresponsivePod as Silent;
-pub use crate::restart_targets::{NameServerRestart, Server, UnresponsivePod};
+pub use crate::restart_targets::{NameServerRestart, ServerKind, UnresponsivePod};
 pub use crate::scene::PlanContext;
 /// The former name of [`PlanContext`].
 pub use crate::scene::PlanContext as Scene;
@@ -45,7 +49,9 @@ use crate::vocabulary::{Answer, Command, Query};
 /// The former name of [`ScaleOutCopy`].
 pub use addition::ScaleOutCopy as Addition;
 pub use addition::{AdditionPart, ScaleOutCopy};
-pub use broker_restart::Reason;
+pub use broker_restart::RestartReason;
+/// The former name of [`RestartReason`].
+pub use broker_restart::RestartReason as Reason;
 pub use cleanup::Cleanup;
 pub use declaration::Declaration;
 pub use forgetting::DeletedBrokers;
@@ -56,7 +62,9 @@ pub use lists::BrokerNameServers;
 pub use lists::BrokerNameServers as ToldBroker;
 /// The former name of [`BrokerRemoval`].
 pub use removal::BrokerRemoval as Removal;
-pub use removal::{BrokerRemoval, RemovalPart, ShortenedEntry};
+/// The former name of [`ShortenedOrderEntry`].
+pub use removal::ShortenedOrderEntry as ShortenedEntry;
+pub use removal::{BrokerRemoval, RemovalPart, ShortenedOrderEntry};
 pub use settings::BrokerSettingsChange;
 /// The former name of [`BrokerSettingsChange`].
 pub use settings::BrokerSettingsChange as SetBroker;
@@ -110,7 +118,7 @@ steps! {
             /// The broker's pod.
             pod: String,
             /// The reason for the restart.
-            reason: Reason,
+            reason: RestartReason,
         } as format!("broker_restarted/{pod}")
             => &broker_restart::BrokerRestarted { scene, pod, reason: *reason },
         /// A broker being removed from a remaining group is no longer its master. Producers switch
@@ -121,7 +129,7 @@ steps! {
             /// The broker's pod.
             pod: String,
         } as format!("master_handed_over/{pod}")
-            => &broker_restart::BrokerRestarted { scene, pod, reason: Reason::Leaves },
+            => &broker_restart::BrokerRestarted { scene, pod, reason: RestartReason::Leaves },
         /// The controllers have no record of brokers whose volumes are gone.
         BrokersForgotten {
             /// The brokers to unregister.

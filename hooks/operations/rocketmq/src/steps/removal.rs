@@ -15,7 +15,7 @@ use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_pro
 use super::verdicts::{acting, since};
 use crate::desired::Broker;
 use crate::lag::{self, Lag, UndeliveredMessages};
-use crate::losses::Safeguards;
+use crate::losses::ScaleInSafeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
 use crate::query::Observation;
 use crate::view::{
@@ -38,7 +38,7 @@ const DRAIN_POLL_MILLISECONDS: u64 = 5_000;
 
 /// An ordered topic's queue list (its `ORDER_TOPIC_CONFIG` entry) before and after a scale-in.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ShortenedEntry {
+pub struct ShortenedOrderEntry {
     /// The topic's queue list when the plan was created.
     pub previous: String,
     /// The topic's queue list without the removed broker groups.
@@ -57,14 +57,14 @@ pub struct BrokerRemoval {
     /// The name servers that keep the order configuration.
     pub name_servers: Vec<String>,
     /// The entries of the order configuration that name these groups, by topic.
-    pub entries: BTreeMap<String, ShortenedEntry>,
+    pub entries: BTreeMap<String, ShortenedOrderEntry>,
     /// The interval at which clients refresh their routes, in seconds.
     pub route_refresh_seconds: u64,
     /// How long consumers may take to read the remaining messages, in seconds.
     pub drain_seconds: u64,
     /// The checks against data loss that are repeated while the groups drain.
     #[serde(default)]
-    pub safeguards: Safeguards,
+    pub safeguards: ScaleInSafeguards,
 }
 
 /// A part of a removal: a condition that one step establishes.

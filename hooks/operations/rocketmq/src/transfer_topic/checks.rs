@@ -13,12 +13,14 @@ use midships_model::rocketmq_topic_transfer::{
 
 use super::TransferTopic;
 use super::discovery::DiscoveredServers;
-use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
+use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
 use crate::steps::key_values;
-use crate::steps::transfer::{MovedEntry, MovedGroup, POP, UnreadMessagePolicy, consuming, timed};
+use crate::steps::transfer::{
+    MovedGroup, OrderEntryStages, POP, UnreadMessagePolicy, consuming, timed,
+};
 use crate::survey::{nothing, waiting};
 use crate::view::View;
 
@@ -105,10 +107,10 @@ impl TransferTopic {
 
     /// The planning result when the source lacks the topic: nothing to do if the target has it, and
     /// an error otherwise.
-    fn missing_on_source(&self, found: &DiscoveredServers<'_>) -> NoTransfer {
+    fn missing_on_source(&self, found: &DiscoveredServers<'_>) -> EarlyPlanningOutcome {
         let there = self.masters_with_topic(&found.target, found.view);
         if there.len() == found.target.len() {
-            return NoTransfer::from(nothing(format!(
+            return EarlyPlanningOutcome::from(nothing(format!(
                 "topic {} is already on the target and no longer on the source",
                 self.wish.topic
             )));
@@ -128,7 +130,7 @@ impl TransferTopic {
         &self,
         found: &DiscoveredServers<'_>,
         configuration: &TopicConfiguration,
-    ) -> NoTransfer {
+    ) -> EarlyPlanningOutcome {
         let is_moved = |master: &Broker| {
             let topics = found.view.topic_configurations(&master.address);
             let there = topics.ok().and_then(|topics| topics.get(&self.wish.topic));
@@ -139,7 +141,7 @@ impl TransferTopic {
             })
         };
         if self.wish.keeps_source && found.target.iter().all(is_moved) {
-            return NoTransfer::from(nothing(format!(
+            return EarlyPlanningOutcome::from(nothing(format!(
                 "topic {} is already on the target and read-only on the source",
                 self.wish.topic
             )));
@@ -324,7 +326,7 @@ impl TransferTopic {
             "it has {count} unread messages of the topic on {}, and no consumer is connected",
             master.name
         );
-        Err(NoTransfer::from(waiting(Problem {
+        Err(EarlyPlanningOutcome::from(waiting(Problem {
                 object: format!("subscription group {group}"),
                 why,
                 remedy: "start its consumers and retry the transfer, delete the group with its offsets (mqadmin \
@@ -429,10 +431,10 @@ impl TransferTopic {
         &self,
         found: &DiscoveredServers<'_>,
         configuration: &TopicConfiguration,
-    ) -> CheckResult<Option<MovedEntry>> {
+    ) -> CheckResult<Option<OrderEntryStages>> {
         let agreed = key_values::agreed(&found.name_servers, ORDER_CONFIGURATION, found.view)?;
-        let agreed =
-            agreed.map_err(|problem| NoTransfer::from(PlanningOutcome::Refused(problem)))?;
+        let agreed = agreed
+            .map_err(|problem| EarlyPlanningOutcome::from(PlanningOutcome::Refused(problem)))?;
         let entry = agreed.get(&self.wish.topic);
         if self.wish.ordered == Ordered::Refuse
             && (entry.is_some() || metadata::is_ordered(configuration))
@@ -450,7 +452,7 @@ impl TransferTopic {
         previous: &str,
         found: &DiscoveredServers<'_>,
         configuration: &TopicConfiguration,
-    ) -> MovedEntry {
+    ) -> OrderEntryStages {
         let places: Vec<String> = previous.split(';').map(str::to_owned).collect();
         let group_of = |place: &str| place.split(':').next().unwrap_or(place).to_owned();
         let named: BTreeSet<String> = places.iter().map(|place| group_of(place)).collect();
@@ -471,7 +473,7 @@ impl TransferTopic {
             .filter(|place| !leaves(place))
             .cloned()
             .collect();
-        MovedEntry {
+        OrderEntryStages {
             previous: previous.to_owned(),
             both: [places, added.clone()].concat().join(";"),
             wanted: [stay, added].concat().join(";"),

@@ -2,11 +2,11 @@
 
 use midships_engine::step::{PlanningOutcome, Problem};
 
-use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
+use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
 use super::{TransferTopic, wish};
 use crate::desired::Broker;
 use crate::steps::Transfer;
-use crate::steps::transfer::{Claim, held_claim};
+use crate::steps::transfer::{TransferLock, held_claim};
 use crate::view::View;
 
 /// The masters and name servers found in one observation.
@@ -37,7 +37,7 @@ impl TransferTopic {
                     .iter()
                     .map(|master| format!("{} of cluster {}", master.name, master.cluster))
                     .collect();
-                return Err(NoTransfer::from(PlanningOutcome::Wait {
+                return Err(EarlyPlanningOutcome::from(PlanningOutcome::Wait {
                     why: format!("no name server lists a master: {what}"),
                     otherwise: Problem {
                         object: side.field.to_owned(),
@@ -77,7 +77,7 @@ impl TransferTopic {
                     master.name,
                     settings.permission()
                 );
-                return Err(NoTransfer::from(PlanningOutcome::Wait {
+                return Err(EarlyPlanningOutcome::from(PlanningOutcome::Wait {
                     why: why.clone(),
                     otherwise: Problem {
                         object: format!("broker {}", master.name),
@@ -116,12 +116,12 @@ impl TransferTopic {
             let claim = held_claim(server, &self.wish.topic, found.view)?;
             match claim {
                 Some(claim) if claim.owner() != self.wish.owner => {
-                    return Err(NoTransfer::from(PlanningOutcome::Refused(
+                    return Err(EarlyPlanningOutcome::from(PlanningOutcome::Refused(
                         claim.problem(&self.wish.topic, server),
                     )));
                 }
-                Some(Claim::Known(transfer)) => own = Some(*transfer),
-                Some(Claim::Owned { .. }) => {
+                Some(TransferLock::Known(transfer)) => own = Some(*transfer),
+                Some(TransferLock::Owned { .. }) => {
                     return Err(self.refused(
                         format!("name server {server} holds a transfer lock of this release that this version cannot read"),
                         "use the chart version that started the transfer",

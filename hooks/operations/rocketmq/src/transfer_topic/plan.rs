@@ -7,7 +7,7 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Respons
 use midships_model::rocketmq_topic_transfer::Action;
 
 use super::checks::SourceTopic;
-use super::refusal::{CheckResult, NoTransfer, abbreviated_list, refused};
+use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
 use super::wish::masters;
 use super::{TransferTopic, stale_queues};
 use crate::desired::{Broker, Phase};
@@ -146,7 +146,7 @@ impl Operation for TransferTopic {
         }
         match self.survey(view) {
             Ok(steps) => PlanningOutcome::Steps(steps),
-            Err(NoTransfer(planning)) => *planning,
+            Err(EarlyPlanningOutcome(planning)) => *planning,
         }
     }
 }

@@ -9,11 +9,11 @@ use crate::survey::wait_for_unresponsive;
 const NAMED: usize = 8;
 
 /// A planning result without a transfer: the request is rejected, has to wait, or needs no change.
-pub(super) struct NoTransfer(pub(super) Box<PlanningOutcome<RocketmqStep>>);
+pub(super) struct EarlyPlanningOutcome(pub(super) Box<PlanningOutcome<RocketmqStep>>);
 
-pub(super) type CheckResult<T> = Result<T, NoTransfer>;
+pub(super) type CheckResult<T> = Result<T, EarlyPlanningOutcome>;
 
-impl From<Unanswered> for NoTransfer {
+impl From<Unanswered> for EarlyPlanningOutcome {
     fn from(unanswered: Unanswered) -> Self {
         Self(Box::new(wait_for_unresponsive(
             &unanswered.object,
@@ -22,7 +22,7 @@ impl From<Unanswered> for NoTransfer {
     }
 }
 
-impl From<PlanningOutcome<RocketmqStep>> for NoTransfer {
+impl From<PlanningOutcome<RocketmqStep>> for EarlyPlanningOutcome {
     fn from(planning: PlanningOutcome<RocketmqStep>) -> Self {
         Self(Box::new(planning))
     }
@@ -37,8 +37,8 @@ pub(super) fn abbreviated_list(names: &[String]) -> String {
     }
 }
 
-pub(super) fn refused(object: String, why: String, remedy: &str) -> NoTransfer {
-    NoTransfer::from(PlanningOutcome::Refused(Problem {
+pub(super) fn refused(object: String, why: String, remedy: &str) -> EarlyPlanningOutcome {
+    EarlyPlanningOutcome::from(PlanningOutcome::Refused(Problem {
         object,
         why,
         remedy: remedy.to_owned(),

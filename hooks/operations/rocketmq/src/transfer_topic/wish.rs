@@ -20,9 +20,9 @@ pub struct TransferRequest {
     /// The name of the topic to transfer.
     pub topic: String,
     /// The broker groups that the topic is moved from.
-    pub source: Selection,
+    pub source: BrokerGroupFilter,
     /// The broker groups that the topic is moved to.
-    pub target: Selection,
+    pub target: BrokerGroupFilter,
     /// The configured name servers, from which the others are discovered.
     pub name_servers: Vec<String>,
     /// Whether to transfer the topic or to roll the transfer back.
@@ -51,7 +51,7 @@ pub use self::TransferRequest as Wish;
 
 /// A filter that selects the broker groups of one side of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Selection {
+pub struct BrokerGroupFilter {
     /// The values field that defines it: `source` or `target`.
     pub field: &'static str,
     /// If set, selects only the groups of this cluster.
@@ -62,7 +62,10 @@ pub struct Selection {
     pub groups: Vec<String>,
 }
 
-impl Selection {
+/// The former name of [`BrokerGroupFilter`].
+pub use self::BrokerGroupFilter as Selection;
+
+impl BrokerGroupFilter {
     /// Resolves the values of one side.
     fn of(field: &'static str, side: &Side, namespace: &str, cluster_domain: &str) -> Self {
         let names = side.names(namespace, cluster_domain);
@@ -187,8 +190,9 @@ impl TransferRequest {
         };
         // Values that came from JSON can be written as JSON.
         let digest = serde_json::to_vec(&essence).unwrap_or_default();
-        let select =
-            |field, side| Selection::of(field, side, &file.namespace, &values.cluster_domain);
+        let select = |field, side| {
+            BrokerGroupFilter::of(field, side, &file.namespace, &values.cluster_domain)
+        };
         Self {
             owner: format!("{}/{}", file.namespace, file.full_name),
             topic: values.topic.clone(),

@@ -1,7 +1,7 @@
 //! Tests of the broker name check.
 
 use crate::desired::Phase;
-use crate::recovery::{Recovery, Task};
+use crate::recovery::{RecoveryOperation, RecoveryTask};
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, version};
 use crate::surveying::{nothing, refusal, surveyed};
@@ -11,8 +11,8 @@ fn only_an_upgrade_that_adds_a_taken_name_is_refused() {
     let mut cluster = Cluster::standing(&desired(2, 1, 1, true), version("5.4.0"));
     cluster.register_stranger("shop-rocketmq-broker-2");
     let check = |groups| {
-        Recovery::new(
-            Task::CheckBrokerNames,
+        RecoveryOperation::new(
+            RecoveryTask::CheckBrokerNames,
             desired(2, groups, 1, true),
             Phase::Before,
         )

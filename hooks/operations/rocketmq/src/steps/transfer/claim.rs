@@ -1,4 +1,4 @@
-//! The transfer lock (`Claim`): a key that every name server holds while a topic is transferred.
+//! The transfer lock: a key that every name server holds while a topic is transferred.
 //!
 //! It keeps other releases from transferring the topic, and stores the transfer's plan in case the
 //! journal is lost.
@@ -21,7 +21,7 @@ pub const CLAIMS: &str = "MIDSHIPS_TRANSFERS";
 /// A transfer lock, as a name server stores it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
-pub enum Claim {
+pub enum TransferLock {
     /// A lock that this version can read completely.
     Known(Box<Transfer>),
     /// A lock of which only the owner can be read.
@@ -31,7 +31,7 @@ pub enum Claim {
     },
 }
 
-impl Claim {
+impl TransferLock {
     /// Parses a lock. If it is unreadable, the whole text counts as its owner.
     #[must_use]
     pub fn read(text: &str) -> Self {
@@ -83,9 +83,13 @@ pub(super) fn queries(transfer: &Transfer) -> impl Iterator<Item = Query> {
 }
 
 /// A topic's transfer lock on one name server, if any.
-pub(crate) fn held(server: &str, topic: &str, view: View<'_>) -> Result<Option<Claim>, Unanswered> {
+pub(crate) fn held(
+    server: &str,
+    topic: &str,
+    view: View<'_>,
+) -> Result<Option<TransferLock>, Unanswered> {
     let claims = view.key_values(server, CLAIMS)?;
-    Ok(claims.get(topic).map(|text| Claim::read(text)))
+    Ok(claims.get(topic).map(|text| TransferLock::read(text)))
 }
 
 /// The problem to report if another release holds the topic's lock.

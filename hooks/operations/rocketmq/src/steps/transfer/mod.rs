@@ -40,12 +40,16 @@ use crate::query::Observation;
 use crate::view::{View, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 use crate::{lag, metadata};
-pub use claim::{CLAIMS, Claim};
+/// The former name of [`TransferLock`].
+pub use claim::TransferLock as Claim;
+pub use claim::{CLAIMS, TransferLock};
 pub(crate) use claim::{held as held_claim, query as claim_query};
 pub(crate) use drain::{POP, consuming, timed};
+/// The former name of [`OrderEntryStages`].
+pub use plan::OrderEntryStages as MovedEntry;
 /// The former name of [`UnreadMessagePolicy`].
 pub use plan::UnreadMessagePolicy as Unread;
-pub use plan::{MovedEntry, MovedGroup, Transfer, TransferPart, UnreadMessagePolicy};
+pub use plan::{MovedGroup, OrderEntryStages, Transfer, TransferPart, UnreadMessagePolicy};
 
 pub(crate) use self::departure::{MAKES_GROUPS_SETTING, makes_groups};
 pub(crate) use self::topics::replicas;

@@ -51,7 +51,7 @@ pub struct Transfer {
     /// The subscription groups that consume the topic.
     pub groups: Vec<MovedGroup>,
     /// The topic's queue list in `ORDER_TOPIC_CONFIG`, if it is an ordered topic.
-    pub entry: Option<MovedEntry>,
+    pub entry: Option<OrderEntryStages>,
     /// The policies for delayed, transactional, retry and dead-letter messages.
     pub messages: Messages,
     /// The interval at which clients refresh their routes, in seconds.
@@ -97,7 +97,7 @@ impl MovedGroup {
 
 /// An ordered topic's queue list (its `ORDER_TOPIC_CONFIG` entry) at each stage of a transfer.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct MovedEntry {
+pub struct OrderEntryStages {
     /// The topic's queue list before the transfer.
     pub previous: String,
     /// The topic's queue list during the transfer, with both the source and the target broker

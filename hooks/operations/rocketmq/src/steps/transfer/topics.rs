@@ -7,7 +7,7 @@ use midships_engine::step::{Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::wait_with;
 
-use super::plan::{MovedEntry, Transfer};
+use super::plan::{OrderEntryStages, Transfer};
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::query::Observation;
@@ -129,7 +129,7 @@ pub(super) fn entry_queries(transfer: &Transfer) -> Vec<Query> {
 /// The commands that set the topic's entry of the order configuration on every name server.
 pub(super) fn entry_commands(
     transfer: &Transfer,
-    wanted: impl Fn(&MovedEntry) -> &String,
+    wanted: impl Fn(&OrderEntryStages) -> &String,
     view: View<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let mut commands = Vec::new();
