@@ -11,7 +11,7 @@ use midships_client_kubernetes::fields::has_condition;
 
 /// The pod label that names the StatefulSet revision.
 pub const REVISION: &str = "controller-revision-hash";
-/// The StatefulSet annotation with the digest of the pod template.
+/// The StatefulSet annotation that holds a hash of the pod template.
 pub(crate) const DIGEST: &str = "midships/template";
 
 /// Accessors for the metadata of any Kubernetes object. A missing string is returned as empty.

@@ -24,11 +24,11 @@ pub enum Stage {
     Install,
     /// Resizes pods in place. Runs after the manifests are applied, before any pod is restarted.
     Resize,
-    /// Marks the pods that need no restart and the PVCs to replace. Runs after the checks, and
-    /// before the Redis, RabbitMQ or RocketMQ operations.
+    /// Annotates the pods that need no restart and the PVCs to replace. Runs after the pre-upgrade
+    /// checks, and before the Redis, RabbitMQ or RocketMQ operations.
     Prepare,
-    /// Unprotects or deletes the objects that the revision removes. Runs after the Redis, RabbitMQ
-    /// or RocketMQ operations have succeeded.
+    /// Deletes the objects that the Helm revision removes, or lifts their deletion protection. Runs
+    /// after the Redis, RabbitMQ or RocketMQ operations have succeeded.
     Finish,
     /// Sets the labels and annotations of PVCs. Runs when the PVCs or their declared metadata may
     /// be new.

@@ -1,4 +1,4 @@
-//! Decides which objects each step changes.
+//! Selects the Kubernetes objects that each step of the upgrade guards changes or deletes.
 
 pub mod chart_update;
 pub mod claim_metadata;

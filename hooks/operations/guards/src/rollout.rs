@@ -32,7 +32,8 @@ impl Workload {
         }
     }
 
-    /// Declares whether each pod has a Service, to whose name servers may redirect clients.
+    /// Sets whether each pod has its own Service. Redis Cluster servers may redirect clients to the
+    /// DNS names of those Services.
     #[doc(hidden)]
     #[must_use]
     pub fn with_pod_services(mut self, has_pod_services: bool) -> Self {

@@ -1,5 +1,5 @@
-//! The guards' only query, [`Scope`], and its response, a [`Snapshot`] of the release's live
-//! objects.
+//! Reads the live Kubernetes objects of a release. A [`Scope`] selects the objects, and a
+//! [`Snapshot`] holds them.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,8 @@ pub struct Scope {
     pub cluster: String,
     /// Whether to read the Services of individual RocketMQ brokers and Redis Cluster servers.
     pub has_services: bool,
-    /// Whether the pod templates of outdated pods are needed.
+    /// Whether to also read the current and next pod templates of pods that are on an outdated
+    /// StatefulSet revision.
     pub has_revisions: bool,
     /// The names of the Service and the ConfigMap that own the StatefulSets and Services that are
     /// protected from deletion.

@@ -1,4 +1,5 @@
-//! The steps of the guards. Each names its objects by UID, and re-verifies a deletion against the latest observation.
+//! The steps that edit, resize or delete a release's Kubernetes objects. Each step names its
+//! objects by UID, and checks the latest observation again before it deletes one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -287,7 +288,8 @@ impl GuardStep {
     }
 }
 
-/// Whether a live StatefulSet has a pod for this PVC, as it does after a rollback that skipped the hooks.
+/// Whether a live StatefulSet has a pod that uses this PVC. A removed pod can return through a
+/// rollback that skipped the hooks, and its PVC must then be kept.
 fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
     snapshot.sets.iter().any(|set| {
         let replicas = set
@@ -300,7 +302,8 @@ fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
     })
 }
 
-/// Returns the snapshot that was read for `scope`, or the reason why there is none.
+/// Returns the Kubernetes objects that were read for the query `scope`, or the reason why they
+/// could not be read.
 pub(crate) fn observed<'a>(
     scope: &Scope,
     seen: &'a Responses<Scope, Arc<Snapshot>>,

@@ -89,7 +89,7 @@ pub struct VolumeReplacement {
     pub old: VolumeClassAndSize,
     /// The StorageClass and size of the new PVC.
     pub new: VolumeClassAndSize,
-    /// Whether an earlier upgrade has already checked the PVC and marked it for replacement.
+    /// Whether an earlier upgrade has already checked the PVC and annotated it for replacement.
     pub is_marked: bool,
     /// Whether the PVC would shrink although the size in the values is unchanged, because it was
     /// expanded outside the chart.
@@ -273,8 +273,8 @@ pub fn new_templates<'a>(
     Ok(found)
 }
 
-/// Marks the PVCs that the revision replaces, and unmarks all others. Has an effect only before the
-/// manifests are applied.
+/// Annotates the PVCs that the revision replaces, and removes that annotation from all others. Has
+/// an effect only before the manifests are applied.
 pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let moves = moves(rollout, live);
     let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());

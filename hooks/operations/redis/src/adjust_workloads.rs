@@ -16,7 +16,7 @@ use crate::survey::{Trigger, absent, nothing};
 use crate::view::{View, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
-/// Selects one of the three operations in this module.
+/// Selects the operation to plan: `pin_host_paths`, `recreate_stateful_sets` or `remove_leftovers`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum AdjustmentKind {
     Pin,

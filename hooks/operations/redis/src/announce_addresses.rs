@@ -121,7 +121,7 @@ impl AnnounceAddresses {
     }
 }
 
-/// A step for each change from one announcement to another, replicas first.
+/// Plans one step for each server whose announced address changes, replicas first.
 fn planned(
     shards: &[Shard],
     mut changes: Vec<(&Server, Announcement, Announcement)>,
@@ -174,7 +174,8 @@ impl Operation for AnnounceAddresses {
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
-            // A server that is down or has not joined may need the new values, and reads its address when it starts.
+            // Do not wait for a server that is down or has not joined the cluster. It may need the
+            // new values to start, and it reads its announced address at startup.
             let mut shards = self.staying(view);
             for shard in &mut shards {
                 shard.servers.retain(|server| {

@@ -17,8 +17,8 @@ use crate::vocabulary::{Answer, Command, Query};
 
 /// The number of consecutive failed migrations between two masters that fails the step.
 const FAILURES: usize = 5;
-/// For how many seconds the last failure counts. After that, the user may have fixed the cause, so
-/// the migration is retried.
+/// For how many seconds the last failed slot migration blocks a retry. After that, the user may
+/// have fixed the cause, so the migration is started again.
 const RECENT: u64 = 10;
 /// The interval between progress reports, in milliseconds.
 const TELLING: i64 = 5_000;
@@ -30,7 +30,8 @@ pub(crate) struct Migrations<'a> {
     /// Whether every server supports atomic migration. Replicas must too, because the migration is
     /// replicated to them.
     can: bool,
-    /// Present on Redis, which has another protocol than Valkey.
+    /// The slot imports that Redis masters report. `None` on Valkey, which uses a different
+    /// migration protocol.
     imports: Option<Imports<'a>>,
 }
 
@@ -46,7 +47,7 @@ impl<'a> Migrations<'a> {
         let (mut told, mut can) = (Vec::new(), true);
         for one in landscape.servers() {
             match view.slot_migrations(one.server)? {
-                // A replica only repeats the imports of its master.
+                // Skip replicas, because they only report the same slot imports as their master.
                 Some(migrations) if one.myself().is_master() => told.push((one, migrations)),
                 Some(_) => {}
                 None => can = false,
@@ -96,7 +97,8 @@ impl<'a> Migrations<'a> {
         let (mut commands, mut why) = (Vec::new(), why);
         for task in tasks {
             let (from, to) = (&task.from.id, &task.to.id);
-            // A source finishes its current migration first, whatever the target.
+            // Start no new migration from a source master that is still running one, even to
+            // another target.
             if self.outgoing().any(|(one, _)| one.myself().id == *from) {
                 continue;
             }
@@ -202,23 +204,27 @@ fn keys(one: &ServerClusterView<'_>, migration: &SlotMigration) -> Query {
 /// The progress of the running migrations at the last key count.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 struct MigrationProgress {
-    /// The time of the first count in milliseconds. `first` keys had arrived by then.
+    /// When the migrated keys were first counted, in milliseconds. `first` is the number of keys on
+    /// the targets at that time.
     since: i64,
     first: i64,
-    /// The time of the last count. `arrived` of `all` keys had arrived by then.
+    /// When the migrated keys were last counted. At that time, `arrived` of `all` keys were on the
+    /// targets.
     counted: i64,
     arrived: i64,
     all: i64,
 }
 
 impl MigrationProgress {
-    /// Whether it is time to count the keys again.
+    /// Whether the next progress report is due, so that the keys of the migrating slots must be
+    /// counted again.
     fn is_due(seen: &Observation) -> bool {
         let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
         Self::known(&seen.memory).is_none_or(|pace| now - pace.counted >= TELLING)
     }
 
-    /// The progress from this observation, or the remembered one if it has no counts.
+    /// Computes the migration progress from this observation's key counts. Without counts, returns
+    /// the progress that an earlier observation stored.
     fn of(migrations: &Migrations<'_>, seen: &Observation) -> Option<Self> {
         let known = Self::known(&seen.memory);
         let counts = migrations.under_way().map(|(one, migration)| {

@@ -23,7 +23,8 @@ use crate::vocabulary::Query;
 
 const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
 
-/// Prepares the removal of replicas. After the upgrade, it only resumes an open plan.
+/// Prepares the removal of replicas. After the upgrade, it only resumes an unfinished plan from the
+/// journal.
 #[derive(Clone, Debug)]
 pub struct ChangeReplicas {
     desired: Desired,
@@ -44,7 +45,8 @@ impl ChangeReplicas {
         Self { desired, phase }
     }
 
-    /// Returns `None` until the StatefulSets have been listed.
+    /// Splits the existing servers into remaining and removed ones. Returns `None` until the
+    /// StatefulSets have been listed.
     fn split_servers(&self, view: View<'_>) -> Option<ServerSplit> {
         let sets = view.stateful_sets(&self.desired.full_name).ok()?;
         let mut standing = self.desired.standing(sets);

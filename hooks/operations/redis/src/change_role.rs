@@ -50,7 +50,8 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     if let Some(writes) = cutover(job, &site, seen) {
         return take_over(job, &site, writes, seen);
     }
-    // Self-healing only attaches servers that missed a promotion.
+    // A scheduled self-healing run never promotes or demotes the release. It only attaches servers
+    // that missed an earlier promotion.
     let is_allowed = job.run == Trigger::After || (!site.is_standby() && site.has_master(seen));
     match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
         None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
@@ -78,7 +79,8 @@ fn take_over(
     if let Some(why) = site.unknown(seen, |_| false) {
         return absent(&why);
     }
-    // A pod that restarts before its next probe would come back as a standby.
+    // Do not promote while a pod restart is due. The pod's probe persists the promotion, so a pod
+    // that restarts before its next probe would come back as a standby.
     let view = View::new(seen);
     if job.desired.servers().any(|server| {
         changes_template(job, server, view) == Some(true) || site.is_outdated(server, view)
@@ -108,7 +110,8 @@ fn site(job: &PlanInput, view: View<'_>) -> Site {
         .config_map(&job.desired.after_config_map())
         .ok()
         .flatten();
-    // A confirmation was given for one upgrade, not for a later rollback to it.
+    // Ignore fields that confirm data loss in a rollback or a scheduled run. The user set them for
+    // one upgrade only.
     if job.run == Trigger::Scheduled || growth::is_rollback(job.desired.revision, applied) {
         site.replication.force_promotion = false;
         site.replication.discard_local_data = false;
@@ -152,7 +155,8 @@ fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<P
         .filter(|_| site.is_standby() && job.run != Trigger::Scheduled)?;
     let is_used = site.agent(view).is_confirmation_used;
     if required.replication.discard_local_data && !is_used {
-        // The agent cannot tell a rollback from a new confirmation.
+        // Refuse a rollback that turns `discardLocalData` on again. The standby's replication agent
+        // would take it for a new confirmation to discard the data.
         return (!site.replication.discard_local_data).then(|| {
             Problem::new(
                 "replication.discardLocalData",
@@ -165,7 +169,9 @@ fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<P
         });
     }
     let is_changed = changes_template(job, server, view)?;
-    // If the pod is outdated and the values change the template too, the upgrade may return to the pod's template without a restart.
+    // Refuse only if the pod is certain to restart. If the pod is outdated and the values also
+    // change the template, the upgrade may be returning to the pod's own template, which needs no
+    // restart.
     (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
         "persistence",
         format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),
@@ -196,7 +202,8 @@ fn obstacle(
         .iter()
         .any(|shard| !desired.shards.contains(shard));
     let (why, remedy) = if !site.has_response(seen) {
-        // The start script keeps a new standby from overwriting data.
+        // No server responded, but becoming a standby is still safe: the pod's start script keeps a
+        // new standby from overwriting its data.
         if site.is_standby() || site.replication.force_promotion {
             return None;
         }

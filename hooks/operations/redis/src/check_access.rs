@@ -107,7 +107,8 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
         };
         return (old != *new).then(|| Problem::new("tls.secretName", why, remedy));
     }
-    // Unless TLS is enforced, the Job reaches these servers on the plaintext port, which they do not use among themselves.
+    // Read `tls-replication` to learn whether the servers use TLS among themselves. The Job's own
+    // connection does not show that, because it uses the plaintext port unless TLS is enforced.
     let links: Vec<_> = ready
         .iter()
         .filter_map(|(server, _)| {
@@ -162,7 +163,8 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
         .then(|| problem(desired, "masterName", &why, "keep the current value"))
 }
 
-/// The refusal for a Secret that no longer contains the password that the servers use.
+/// The error that blocks an upgrade when the Secret no longer contains the password that the
+/// servers use.
 pub(crate) fn rejected_password(desired: &Desired) -> Problem {
     problem(
         desired,

@@ -56,7 +56,8 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
         Err(unanswered) => return absent(&describe_failures(&[unanswered])),
     };
     let standing = job.desired.standing(sets);
-    // A server that is down is not waited for: the new values may be what it needs.
+    // Skip servers that are down instead of waiting for them, because they may need the new values
+    // to start.
     let problem = standing.iter().find_map(|shard| {
         let reloads = shard.servers.len() > 1 || !job.desired.requirements.is_ephemeral;
         let mut servers = shard.servers.iter().filter(|_| reloads);
@@ -90,7 +91,8 @@ fn databases(job: &PlanInput, server: &Server, view: View<'_>) -> Option<Problem
     })
 }
 
-/// `shards` is the current number of shards: with more of them, each server will hold less.
+/// Checks that a server's data fits the new memory limit. `shards` is the current number of shards:
+/// after a scale-out, each server will hold less.
 fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
     let desired = &job.desired;
     let memory = view.memory(server).ok()?;
@@ -106,7 +108,9 @@ fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Op
     let maxmemory = u64::try_from(spelling::bytes(desired.settings.get("maxmemory")?)?).ok()?;
     let is_lowered = maxmemory < fitting::number(memory, "maxmemory");
     let limit = desired.requirements.memory_mebibytes?;
-    // A server that already runs under this limit is never refused. Eviction does not help: nothing is evicted during loading.
+    // Add the overhead only if the limit is lowered, so that a server that already runs under this
+    // limit passes. An eviction policy does not help, because Redis evicts no keys while it loads
+    // its data.
     let needed = used.saturating_add(if is_lowered { OVERHEAD } else { 0 });
     if needed > limit.saturating_mul(MEBIBYTE) {
         return Some(Problem {
@@ -139,7 +143,8 @@ fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Op
     )
 }
 
-/// Kubernetes rejects a change of a PVC template only after the release's other objects have been applied.
+/// Detects a change to the immutable volume claim template early. Kubernetes would reject it only
+/// after the release's other objects have been applied.
 fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     let desired = &job.desired;
     let is_kept = |shard: &Shard| desired.stateful_set(shard.number) == set.name;
@@ -162,7 +167,8 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
         (DataVolume::HostPath { .. }, true) => ("mode", "HostPath".to_owned()),
         _ => return None,
     };
-    // A StatefulSet whose pods have never run is recreated instead.
+    // Allow the change if no pod is ready: a StatefulSet whose pods have never run is deleted and
+    // recreated with the new volume claim template.
     (job.run == Trigger::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
         Problem::new(
             format!("{section}.storage.{field}"),
@@ -175,7 +181,9 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     })
 }
 
-/// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.
+/// Detects that a shard's only server would lose its HostPath data directory. Kubernetes rejects
+/// changes of a volume claim template, but would accept this change and restart the server on an
+/// empty directory.
 fn directory(job: &PlanInput, shard: &Shard, view: View<'_>) -> Option<Problem> {
     let [server] = shard.servers.as_slice() else {
         return None;

@@ -1,7 +1,9 @@
 //! The role of a Redis Cluster among sites that share only a bucket.
 //!
-//! The servers of a standby are plain replicas of its feeder. A role change restarts them, and the sites check each other through their
-//! recordings. The operations here surround the usual ones of [`crate::release`], and share their journal.
+//! The servers of a standby are plain replicas of its feeder, the process that streams them the
+//! primary's data from the bucket. A role change restarts them, and the sites check each other
+//! through their recordings, the write logs that each site stores in the bucket. The operations
+//! here surround the usual ones of [`crate::release`], and share their journal.
 
 mod command;
 mod demotion;
@@ -33,7 +35,8 @@ use crate::steps::RedisStep;
 
 type Operations = Vec<Box<dyn Operation<Step = SiteStep>>>;
 
-/// The operations of a phase for any Redis release.
+/// Returns the operations that the pre-upgrade or post-upgrade Job runs for any Redis release,
+/// including cross-site role changes.
 #[must_use]
 pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Phase) -> Operations {
     let usual = release::operations(desired, phase);
@@ -41,7 +44,8 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
         return wrap(usual, |_| None);
     }
     let site = Site::of(desired, replication);
-    // Before a promotion, only the operations that also run on a standby can evaluate the servers.
+    // Until their promotion, the servers are not cluster nodes, so run only the operations that
+    // also work on a standby.
     let mut as_standby = desired.clone();
     as_standby.requirements.replication.role = Role::Standby;
     let neutral: Vec<_> = release::operations(&as_standby, phase)
@@ -67,7 +71,8 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
             phase,
         })
     };
-    // The Job reaches the servers only after broken pods are replaced and the passwords match.
+    // Insert the role change after the operations that replace broken pods and rotate passwords,
+    // because the Job may not reach the servers before then.
     let place = all
         .iter()
         .position(|it| it.name() == "rotate_passwords")
@@ -77,7 +82,7 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
     all
 }
 
-/// The repairs of a scheduled run, which never change a role.
+/// Returns the operations of a scheduled self-healing run. They never promote or demote a site.
 #[must_use]
 pub fn repairs(desired: &Desired) -> Operations {
     wrap(release::repairs(desired), |_| None)

@@ -65,8 +65,8 @@ impl ConfigureServers {
                     continue;
                 }
                 match pods.iter().find(|pod| pod.name == server.pod) {
-                    // Outside a cluster, a server must keep its startup settings until it has
-                    // joined.
+                    // Outside a cluster, a server starts with temporary settings, and must keep
+                    // them until it has joined replication and is ready.
                     Some(pod) if !self.desired.is_cluster() && !pod.ready => {
                         return Err(unready(server, &pod.described()));
                     }
@@ -82,7 +82,8 @@ impl ConfigureServers {
         Ok(going_on)
     }
 
-    /// The servers that can validate setting names: those of the first existing shard.
+    /// The servers on which the names of custom settings are checked with `CONFIG GET`: those of
+    /// the first existing shard.
     fn validating_servers(&self, view: View<'_>) -> Vec<Server> {
         let sets = view.stateful_sets(&self.desired.full_name);
         let standing = sets.map(|sets| self.desired.standing(sets));

@@ -27,7 +27,8 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, is_cluster) = (View::new(seen), job.desired.is_cluster());
     let mut shards = job.desired.shards.clone();
-    // Only a cluster upgrade must not skip a server, because slots move next.
+    // Skip servers that do not respond, except in an upgrade of a cluster. There, slots migrate
+    // next, so every server must first have the functions and ACL users.
     if !is_cluster || job.run == Trigger::Scheduled {
         for shard in &mut shards {
             shard

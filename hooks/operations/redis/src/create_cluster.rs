@@ -19,7 +19,7 @@ use crate::view::{ClusterTopology, View, ask_nodes, describe_failures, without_m
 use crate::vocabulary::Query;
 
 /// Forms or extends a cluster once Helm has created its pods. Before the upgrade, it only resumes
-/// an open plan.
+/// an unfinished plan from the journal.
 #[derive(Clone, Debug)]
 pub struct CreateCluster {
     desired: Desired,

@@ -9,7 +9,7 @@ use crate::desired::{Server, Shard};
 use crate::view::{ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
-/// The remedy for a scale-in that is blocked by a server that is down.
+/// The advice shown to the user when a scale-in is blocked by a server that is down.
 pub(crate) fn remedy() -> String {
     format!(
         "a scale-in needs the servers that hold data. First {Upgrade} with working values and the current number of shards and \
@@ -23,7 +23,7 @@ pub(crate) struct ScaleInServers {
     pub(crate) staying: Vec<Shard>,
     /// The servers to remove that are still members of the cluster.
     pub(crate) leaving: Vec<Shard>,
-    /// Whether one of those owns or imports slots.
+    /// Whether any server to remove owns or imports slots.
     pub(crate) has_slots: bool,
 }
 
@@ -51,7 +51,9 @@ impl ScaleInServers {
     ) -> Result<Self, Vec<Unanswered>> {
         let landscape = view.answering(standing);
         let is_formed = !landscape.assigned().is_empty();
-        // Every cluster includes the first shards. One empty server alone may just have lost its volume.
+        // Treat the cluster as never created only if no slot is assigned and all servers of shards
+        // 0 and 1, which every cluster has, respond. A single empty server is no proof, because it
+        // may just have lost its volume.
         let is_uncreated = !is_formed
             && standing
                 .iter()
@@ -136,7 +138,8 @@ fn has_no_volume(cluster: &str, server: &Server, view: View<'_>) -> bool {
     }) && never_served(cluster, server, view)
 }
 
-/// Whether no pod has ever been ready on a server's volume. A broken sidecar looks the same, so prefer what other servers report.
+/// Whether no pod has ever been ready on a server's volume. A broken sidecar also keeps a pod with
+/// data unready, so callers should prefer what the other servers report.
 pub(crate) fn never_served(cluster: &str, server: &Server, view: View<'_>) -> bool {
     view.inventory(cluster).is_ok_and(|inventory| {
         inventory
@@ -145,7 +148,8 @@ pub(crate) fn never_served(cluster: &str, server: &Server, view: View<'_>) -> bo
     })
 }
 
-/// Whether the other servers show that those of a shard which are down neither own nor import slots.
+/// Whether the responding servers confirm that the unresponsive servers of `shard` neither own nor
+/// import slots.
 fn owns_nothing<'a>(shard: &'a Shard, landscape: &ClusterTopology<'a>) -> bool {
     if landscape.owner(shard).is_some() {
         return true;

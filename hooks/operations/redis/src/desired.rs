@@ -85,7 +85,7 @@ pub struct Desired {
     pub full_name: String,
     /// The replication topology.
     pub kind: Kind,
-    /// A digest of the desired state, which ties a stored plan to the values it was made for.
+    /// A hash of the desired state. A stored plan is resumed only if it was made for the same hash.
     pub digest: String,
     /// The namespace of the release.
     pub namespace: String,
@@ -99,7 +99,7 @@ pub struct Desired {
     pub version: Version,
     /// The desired values of the settings that can change without a restart.
     pub settings: BTreeMap<String, String>,
-    /// The custom keys of `tuning.configuration`, which some versions may not support.
+    /// The custom keys of `tuning.configuration`, which some Redis versions may not support.
     pub named: Vec<String>,
     /// The passwords that the servers must accept.
     pub shown: ProvidedPasswords,
@@ -141,7 +141,7 @@ impl Desired {
         desired.digested(&file.templates)
     }
 
-    /// Adds the cluster's role in cross-site replication.
+    /// Sets the cluster's role, primary or standby, in replication between two sites.
     #[must_use]
     pub fn at_site(mut self, replication: &ClusterReplication) -> Self {
         if replication.role == Role::None {
@@ -167,7 +167,8 @@ impl Desired {
         self
     }
 
-    /// Whether a cluster redirects clients to pod IPs, although its version could announce names.
+    /// Whether a cluster redirects clients to pod IPs, although its Redis version could announce
+    /// hostnames.
     #[doc(hidden)]
     #[must_use]
     pub fn redirects_to_pod_ips(&self) -> bool {
@@ -254,7 +255,8 @@ impl Desired {
             sentinel_mebibytes: None,
             outside: ExternalAccess::Closed,
             revision,
-            // Half of the Job's time at most, so that time is left to act.
+            // Wait for pods for at most half of the Job's deadline, so that time is left to run the
+            // operations.
             patience_seconds: (u64::from(values.deadline_seconds()) / 2).min(LONGEST_PATIENCE),
             // A full sync takes about as long as loading the data from disk.
             renewal_seconds: 2 * u64::from(values.restart_seconds()),
@@ -276,7 +278,7 @@ impl Desired {
             && let Ok(megabytes) = setting.trim_end_matches("mb").parse::<u64>()
             && real < declared
         {
-            // Zero would mean no bound.
+            // Keep at least 1 MB, because a `maxmemory` of zero means unlimited.
             *setting = format!("{}mb", (megabytes * real / declared).max(1));
         }
     }
@@ -301,7 +303,8 @@ impl Desired {
             self.digest = hash(&format!("{} {:?}", self.digest, takeover.source_writes));
         }
         if self.requirements.discards_lost_slots {
-            // A plan that is stuck at a lost shard must not be resumed.
+            // Change the hash when `discardLostSlots` is set, so that a stored plan that is stuck
+            // at a lost shard is replaced instead of resumed.
             self.digest = hash(&self.digest);
         }
         self
@@ -316,19 +319,20 @@ impl Desired {
         }
     }
 
-    /// Whether its servers are a cluster. Those of a cluster's standby are plain replicas.
+    /// Whether the release's servers run in cluster mode. The servers of a Redis Cluster's standby
+    /// do not: they are plain replicas.
     #[must_use]
     pub fn is_cluster(&self) -> bool {
         self.kind == Kind::Cluster && !self.is_standby()
     }
 
-    /// Whether it is the standby of a cluster, whose servers replicate from the feeder.
+    /// Whether the release is the standby of a Redis Cluster at another site.
     #[must_use]
     pub fn is_cluster_standby(&self) -> bool {
         self.kind == Kind::Cluster && self.is_standby()
     }
 
-    /// Whether its servers replicate from another release.
+    /// Whether the release's servers replicate from another release.
     #[must_use]
     pub fn is_standby(&self) -> bool {
         self.requirements.replication.role == Role::Standby
@@ -469,8 +473,8 @@ fn host(pod: &str, service: &str, namespace: &str, domain: &str) -> String {
     }
 }
 
-/// The configuration keys that may depend on the version. Keys in `ONLINE` are left out, because
-/// every version supports them.
+/// The keys of a Redis configuration that some versions may not support. Keys in `ONLINE` are left
+/// out, because every version supports them.
 fn named<V>(configuration: &BTreeMap<String, V>) -> Vec<String> {
     let keys = configuration.keys();
     let named = keys.filter(|key| !ONLINE.iter().any(|(online, _)| online == key));
@@ -496,7 +500,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// The name of its StatefulSet.
+    /// The name of the StatefulSet of the server's pod.
     pub(crate) fn stateful_set(&self) -> &str {
         self.pod.rsplit_once('-').map_or("", |(set, _)| set)
     }

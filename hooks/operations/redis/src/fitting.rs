@@ -114,7 +114,8 @@ pub(crate) fn overfull(
                 largest = largest.max(Some((*bytes, *slot)));
             }
             if giver.is_drained {
-                // Data that the samples missed moves too, and is assumed to be spread evenly.
+                // The source is drained completely, so the memory that the per-slot measurements
+                // missed moves too. Assume that it is spread evenly over the slots.
                 let measured = sizes
                     .iter()
                     .map(|(_, bytes)| *bytes)
@@ -155,7 +156,8 @@ pub(crate) fn is_full(memory: &Information) -> bool {
     bound(memory).is_some_and(|bound| used(memory) >= bound - bound / 20)
 }
 
-/// The memory above which a server rejects writes. One that may evict any key has none.
+/// The memory usage above which a server rejects writes, or `None` if it has no limit or may evict
+/// any key.
 fn bound(memory: &Information) -> Option<u64> {
     let evicts = memory
         .text("maxmemory_policy")
@@ -168,7 +170,7 @@ pub(crate) fn used(memory: &Information) -> u64 {
     number(memory, "used_memory").saturating_sub(number(memory, "mem_not_counted_for_evict"))
 }
 
-/// A numeric field that every version reports, or 0 if it is missing.
+/// Reads a numeric `INFO` field that every version reports, or 0 if it is missing.
 pub(crate) fn number(memory: &Information, name: &str) -> u64 {
     memory.value(name).unwrap_or(0)
 }

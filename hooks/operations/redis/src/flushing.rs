@@ -69,7 +69,8 @@ impl FsyncPolicies {
             return patient(describe_failures(&[unanswered]), seen);
         }
         if let Verdict::Act { commands, why } = verdict {
-            // Checked for every batch, because a restarted server is back on its configured policy.
+            // Check `appendfsync` before every batch of keys, because a server that restarts loses
+            // the override.
             let is_master =
                 |server: &&Server| view.nodes(server).is_ok_and(|all| all.myself.is_master());
             let masters = members(shards).filter(is_master);

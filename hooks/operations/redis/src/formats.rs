@@ -13,7 +13,7 @@ pub(crate) struct ReleaseLine {
 }
 
 impl ReleaseLine {
-    /// The line of a running server, from `INFO server`.
+    /// The product and the major and minor version of a running server, from `INFO server`.
     pub(crate) fn running(program: &Information) -> Option<Self> {
         let valkey = program.text("valkey_version");
         Some(Self {
@@ -22,7 +22,7 @@ impl ReleaseLine {
         })
     }
 
-    /// The line that a backup's manifest names.
+    /// Parses the product and version that a backup's manifest names.
     pub(crate) fn recorded(product: &str, version: &str) -> Option<Self> {
         Some(Self {
             is_valkey: product == "valkey",
@@ -30,7 +30,8 @@ impl ReleaseLine {
         })
     }
 
-    /// The line that values select. An image tag that names a version overrides `version`.
+    /// The product and the major and minor version that the Helm values select. An image tag that
+    /// names a version overrides `version`.
     pub(crate) fn wanted(version: Version, tag: &str) -> Option<Self> {
         Some(Self {
             is_valkey: version.name().starts_with("Valkey"),
@@ -38,7 +39,8 @@ impl ReleaseLine {
         })
     }
 
-    /// Whether this line reads the RDB and AOF files of `writer`. Between unlisted lines, only upgrades are assumed to work.
+    /// Whether this version can read the RDB and AOF files that the version `writer` wrote. For
+    /// versions that the chart does not list, only upgrades are assumed to work.
     pub(crate) fn reads(self, writer: Self) -> bool {
         let listed = |line| {
             Version::SUPPORTED

@@ -13,7 +13,8 @@ use crate::survey::{absent, nothing};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
-/// Expands the PVCs of a release. After the upgrade, it only resumes an open plan.
+/// Expands the PVCs of a release. After the upgrade, it only resumes an unfinished plan from the
+/// journal.
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
     desired: Desired,

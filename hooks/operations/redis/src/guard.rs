@@ -90,8 +90,9 @@ pub(crate) fn clear_dead(pod: &Pod) -> EvictionPermit {
     EvictionPermit::of(pod)
 }
 
-/// Whether another pod allows the restart of `restarted`. If that is not ready itself, the other need not be: a broken sidecar keeps all
-/// pods unready until each has been replaced. The caller still checks the other server.
+/// Checks that the state of the pod `name` permits restarting the pod `restarted`. If `restarted`
+/// is not ready, `name` need not be ready either, because a broken sidecar keeps all pods unready
+/// until each has been replaced. The caller still checks the Redis server in `name`.
 fn allows(name: &str, restarted: &Pod, pods: &[Pod]) -> Result<(), String> {
     let exists = |pod: &Pod| pod.name == name && !pod.terminating;
     if !restarted.ready && pods.iter().any(exists) {

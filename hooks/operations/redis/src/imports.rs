@@ -21,7 +21,8 @@ const CANCELLATIONS: usize = 4;
 pub(crate) struct Imports<'a>(Vec<(ServerClusterView<'a>, &'a SlotImports)>);
 
 impl<'a> Imports<'a> {
-    /// Returns `None` if no master has the command.
+    /// Collects the slot imports that the masters report. Returns `None` if no master supports
+    /// `CLUSTER MIGRATION`.
     pub(crate) fn seen(landscape: &ClusterTopology<'a>, view: View<'a>) -> Option<Self> {
         let masters = landscape.servers().filter(|one| one.myself().is_master());
         let masters: Vec<_> = masters
@@ -35,7 +36,8 @@ impl<'a> Imports<'a> {
         (!masters.is_empty()).then_some(Self(masters))
     }
 
-    /// Starts the tasks whose masters are free, and otherwise waits for the running imports.
+    /// Starts the slot migrations whose source and target masters are both idle, and otherwise
+    /// waits for the running imports.
     pub(crate) fn assess(&self, tasks: &[Task], why: &str) -> Verdict<Command> {
         if let Some((target, import)) = self.failing().next() {
             let failure = format!(

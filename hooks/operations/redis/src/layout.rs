@@ -49,7 +49,8 @@ pub fn moves(owners: &BTreeMap<NodeId, Slots>, staying: &[NodeId]) -> Vec<SlotMo
         return Vec::new();
     };
     let (each, over) = (all / shares, usize::from(all % shares));
-    // The masters with the most slots keep the remainder, so that it need not move.
+    // If the slots do not divide evenly, the masters that already have the most keep one extra slot
+    // each, so that fewer slots move.
     let mut by_slots: Vec<&NodeId> = staying.iter().collect();
     by_slots.sort_by_key(|id| Reverse(has(id)));
     let wanted: BTreeMap<&NodeId, u16> = by_slots

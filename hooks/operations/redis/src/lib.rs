@@ -65,21 +65,24 @@ pub use desired::ProvidedPasswords as Shown;
 pub use desired::{Desired, ExternalAccess, Kind, ProvidedPasswords, Server, Shard, Watch};
 pub use vocabulary::{Answer, Command, Query};
 
-/// The stored input of the step `pods_replaced`.
+/// Exports the data that the journal stores for the step `pods_replaced`, which replaces Pending
+/// and crash-looping pods.
 pub mod dead_pods {
     pub use crate::steps::dead_pods::ReleasePods;
     /// The former name of [`ReleasePods`].
     pub use crate::steps::dead_pods::ReleasePods as Fleet;
 }
 
-/// The stored input of the step `watched_master_stays`.
+/// Exports the data that the journal stores for the step `watched_master_stays`, which prepares the
+/// scale-in of a Sentinel release.
 pub mod leaving {
     pub use crate::steps::leaving::SentinelScaleIn;
     /// The former name of [`SentinelScaleIn`].
     pub use crate::steps::leaving::SentinelScaleIn as Leaving;
 }
 
-/// The stored input of the step `workloads_adjusted`.
+/// Exports the data that the journal stores for the step `workloads_adjusted`, which edits or
+/// deletes StatefulSets.
 pub mod workloads {
     pub use crate::steps::workloads::StatefulSetChange;
     /// The former name of [`StatefulSetChange`].

@@ -15,7 +15,8 @@ use crate::view::{ClusterTopology, ServerClusterView, View, describe_failures, w
 use crate::vocabulary::Command;
 use crate::waits::patient;
 
-/// The memory key that records that a master was seen with keys in slots that it does not own.
+/// The key under which the step remembers, between polls, that a master had keys in slots that it
+/// does not own.
 const STRAYS: &str = "strays";
 
 /// A shard's master and the slots that it should own.
@@ -23,7 +24,8 @@ struct ShardMaster<'a> {
     shard: u32,
     master: ServerClusterView<'a>,
     wanted: Slots,
-    /// The slots in which it has keys without owning them. Empty unless key counts were queried.
+    /// The slots in which this master has keys without owning them. Empty unless key counts were
+    /// queried.
     strays: Slots,
 }
 
@@ -173,8 +175,8 @@ pub(crate) fn repair(
     }
     let is_stray = |holder: &ShardMaster<'_>| !holder.strays.is_empty();
     if holders.iter().any(is_stray) && !seen.memory.contains_key(STRAYS) {
-        // Responses are not simultaneous. Observe again, or keys that have just arrived could be
-        // sent back.
+        // The servers responded at different times, so poll again before moving stray keys.
+        // Otherwise keys that have just migrated could be sent back.
         let mut memory = seen.memory.clone();
         memory.insert(STRAYS.to_owned(), 1);
         let why = "masters have keys in slots that they do not own";
@@ -425,8 +427,8 @@ fn open_slots(
     all
 }
 
-/// Whether `from` has been the only source of a migrating slot, which is the case unless the target
-/// imports it from another node.
+/// Whether the master `from` has been the only source of a migrating slot. That is the case unless
+/// the master `to` marks the slot as importing from another node.
 fn is_sent(from: &ShardMaster<'_>, to: &ShardMaster<'_>, slot: Slot) -> bool {
     !matches!(to.master.myself().migrations.get(&slot), Some(Migration::From(id)) if id != from.id())
 }
@@ -484,7 +486,8 @@ fn tasks(
                 .filter(|((source, _), _)| *source == place)
                 .flat_map(|(_, way)| [&way.sent, &way.doubtful])
                 .collect();
-            // Doubtful slots get a task of their own, because conflicting keys may make it fail.
+            // Slots whose keys may exist on both masters get a migration task of their own, because
+            // conflicting keys may make it fail.
             let slots = if sent.is_empty() && !doubtful.is_empty() {
                 doubtful
             } else if is_alone {

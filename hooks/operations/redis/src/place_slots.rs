@@ -23,7 +23,8 @@ use crate::view::{
 use crate::vocabulary::Query;
 use crate::{fitting, layout};
 
-/// The purpose of a slot migration, which determines its phase.
+/// The purpose of a slot migration, which determines whether it runs before or after Helm applies
+/// the manifests.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum MigrationPurpose {
     /// Drains the shards that a scale-in removes, before Helm deletes them.
@@ -54,7 +55,8 @@ struct Placement {
 }
 
 impl PlaceSlots {
-    /// Creates the operation. Outside the phase of `placing`, it only resumes an open plan.
+    /// Creates the operation. If `placing` belongs to the other hook phase, the operation only
+    /// resumes an unfinished plan.
     #[must_use]
     pub fn new(desired: Desired, placing: MigrationPurpose, phase: Phase) -> Self {
         Self {
@@ -74,7 +76,8 @@ impl PlaceSlots {
         }
     }
 
-    /// Whether `placing` belongs to the other phase.
+    /// Whether this kind of slot migration belongs to the other hook: draining runs pre-upgrade,
+    /// and rebalancing runs post-upgrade.
     fn is_other_phase(&self) -> bool {
         self.phase
             != match self.placing {
@@ -101,7 +104,8 @@ impl PlaceSlots {
         orphan.map(|pod| pod.name.clone())
     }
 
-    /// The servers that take part, or the result of planning if that is known without a layout.
+    /// Returns the servers that take part in the slot migration. Returns the final planning result
+    /// as `Err` if it is known before any slot moves are computed.
     fn involved(&self, view: View<'_>) -> Result<ScaleInServers, PlanningOutcome<RedisStep>> {
         let desired = &self.desired;
         if self.placing == MigrationPurpose::RebalanceSlots {
@@ -143,7 +147,8 @@ impl PlaceSlots {
         Ok(departure)
     }
 
-    /// Where the slots are and where they go, or the result of planning if none can or must move.
+    /// Computes the current and the desired slots of each shard. Returns the final planning result
+    /// as `Err` if no slot can or must move.
     fn placement(&self, view: View<'_>) -> Result<Placement, PlanningOutcome<RedisStep>> {
         let ScaleInServers {
             staying,
@@ -208,8 +213,8 @@ fn owned(
     Ok(owned)
 }
 
-/// The layout `after`, except that each drained shard keeps one of its slots. Up to that point, the
-/// migration can be undone.
+/// Returns the slot assignment `after`, except that each drained shard keeps one slot. A migration
+/// can be undone until a master loses its last slot.
 fn keeping_last_slot(before: &[ShardSlots], after: &[ShardSlots]) -> Vec<ShardSlots> {
     let kept: Vec<(u32, Slot)> = before
         .iter()

@@ -8,13 +8,14 @@ use crate::steps::RedisStep;
 use crate::survey::{Trigger, patient_limits};
 use crate::vocabulary::Query;
 
-/// The input of an operation.
+/// The desired state that an operation plans for, and the hook or schedule that started it.
 pub(crate) struct PlanInput {
     pub desired: Desired,
     pub run: Trigger,
 }
 
-/// An operation that is not yet bound to a release.
+/// The name and planning functions of an operation, before they are combined with a release's
+/// desired state.
 pub(crate) struct Planner {
     pub name: &'static str,
     /// Whether planning waits as long as servers may take to start.

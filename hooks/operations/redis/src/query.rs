@@ -46,5 +46,6 @@ impl Query {
     }
 }
 
-/// The responses, the time and the memory from which a step decides.
+/// One poll of the release, from which a step decides what to do: the query responses, the current
+/// time, and the values that the step remembered from earlier polls.
 pub type Observation = Responses<Query, Answer>;

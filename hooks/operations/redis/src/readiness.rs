@@ -31,8 +31,9 @@ pub(crate) const PLANNER: Planner = Planner {
     plan,
 };
 
-/// The settings that affect readiness, as a server with this `INFO replication` should have them. A server that has not joined yet starts
-/// with other values on purpose, so a replica counts only once it has synced.
+/// The settings that affect readiness, as a server with this `INFO replication` should have them.
+/// The start script deliberately uses other values until a server has joined replication, so a
+/// replica's settings are corrected only after its first sync.
 #[must_use]
 pub fn settings(desired: &Desired, replication: &Information) -> BTreeMap<String, String> {
     let mut settings = BTreeMap::new();
@@ -42,7 +43,8 @@ pub fn settings(desired: &Desired, replication: &Information) -> BTreeMap<String
     if replication.text("master_link_status") == Some("up") {
         settings.insert(PRIORITY.to_owned(), "100".to_owned());
     } else if replication.text("role") == Some("master") {
-        // A site's demotion stops writes with this setting.
+        // Restore `min-replicas-to-write` only if the release has no cross-site role, because a
+        // demotion uses that setting to block writes.
         let is_alone = desired.requirements.replication.role == Role::None;
         let own = desired.settings.iter();
         let own = own.filter(|(name, _)| *name == BUFFER || (*name == MIN_REPLICAS && is_alone));
@@ -103,7 +105,8 @@ fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> PlanningOu
     }
 }
 
-/// Whether one of the [`settings`] has a value that can keep a server unready. Operations set other priorities than 0.
+/// Whether one of the [`settings`] has a value that can keep a server unready. Only a
+/// `replica-priority` of 0 counts, because operations set other priorities on purpose.
 #[must_use]
 pub fn is_obstacle(name: &str, wanted: &str, live: &str) -> bool {
     match name {

@@ -30,7 +30,8 @@ use crate::survey::Trigger;
 
 type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 
-/// The operations of a phase. Those whose plans can be undone or take long are in both, so that either phase can settle an open plan.
+/// The operations of the pre-upgrade or post-upgrade Job, in order. Those that can be undone or
+/// take long are in both lists, so that either Job can finish or undo an interrupted plan.
 ///
 /// Before Helm applies anything, no operation waits for a pod that the new values may fix. Afterwards, such pods are replaced first.
 #[must_use]
@@ -75,8 +76,8 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
         when(is_cluster, CreateCluster::new(own(), phase)),
         when(is_after && is_cluster, COPY_DEFINITIONS.bind(own(), run)),
         when(is_cluster, RepairSlots::new(own(), phase)),
-        // This precedes the scale-in, so that servers being removed learn the new addresses while
-        // clients still use them.
+        // Change the announced addresses before the scale-in, so that servers being removed learn
+        // the new addresses while clients still use those servers.
         when(is_cluster, AnnounceAddresses::new(own(), phase)),
         when(is_cluster, place(MigrationPurpose::DrainShards)),
         when(!desired.is_standby(), ChangeReplicas::new(own(), phase)),
@@ -96,8 +97,8 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
             is_after && is_cluster,
             place(MigrationPurpose::RebalanceSlots),
         ),
-        // These two run last before the apply, because earlier operations read the StatefulSets
-        // that they delete.
+        // Volume expansion and StatefulSet recreation run last before Helm applies the manifests,
+        // because they delete StatefulSets that earlier operations read.
         when(true, GrowVolumes::new(own(), phase)),
         when(is_before, adjust(AdjustmentKind::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
@@ -150,8 +151,8 @@ fn when(
     }
 }
 
-/// When the operations of a phase are planned. Before the upgrade, all are planned first, so that
-/// any refusal comes before the first change.
+/// Whether a hook Job plans all operations up front, or each just before it runs. The pre-upgrade
+/// Job plans all first, so that an unsafe upgrade fails before anything changes.
 #[must_use]
 pub fn surveys(phase: Phase) -> PlanningTime {
     match phase {

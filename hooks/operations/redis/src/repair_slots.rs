@@ -72,7 +72,8 @@ impl RepairSlots {
         }
         let standing = desired.standing(view.stateful_sets(&desired.full_name).ok()?);
         let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
-        // `drain_shards` reports the servers that a scale-in has to wait for.
+        // If servers that the scale-in needs do not respond, repair nothing here. The later
+        // `drain_shards` operation reports them.
         Some(
             match ScaleInServers::of(&desired.full_name, &standing, leaves, view) {
                 Ok(departure)

@@ -12,31 +12,33 @@ use midships_model::zones::Zones;
 /// The requirements that a release's values place on its servers. A missing value is not checked.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Requirements {
-    /// `tuning.databases`.
+    /// The number of databases, from `tuning.databases` in the Helm values.
     pub databases: Option<u32>,
     /// `server.resources.limits.memory`, in MiB.
     pub memory_mebibytes: Option<u64>,
     /// `server.image.tag`; empty for the tag that `version` implies.
     pub image_tag: String,
-    /// `tls.secretName`.
+    /// The `tls.secretName` field of the Helm values.
     pub tls_secret: String,
-    /// `persistence.storage`.
+    /// The `persistence.storage` field of the Helm values.
     pub storage: Option<Storage>,
     /// Whether `server.pod.affinity` has a required node affinity.
     pub has_node_affinity: bool,
-    /// `sentinels.storage`.
+    /// The `sentinels.storage` field of the Helm values.
     pub sentinel_storage: Option<Storage>,
     /// Whether a recreated pod starts without its data.
     pub is_ephemeral: bool,
     /// The digest of each component's pod template.
     pub templates: BTreeMap<String, String>,
-    /// `shards.discardLostSlots`.
+    /// Whether `shards.discardLostSlots` allows giving up the keys of slots that have no surviving
+    /// copy.
     pub discards_lost_slots: bool,
-    /// `replication`.
+    /// The `replication` values, which make the release a primary or a standby of another site.
     pub replication: Replication,
-    /// `takeover`, if it is enabled.
+    /// The `takeover` values, if the release is to replace a Redis master that midships does not
+    /// manage.
     pub takeover: Option<Takeover>,
-    /// `zones`, of a cluster.
+    /// The `zones` values of a Redis Cluster.
     pub zones: Zones,
 }
 

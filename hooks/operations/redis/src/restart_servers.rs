@@ -75,7 +75,8 @@ impl RestartServers {
              }| (!view.is_unready(cluster, server), turn(server, view)),
         );
         if self.desired.is_standby() {
-            // There is no master to switch over and no quorum to keep, so each pod only has to be ready before the next one stops.
+            // A standby has no master to switch over and no Sentinel quorum to keep, so each pod
+            // only has to be ready before the next one stops.
             if let Some(watch) = self.desired.watch() {
                 outdated.extend(self.outdated(
                     &watch.sentinels,

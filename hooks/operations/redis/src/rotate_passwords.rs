@@ -88,7 +88,8 @@ impl RotatePasswords {
         };
         let mut watch = self.desired.watch().cloned();
         if let Some(watch) = &mut watch {
-            // Without a ready server, the Sentinels may have the very settings that the new values correct.
+            // If no server is ready, leave the Sentinels alone. Their current settings may be the
+            // fault that the new values correct.
             let is_serving = self.desired.servers().any(is_ready);
             watch
                 .sentinels
@@ -181,7 +182,8 @@ impl Operation for RotatePasswords {
         };
         match everybody.assess(self.desired.shown, seen) {
             Verdict::Done => nothing("all servers accept exactly the passwords in the Secret"),
-            // Planning does not wait for HAProxy, because the planned step does.
+            // Plan the step now, although HAProxy may not have read the new password yet. The step
+            // itself waits for HAProxy.
             Verdict::Wait { memory, .. } if memory.contains_key(TAKEN) => {
                 PlanningOutcome::Steps(vec![step(everybody)])
             }

@@ -10,12 +10,14 @@ use midships_model::redis::settings::ONLINE;
 const BUFFERS: &str = "client-output-buffer-limit";
 /// The keyspace notification classes, with one letter per class.
 const EVENTS: &str = "notify-keyspace-events";
-/// The alias for all event classes. `ALL_CLASSES` lists those that it covers in every version.
+/// The `notify-keyspace-events` letter that stands for all event classes. `ALL_CLASSES` lists the
+/// classes that it includes in every Redis version.
 const ALL: char = 'A';
 const ALL_CLASSES: &str = "g$lshzxe";
-/// The event classes that the alias covers only in some versions.
+/// The keyspace event classes that the letter `A` includes only in some Redis versions.
 const LATER_CLASSES: &str = "td";
-/// The words per client class: its name and three limits.
+/// The number of words per client class in `client-output-buffer-limit`: the class name and three
+/// limits.
 const WORDS_OF_A_KIND: usize = 4;
 
 /// Whether the `found` value of a setting is equivalent to the `wanted` one.
@@ -68,15 +70,15 @@ fn buffers(text: &str) -> BTreeMap<String, Vec<String>> {
         .chain(set.chunks(WORDS_OF_A_KIND));
     let limits = kinds.filter_map(|kind| {
         let (name, limits) = kind.split_first()?;
-        // Every version accepts the older name.
+        // Normalize the client class `replica` to `slave`, which every Redis version accepts.
         let name = if name == "replica" { "slave" } else { name };
         Some((name.to_owned(), limits.to_vec()))
     });
     limits.collect()
 }
 
-/// The set of event classes. If it has them all, they collapse into the alias, because versions
-/// differ in what the alias covers.
+/// Parses a `notify-keyspace-events` value into event classes. A complete set is reduced to the
+/// letter `A`, because Redis versions differ in which classes `A` includes.
 fn events(text: &str) -> BTreeSet<char> {
     let mut letters: BTreeSet<char> = text.chars().collect();
     let has_all = ALL_CLASSES.chars().all(|class| letters.contains(&class));

@@ -44,7 +44,8 @@ use crate::view::{View, ask_nodes};
 use crate::vocabulary::{Answer, Command, Query};
 
 steps! {
-    /// A condition that a plan establishes, with the inputs that the journal stores for it.
+    /// One step of a Redis operation: a state to reach, with the parameters that the journal stores
+    /// for it.
     #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
     #[serde(tag = "condition", rename_all = "snake_case")]
     pub enum RedisStep {
@@ -148,7 +149,7 @@ steps! {
         } as "watched_master_stays" => set,
         /// Running servers and Sentinels accept exactly the passwords in the Secret.
         PasswordsRotated {
-            /// The servers and Sentinels to configure.
+            /// The servers and Sentinels whose passwords are changed.
             #[serde(flatten)]
             everybody: RotationTargets,
             /// The passwords that the Secret provides.
@@ -215,7 +216,7 @@ steps! {
         DefinitionsCopied {
             /// The shards whose servers are compared.
             shards: Vec<Shard>,
-            /// Whether they form a cluster.
+            /// Whether the shards form a Redis Cluster.
             is_cluster: bool,
         } as "definitions_copied"
             => &definitions::DefinitionsCopied { shards, is_cluster: *is_cluster },
@@ -236,14 +237,15 @@ steps! {
             /// The shards of the cluster.
             shards: Vec<Shard>,
         } as "cluster_serving" => &formation::ClusterServing(shards),
-        /// The source of a takeover accepts no writes, and the standby has all of its data.
+        /// The external master that is being taken over accepts no writes, and the standby has all
+        /// of its data.
         SourceFenced {
-            /// The standby and its source.
+            /// The standby release and the external master that it replaces.
             takeover: Takeover,
         } as "source_fenced" => &takeover::SourceFenced(takeover),
-        /// The standby has replaced its source.
+        /// The standby has been promoted in place of the external master that it replicated from.
         StandbyPromoted {
-            /// The standby and its source.
+            /// The standby release and the external master that it replaces.
             takeover: Takeover,
         } as "standby_promoted" => &takeover::StandbyPromoted(takeover),
     }
@@ -301,7 +303,8 @@ impl Step for RedisStep {
         self.dispatch(|step| step.undoable())
     }
 
-    /// Every operation plans from what the servers report, and `repair_members` and `repair_slots` finish what any step leaves half done.
+    /// Any step is safe to abandon. Every operation plans from what the servers report, and
+    /// `repair_members` and `repair_slots` finish what a step leaves half done.
     fn severable(&self) -> bool {
         true
     }

@@ -31,7 +31,8 @@ pub(crate) fn nothing(why: impl Into<String>) -> PlanningOutcome<RedisStep> {
     PlanningOutcome::Nothing { why: why.into() }
 }
 
-/// Waits for a condition, and refuses with `remedy` when the time limit is reached.
+/// Makes planning wait for the reason `why`. At the time limit, the operation fails with `remedy`
+/// as advice to the user.
 pub(crate) fn waiting(why: &str, remedy: &str) -> PlanningOutcome<RedisStep> {
     PlanningOutcome::Wait {
         why: why.to_owned(),

@@ -149,7 +149,7 @@ impl<'a> View<'a> {
         self.section(server, MEMORY)
     }
 
-    /// The objects of the release with their history.
+    /// The release's StatefulSets, pods and PVCs, including whether each volume has ever been used.
     pub(crate) fn inventory(
         self,
         cluster: &str,
@@ -468,7 +468,8 @@ impl<'a> ServerClusterView<'a> {
         &self.nodes.myself
     }
 
-    /// Whether it has never joined a cluster: it has no slots, no master and no known nodes.
+    /// Whether the server has never joined a cluster: it has no slots, no master and no known
+    /// nodes.
     #[must_use]
     pub fn is_virgin(&self) -> bool {
         let myself = self.myself();
@@ -483,7 +484,7 @@ impl<'a> ServerClusterView<'a> {
         }
     }
 
-    /// Whether it has completed a handshake with no other node.
+    /// Whether the server has not completed a cluster handshake with any other node.
     pub(crate) fn is_alone(&self) -> bool {
         self.nodes.others.values().all(|node| node.is_meeting)
     }
@@ -555,7 +556,8 @@ impl<'a> ClusterTopology<'a> {
         self.servers.values().any(|nodes| nodes.myself.id == *id)
     }
 
-    /// Whether a replica follows a master with slots that none of the responding servers owns.
+    /// Whether a replica may hold the last copy of some slots: its master has slots that none of
+    /// the responding servers owns.
     pub(crate) fn is_last_copy(&self, replica: &ServerClusterView<'_>) -> bool {
         let master = replica
             .followed()
@@ -620,7 +622,7 @@ pub(crate) fn ask_health(shards: &[Shard]) -> impl Iterator<Item = Query> {
     ask_cluster(shards).chain(ask_replication(members(shards)))
 }
 
-/// The refusal for a shard in which no server is a master.
+/// The error that stops an operation because no server of a shard is a master.
 pub(crate) fn without_master(shard: &Shard) -> Problem {
     let pods: Vec<&str> = shard
         .servers

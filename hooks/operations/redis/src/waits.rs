@@ -1,4 +1,4 @@
-//! The verdicts with which steps wait.
+//! Helpers with which steps tell the engine to wait and poll again.
 
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Problem, Verdict};
@@ -9,7 +9,7 @@ use crate::vocabulary::Command;
 
 /// How long a slot migration may make no progress, in milliseconds.
 const STANDSTILL: i64 = 120_000;
-/// The memory key for the time at which a step began to wait.
+/// The key under which a step remembers, between polls, when it began to wait.
 pub(crate) const SINCE: &str = "since";
 
 /// Waits, but fails if the migration has stalled. The step's own time limit is too long to detect

@@ -55,7 +55,8 @@ impl fmt::Display for ProblemKind {
 }
 
 impl Problem {
-    /// The kind that the message starts with, if any. It is not a field, because the struct and its JSON form are a released API.
+    /// The [`ProblemKind`] whose wording starts this problem's message, if any. It is derived
+    /// instead of stored, because a new field would change the released struct and its JSON form.
     #[must_use]
     pub fn kind(&self) -> Option<ProblemKind> {
         ProblemKind::ALL

@@ -54,7 +54,7 @@ pub struct Queue {
     pub leader: String,
     /// The nodes with a replica. Empty for a classic queue.
     pub members: Vec<String>,
-    /// The members that are running.
+    /// The nodes in `members` that are running.
     pub online: Vec<String>,
     /// Whether it survives a restart.
     pub durable: bool,
@@ -80,7 +80,8 @@ impl From<client::Queue> for Queue {
 }
 
 impl Queue {
-    /// A queue's statistics can still list a stopped node as online.
+    /// Removes stopped nodes from the queue's online replicas, because RabbitMQ's queue statistics
+    /// can still list them.
     fn without_stopped(mut self, nodes: &[Node]) -> Self {
         self.online
             .retain(|name| nodes.iter().any(|node| node.running && node.name == *name));

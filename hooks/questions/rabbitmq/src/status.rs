@@ -45,7 +45,7 @@ pub struct Member {
     pub uptime_seconds: Option<u64>,
     /// The members that this node lists. Empty if it did not respond.
     pub members: Vec<String>,
-    /// The members that it sees running.
+    /// The cluster members that this node reports as running.
     pub running_members: Vec<String>,
     /// The members from which it is partitioned.
     pub partitions: Vec<String>,
@@ -98,7 +98,8 @@ impl NodeResponses {
         self.reports().map(|node| &node.name).collect()
     }
 
-    /// The members that have not been contacted, assuming that they use the first endpoint's port.
+    /// The endpoints of the cluster members that have not been queried yet. Each is assumed to use
+    /// the same management port as the first endpoint.
     fn discovered(&self, asked: &[Endpoint]) -> Vec<Endpoint> {
         let missing = self
             .names()

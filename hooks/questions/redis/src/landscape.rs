@@ -165,7 +165,8 @@ pub(crate) struct KeyspaceServer {
 }
 
 impl KeyspaceServer {
-    /// Queries keys that it returned in a scan, including keys in slots that it is importing.
+    /// Sends queries about keys that this server returned from `SCAN`, including keys in slots that
+    /// it is still importing.
     pub(crate) async fn ask<S: Servers>(
         &self,
         asking: &QuerySession<'_, S>,

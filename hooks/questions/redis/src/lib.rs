@@ -48,7 +48,7 @@ pub use slow_log::SlowLog;
 pub use topology::Topology;
 pub use value::Value;
 
-/// Selects the servers to inspect.
+/// The Redis servers or Sentinels from which an inspection starts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Scope {
     /// The seed servers or Sentinels, as `host:port`. The others are discovered from them.

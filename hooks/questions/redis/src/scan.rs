@@ -89,7 +89,7 @@ pub(crate) struct KeyspaceScan<'a, S> {
     pattern: Option<Bytes>,
     rate: Rate,
     begun: Instant,
-    /// The number of keys that count against the rate limit so far.
+    /// The number of keys scanned so far, as counted for the rate limit.
     paid: u64,
     ahead: VecDeque<MasterCursor>,
     looked: ScanProgress,

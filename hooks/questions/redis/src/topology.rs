@@ -148,7 +148,8 @@ fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
     }
     let told = |node: &Node| {
         if node.host.is_empty() {
-            // A node has no host until another node has met it.
+            // A Redis Cluster node does not know its own IP until another node has contacted it, so
+            // look it up by node ID.
             let found = landscape.by_node_id(node.id.as_str());
             found.map_or_else(|| node.id.to_string(), |found| found.reached.clone())
         } else {

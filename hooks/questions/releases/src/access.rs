@@ -27,7 +27,8 @@ pub struct Access {
     places: PodRoutes,
 }
 
-// The released type had both traits. The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
+// Implemented by hand, because earlier versions of `Access` were `UnwindSafe` and `RefUnwindSafe`.
+// The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
 impl std::panic::UnwindSafe for Access {}
 impl std::panic::RefUnwindSafe for Access {}
 

@@ -59,7 +59,8 @@ impl BackupAction {
             .find(|action| action.job(full_name) == job.name_any());
         on_demand.or_else(|| {
             let action = match subcommand(job) {
-                // These only read the store, so they must not count as a backup.
+                // These subcommands only read the backup storage, so their Jobs must not count as a
+                // backup.
                 Some("list" | "history" | "keys") => Self::List,
                 Some("verify") => Self::Verify,
                 _ => Self::Create,

@@ -31,7 +31,8 @@ use crate::partial::{UnreadablePart, value_or_record};
 pub const CLUSTER: &str = CLUSTER_LABEL;
 /// The name suffix of the pre-upgrade ConfigMap, which describes the target revision of an upgrade.
 const COMING: &str = "-before";
-/// The suffix, after the release's full name, of the objects for manually started topic transfers.
+/// The suffix, after the release's full name, of the Kubernetes objects for RocketMQ topic
+/// transfers that a user starts by hand.
 pub const TRANSFER: &str = "-transfer";
 /// The suffix that is appended to an operation Job's name for the Job that only plans the
 /// operation.

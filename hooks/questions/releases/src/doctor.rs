@@ -133,8 +133,8 @@ fn diagnosed_topology<'a>(
         let problems: Vec<_> = findings
             .map(|it| Problem::new(it.id, format!("({}): {}", it.title, it.evidence.join("; "))))
             .collect();
-        // A diagnosis ignores the disruption that a running operation causes on purpose, so keep
-        // the query's own problems in that case too.
+        // The diagnosis omits the disruption that a running operation causes on purpose. Keep the
+        // topology query's own problems in that case too, so that the disruption stays visible.
         let keeps_details =
             !problems.is_empty() || !found.has_queried_servers || found.has(Kind::OperationRunning);
         Ok(report.with_findings(problems, keeps_details))
@@ -215,7 +215,8 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
         return;
     }
     workloads::examine(seen, is_operating, found);
-    // Between an upgrade's hooks, the objects are those of two revisions.
+    // Skip the drift checks during an upgrade, because the live objects are then a mix of two Helm
+    // revisions.
     if !is_operating && !found.has(Kind::HelmPending) {
         drift::examine(seen, found);
         disks::examine_claims(seen, found);

@@ -15,7 +15,8 @@ pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
 /// Each component, its number of StatefulSets, and the number of pods in each.
 pub(crate) type WorkloadSizes = Vec<(&'static str, u64, u64)>;
 
-/// One entry of the family registry.
+/// Describes one product family (Redis, RabbitMQ or RocketMQ): its charts, and the functions that
+/// query its releases.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Family {
@@ -30,7 +31,8 @@ pub struct Family {
     /// The component and port that are probed to choose between direct connections and
     /// port-forwarding.
     pub(crate) entrance: fn(&Value) -> (&'static str, u16),
-    /// Another release whose pods queries need too.
+    /// Returns another release whose pods must be reachable too, such as the one that runs shared
+    /// RocketMQ name servers.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<ReleaseRef>,
     /// The workloads of a chart with these values.
     pub(crate) workloads: fn(&str, &Value) -> WorkloadSizes,

@@ -66,7 +66,7 @@ pub struct Inventory {
     pub unknown: Vec<UnreadablePart>,
 }
 
-/// Objects by their namespace and release.
+/// Kubernetes objects, grouped by namespace and release name.
 type ObjectsByRelease<T> = BTreeMap<(String, String), Vec<T>>;
 
 /// Lists the objects of some releases: with one request if the caller may list in all namespaces, otherwise by namespace.

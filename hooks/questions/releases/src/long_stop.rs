@@ -6,11 +6,14 @@ use jiff::Timestamp;
 use midships_model::desired::Desired;
 use serde_json::Value;
 
-/// The lease key with the time at which the release was stopped. It is empty while the release runs.
+/// The key, in the release's lease ConfigMap, for the time at which the release was stopped. It is
+/// empty while the release runs.
 pub const STOPPED_AT: &str = "stoppedAt";
-/// The lease key with the time of the last stop, which stays after the start.
+/// The key, in the release's lease ConfigMap, for the time of the last stop. It is kept after the
+/// release starts again.
 pub const LAST_STOP: &str = "lastStop";
-/// The lease key that describes the data found missing at a start, until a user accepts the loss.
+/// The key, in the release's lease ConfigMap, that describes the data found missing when a stopped
+/// release started again. It stays until a user accepts the loss.
 #[doc(hidden)]
 pub const LOST_IN_STOP: &str = "lostInStop";
 /// The default of `fileReservedTime`.

@@ -89,7 +89,8 @@ impl PodRoutes {
         let located: Vec<_> = located.take(PROBED).collect();
         let is_local = api.is_in_cluster() && !api.is_remote();
         let Some((_, (namespace, _))) = located.first() else {
-            // The pods of other components must not be contacted directly either.
+            // No pod of this component is available to test the route, so pod IPs stay unverified.
+            // Outside the cluster, do not connect directly to the pods of other components either.
             if api.is_remote() {
                 self.pods.clear();
             } else if !is_local {

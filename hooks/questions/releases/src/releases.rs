@@ -318,8 +318,8 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
             .flat_map(|container| container.args.iter().flatten())
             .find_map(|argument| argument.strip_prefix("--action=").map(str::to_owned))
     };
-    // Ignore failed actions other than `reconcile` and `restart`: a refused action changed nothing,
-    // and an unfinished one is reported as an open plan.
+    // Ignore the failed Jobs of user-started actions other than `reconcile` and `restart`. Such a
+    // Job either changed nothing, or left an unfinished plan that is reported separately.
     let reconciles =
         |job: &Job| action(job).is_none_or(|action| action == "reconcile" || action == "restart");
     let jobs: Vec<_> = jobs
@@ -339,7 +339,9 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
         .filter(|job| state_of(job) != JobState::Running && !job_name(job).ends_with(TRANSFER))
         .max_by_key(|job| job.metadata.creation_timestamp.as_ref().map(|time| time.0))
         .is_some_and(|job| state_of(job) == JobState::Failed);
-    // Nothing replaces the Job of a failed action or of a restore to a time, so a later success supersedes it.
+    // A failed hook Job always counts, because the next upgrade replaces it. The failed Job of a
+    // user-started action or of a point-in-time restore is never replaced, so it counts only until
+    // a later Job succeeds.
     let is_hook = |job: &Job| {
         action(job).is_none() && !job_name(job).starts_with(&format!("{full_name}-replay-"))
     };
@@ -359,7 +361,8 @@ pub(crate) fn pod_finding(pods: PodCounts) -> Option<Kind> {
     }
 }
 
-/// The health according to the findings that lists of objects show. `pods` is `None` if a list could not be read.
+/// Derives a release's health from the problems found in its listed Kubernetes objects. `pods` is
+/// `None` if a list could not be read.
 fn health(pods: Option<PodCounts>, found: [Option<Kind>; 3]) -> Health {
     let found = found.into_iter().flatten();
     match Health::of(found.map(|kind| (kind, kind.definition().severity))) {

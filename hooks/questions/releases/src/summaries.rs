@@ -13,9 +13,9 @@ use crate::doctor::{Depth, Diagnosis, Finding, diagnose};
 use crate::families;
 use crate::releases::{Health, PodCounts, Release, Releases, UnreadablePart, pod_finding};
 
-/// The longest list whose servers are queried by default.
+/// The maximum number of releases in a list for which servers are queried by default.
 const SHORT_LIST: usize = 16;
-/// How long a default list waits for servers.
+/// How long listing releases waits for the servers' responses by default.
 const BUDGET: Duration = Duration::from_secs(3);
 
 /// Which releases have their servers queried.

@@ -1,7 +1,8 @@
 //! The dead letters of a consumer group.
 //!
-//! RocketMQ cannot delete a message. A resend therefore commits an offset of the tools' group in the dead-letter topic, and the dead
-//! letters before that offset count as resent.
+//! RocketMQ cannot delete a message. A resend therefore commits an offset for the admin tools'
+//! consumer group in the dead-letter topic, and the dead letters before that offset count as
+//! resent.
 
 use std::ops::Range;
 

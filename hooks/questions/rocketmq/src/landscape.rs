@@ -32,15 +32,15 @@ pub(crate) struct Broker {
 #[derive(Debug, Default)]
 pub(crate) struct Topology {
     pub(crate) name_servers: Vec<NameServer>,
-    /// The brokers in scope, sorted.
+    /// The brokers of the selected cluster, or of all clusters if none is selected, sorted.
     pub(crate) brokers: Vec<Broker>,
-    /// The names of all clusters and brokers, whether in scope or not.
+    /// The names of all clusters and brokers, including those that the query did not select.
     pub(crate) names: BTreeSet<String>,
     pub(crate) problems: BTreeSet<Problem>,
 }
 
 impl Topology {
-    /// Queries all name servers in the scope.
+    /// Queries every name server that `scope` lists.
     pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
         let questions: Vec<AddressedRequest> = scope
             .name_servers

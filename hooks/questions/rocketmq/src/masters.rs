@@ -61,7 +61,7 @@ impl Servers for &dyn Brokers {
     }
 }
 
-/// The master of a broker group, and its tables at the time when it was found.
+/// The master of a broker group, with its topics and consumer offsets as of its discovery.
 #[non_exhaustive]
 pub struct Master<'a> {
     brokers: &'a dyn Brokers,
@@ -76,14 +76,15 @@ pub struct Master<'a> {
     pub offsets: ConsumerOffsets,
 }
 
-/// Finds the masters in a scope. Each broker group without a responding master is reported as a problem.
+/// Finds the masters of the brokers that `scope` selects. Each broker group without a responding
+/// master is reported as a problem.
 pub fn masters<'a>(
     brokers: &'a dyn Brokers,
     scope: &'a Scope,
 ) -> LocalBoxFuture<'a, (Vec<Master<'a>>, Vec<Problem>)> {
     Box::pin(async move {
         let mut landscape = Topology::ask(&QuerySession::new(&brokers), scope).await;
-        // One name server that lists the brokers is enough.
+        // Ignore unreachable name servers, as long as one name server lists the brokers.
         let mut problems: Vec<_> = landscape
             .problems
             .iter()
@@ -260,7 +261,8 @@ impl Master<'_> {
         self.offsets.offset(group, topic, queue)?.try_into().ok()
     }
 
-    /// The first messages of a range that is not empty: at least one, and at most 32.
+    /// Pulls the first messages of a non-empty offset range of a queue: at least one, and at most
+    /// 32.
     pub async fn pull(
         &self,
         topic: &str,

@@ -39,7 +39,8 @@ pub struct QueueOffset {
 }
 
 impl Offsets {
-    /// Queries the offsets and last consumed times of the group in scope, or of all groups.
+    /// Queries the offsets and last consumed times of the consumer group that `scope` names, or of
+    /// all groups.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
         let asking = QuerySession::new(servers);
         let mut known = ConsumptionData::ask(&asking, scope).await;

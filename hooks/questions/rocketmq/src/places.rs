@@ -55,8 +55,8 @@ pub(crate) async fn fetch_ranges<S: Servers>(
         })
         .cloned()
         .collect();
-    // Before 5.0.0, consume statistics omit the queues of a topic that the group's members do not subscribe to. The tools group has
-    // no members, so nothing is omitted.
+    // Before 5.0.0, consume statistics omit the queues of a topic that the group's members do not
+    // subscribe to. The admin tools' consumer group has no members, so nothing is omitted.
     let progress = |topic: &String| Request::ConsumeStatistics {
         group: TOOLS_GROUP.to_owned(),
         topic: Some(topic.clone()),

@@ -21,7 +21,8 @@ pub struct Progress {
     pub lag: i64,
     /// The groups, sorted by name.
     pub groups: Vec<GroupProgress>,
-    /// Whether the scope names a group or a topic, in which case the text output lists each queue.
+    /// Whether the query was limited to one consumer group or topic, in which case the text output
+    /// lists each queue.
     #[serde(skip)]
     each_queue: bool,
     /// Failed requests and inconsistencies.
@@ -180,7 +181,8 @@ fn brokers_with_topic<'a>(
     .map(|(index, _)| index)
 }
 
-/// The groups in scope, each with the topics in which it has offsets, and its retry topic.
+/// The consumer groups that `scope` selects, each with the topics in which it has offsets, and its
+/// retry topic.
 fn consumed(holdings: &[BrokerTables], scope: &Scope) -> BTreeMap<String, ConsumedTopics> {
     let mut consumed: BTreeMap<String, ConsumedTopics> = BTreeMap::new();
     for holding in holdings {
@@ -211,7 +213,7 @@ fn consumed(holdings: &[BrokerTables], scope: &Scope) -> BTreeMap<String, Consum
                     .is_some()
         });
     }
-    // If the scope names a topic, omit the groups that do not consume it.
+    // If the query is limited to one topic, omit the groups that do not consume it.
     consumed.retain(|_, topics| scope.topic.is_none() || !topics.is_empty());
     consumed
 }

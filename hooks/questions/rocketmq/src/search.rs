@@ -19,7 +19,8 @@ use crate::message::{COLUMNS, ID, Message, contents};
 /// The maximum number of concurrent requests to one broker.
 const AT_ONCE: usize = 8;
 
-/// The criteria of a message search. Without an ID or a key, the scope's topic is read by store time.
+/// The criteria of a message search. Without an ID or a key, the selected topic is read by store
+/// time.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Search {
@@ -80,7 +81,7 @@ pub struct Messages {
 }
 
 impl Messages {
-    /// Searches the topic of the scope, or all application topics.
+    /// Searches the topic that `scope` names, or all application topics if it names none.
     pub fn ask<'a>(
         brokers: &'a dyn Brokers,
         scope: &'a Scope,
@@ -150,7 +151,7 @@ impl Messages {
 }
 
 impl Search {
-    /// The matches on one broker, and whether it may have more.
+    /// Returns the matching messages on one broker, and whether that broker may have more.
     async fn search_broker(
         &self,
         master: &Master<'_>,
@@ -209,7 +210,8 @@ impl Search {
     ) -> Result<(Vec<StoredMessage>, bool), Problem> {
         let (since, until) = (self.since.unwrap_or(0), self.until.unwrap_or(i64::MAX));
         if let Some(log_offset) = log_offset(key, &master.address).filter(|_| self.id.is_some()) {
-            // Ignore errors: another broker with the same port has a different message at that offset, or none.
+            // The offset message ID may belong to another broker with the same port. This broker
+            // then has a different message at that offset, or none, so ignore errors.
             let mut viewed = master
                 .messages(MessageRequest::View { log_offset })
                 .await

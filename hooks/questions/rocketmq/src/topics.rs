@@ -61,7 +61,7 @@ pub struct TopicAtBroker {
     pub messages: Option<i64>,
     /// When the last message was stored, in UTC.
     pub updated: Option<String>,
-    /// The individual queues, if the scope names a topic.
+    /// The individual queues, if the query is limited to one topic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queues: Option<Vec<Queue>>,
 }
@@ -164,7 +164,8 @@ async fn ordered<S: Servers>(
     ordered
 }
 
-/// The topics in scope, each with the indices in `holdings` of the brokers that have it.
+/// The topics that `scope` selects, each with the indices in `holdings` of the brokers that have
+/// it.
 fn selected(
     landscape: &Topology,
     holdings: &[BrokerTables],

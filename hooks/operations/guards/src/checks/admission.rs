@@ -40,7 +40,8 @@ fn rename(metadata: &mut ObjectMeta, set: &StatefulSet) {
 }
 
 impl Successor<Pod> {
-    /// Returns the replacement of the pod `name`, or `None` if no StatefulSet would recreate it.
+    /// Returns the pod that its StatefulSet would create in place of the pod `name`, or `None` if
+    /// no StatefulSet would recreate it.
     #[must_use]
     pub fn of_pod(live: &Snapshot, name: &str) -> Option<Self> {
         let set = owner(live, name)?;
@@ -89,7 +90,8 @@ impl Successor<PersistentVolumeClaim> {
     }
 }
 
-/// Whether a dry run has failed because the Role of an older chart lacks the rule, or because a webhook has side effects.
+/// Whether a dry-run request failed without an admission decision: the Job's Role from an older
+/// chart does not permit the request, or a webhook with side effects rejects all dry runs.
 #[must_use]
 pub fn is_dry_run_unavailable(message: &str) -> bool {
     [

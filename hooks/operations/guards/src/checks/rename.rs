@@ -39,8 +39,8 @@ fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
             .iter()
             .any(|sibling| sibling == name);
     }
-    // A subchart cannot see its sibling charts, so assume that it replaces only a chart with the
-    // same name or product.
+    // A subchart cannot see its sibling charts, which may share its Argo CD Application. Assume
+    // that it replaces only StatefulSets of a chart with the same name or product.
     let has_name = |subchart: &str| {
         ["helm.sh/chart", "chart"].into_iter().any(|key| {
             let version = set.label(key).strip_prefix(&format!("{subchart}-"));
@@ -83,7 +83,7 @@ fn chart_change(rollout: &Rollout, old: &str, otherwise: &str) -> Problem {
 
 /// Checks whether this revision would replace one of `others`, the StatefulSets that match
 /// [`selector`]. `job` is the pre-upgrade Job. If both the old and the new name have servers,
-/// returns only a warning, because a refusal would also block reverting the rename.
+/// returns only a warning, because failing the check would also block reverting the rename.
 ///
 /// # Errors
 /// When this is the first sync under a new name, or of another chart.

@@ -74,8 +74,9 @@ pub fn replacements<'a>(
                     }),
                 });
         if changes || next_revision(set, pod).is_some() {
-            // Skip the check if a pod is unhealthy, because a refusal would block its repair.
-            // Unhealthy pods are replaced first, so they test the new template anyway.
+            // Skip the replacement check if a pod is unhealthy, because a failed check would block
+            // the upgrade that may repair the pod. Unhealthy pods are replaced first, so they test
+            // the new template anyway.
             if !is_ready(pod) {
                 return Ok(Vec::new());
             }

@@ -45,7 +45,7 @@ impl Rollout {
     }
 }
 
-/// Marks the running pods that hold the only copy of their data, so that the post-upgrade Job
+/// Annotates the running pods that hold the only copy of their data, so that the post-upgrade Job
 /// labels them as up to date instead of restarting them.
 pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let is_chart_update = rollout.updated_chart().is_some();

@@ -38,9 +38,9 @@ fn claims_with_removal_flag<'a>(
     })
 }
 
-/// Marks the PVCs of drained pods for deletion, and unmarks PVCs that are no longer being removed.
-/// A pod that is not in `present` has not been drained, so its PVC may hold the only copy of some
-/// data and is not marked.
+/// Annotates the PVCs of drained pods for deletion, and removes the annotation from PVCs that are
+/// no longer being removed. A pod that is not in `present` has not been drained, so its PVC may
+/// hold the only copy of some data and is not annotated.
 pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> Vec<Target> {
     let marks = claims_with_removal_flag(rollout, live).map(|(claim, is_removed)| {
         let was_present = claim
@@ -53,8 +53,8 @@ pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> V
     marks.collect()
 }
 
-/// Returns the PVCs of removed pods with `onScaleIn: Delete`. The step deletes only those that are
-/// marked as drained.
+/// Returns the PVCs of the pods that a scale-in with `onScaleIn: Delete` removes. The deletion step
+/// deletes only those with the `midships/drained` annotation.
 pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     claims_with_removal_flag(rollout, live)
         .filter(|(_, is_removed)| *is_removed)

@@ -76,8 +76,9 @@ fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<Own
     others.chain(own).cloned().collect()
 }
 
-/// Whether the guards protect a Service of the release. One that is reachable from outside must
-/// not outlive the values that expose it, unless it was protected before it was exposed.
+/// Whether a Service of the release is protected from deletion during upgrades. A Service that is
+/// reachable from outside the cluster is not, so that it disappears with the values that expose it.
+/// The exception is a Service that was protected before it was exposed.
 #[doc(hidden)]
 #[must_use]
 pub fn is_guarded(service: &Service) -> bool {
@@ -164,8 +165,9 @@ fn surplus<'a>(
         .map(|(_, object)| object)
 }
 
-/// Returns the Services of removed brokers and servers, which Helm no longer tracks. Those of an
-/// undrained shard still serve its keys. The step keeps those of a broker whose StatefulSet exists.
+/// Returns the Services of removed brokers and servers, which Helm no longer tracks. The Services
+/// of an undrained shard are left out, because they still serve its keys. The deletion step also
+/// keeps a broker's Service while the broker's StatefulSet exists.
 pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
     let undrained = undrained(rollout, live);
     let services = surplus(rollout, live, Kind::Service).filter(|service| {

@@ -100,8 +100,8 @@ fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
 }
 
 fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool {
-    // If two revisions parse as equal, they differ in a field that this program does not know, so
-    // they are not equivalent.
+    // Two StatefulSet revisions always differ. If their pod templates parse as equal, the
+    // difference is in a field that this program does not know, so they do not count as equivalent.
     let differs = templates[0] != templates[1];
     let has_user = templates.each_ref().map(|template| {
         template

@@ -1,4 +1,4 @@
-//! The commands of a role change.
+//! The commands that promote or demote a Redis Cluster site.
 
 use midships_client_redis::site_role::RoleChangeCommand;
 
@@ -11,9 +11,11 @@ pub(super) type ConfigMapEntries = Vec<(String, Option<String>)>;
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum SiteCommand {
-    /// A command of the usual operations.
+    /// A command that is not specific to promotion or demotion, such as a Redis request or a pod
+    /// eviction.
     Usual(Command),
-    /// Sends an order to a server, unless it has restarted since it was observed.
+    /// Sends a promotion or demotion command to a server, unless the server has restarted since it
+    /// was observed.
     Order {
         /// The server's address, as `host:port`.
         address: String,
@@ -22,7 +24,7 @@ pub enum SiteCommand {
         /// The role change or related action to carry out.
         order: RoleChangeCommand,
     },
-    /// Changes the ConfigMap with the state of the site.
+    /// Edits the ConfigMap that stores the progress of the site's promotion or demotion.
     Record {
         /// The release's full name.
         cluster: String,
@@ -31,12 +33,12 @@ pub enum SiteCommand {
     },
 }
 
-/// An entry that sets `key` to `value`, encoded as JSON.
+/// Builds a ConfigMap entry that sets `key` to `value`, encoded as JSON.
 pub(super) fn set(key: &str, value: &impl serde::Serialize) -> (String, Option<String>) {
     (key.to_owned(), serde_json::to_string(value).ok())
 }
 
-/// Entries that remove `keys`.
+/// Builds the ConfigMap edits that remove `keys`.
 pub(super) fn remove(keys: &[&str]) -> ConfigMapEntries {
     keys.iter().map(|key| ((*key).to_owned(), None)).collect()
 }

@@ -1,4 +1,5 @@
-//! The steps that turn a cluster into a standby. Its data stays on the servers until the feeder may replace it.
+//! The steps that turn a Redis Cluster into a standby. The servers keep their data until
+//! replication from the new primary is allowed to replace it.
 
 use midships_client_redis::SLOTS;
 use midships_client_redis::site_role::RoleChangeCommand;
@@ -25,8 +26,8 @@ pub(super) fn withdrawals(site: &Site, seen: &Observation) -> Vec<SiteCommand> {
     site.members(seen).filter_map(Member::withdrawal).collect()
 }
 
-/// Withdraws pending orders and then lifts the fence, so that no server accepts writes while its
-/// next restart would demote it.
+/// Cancels each server's pending role change, and only then lets it accept writes again. Otherwise
+/// a server could accept writes that its next restart would lose by demoting it.
 pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
     let orders = withdrawals(site, seen);
     if !orders.is_empty() {
@@ -43,7 +44,8 @@ pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
     Ok(verdict)
 }
 
-/// Detects a master that has restarted during the demotion, which clears its fence.
+/// Detects a master that has restarted during the demotion and accepts writes again. A restart
+/// resets `min-replicas-to-write`, which was raised to `fence` to block writes.
 fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
     let may_take_writes = |one: &Member| {
         !one.is_standby() && one.info.text("role") == Some("master") && one.fence() != Some(fence)
@@ -58,7 +60,8 @@ fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
     ))
 }
 
-/// Records which server has each shard. With `drains`, it first waits until the recorder has stored every write.
+/// Stores in the site's ConfigMap which server holds each shard's data. With `drains`, it first
+/// waits until the recorder has uploaded every write to the bucket.
 pub(super) fn handover_recorded(
     site: &Site,
     id: u64,
@@ -115,7 +118,8 @@ pub(super) fn handover_removed(site: &Site, id: u64, seen: &Observation) -> Asse
     })
 }
 
-/// Restarts the servers as a standby. If `fence` is given, every master must still have it.
+/// Restarts the servers as standby replicas. If `fence` is given, every master must still block
+/// writes with that `min-replicas-to-write` value.
 pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observation) -> Assessment {
     if let Some(problem) = fence.and_then(|fence| reopened(site, fence, seen)) {
         return Ok(Verdict::Fail(problem));
@@ -135,7 +139,8 @@ pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observatio
     Ok(act(orders, why))
 }
 
-/// Turns a demotion that has restarted only some servers into a promotion of the data that it began with.
+/// Cancels a demotion that has restarted only some servers, by promoting the data that the site had
+/// when the demotion began.
 ///
 /// While cluster nodes remain, the recorder does not publish the demotion, so the other site cannot
 /// have been promoted.
@@ -160,7 +165,8 @@ pub(super) fn demotion_reversed(site: &Site, id: u64, seen: &Observation) -> Ass
     Ok(site.write(vec![set(PROMOTION, &copy)], "canceling the demotion"))
 }
 
-/// Waits until the recording is sealed, which allows the other site to be promoted.
+/// Waits until the site's write log in the bucket is sealed, that is, marked as complete. Only then
+/// can the other site be promoted.
 pub(super) fn recording_sealed(site: &Site, seen: &Observation) -> Assessment {
     let chain = site.record(seen)?.handover.map(|it| it.chain);
     Ok(if site.recorder(SEALED, seen)? == chain.as_deref() {

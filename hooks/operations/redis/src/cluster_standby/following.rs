@@ -1,10 +1,11 @@
 //! The step that waits until a standby follows its primary, and passes on the confirmation to
 //! discard data.
 //!
-//! The feeder declines a sync that could destroy the only copy of some writes. The user overrides
-//! that with `replication.discardLocalData`. Values persist across upgrades, so this step turns the
-//! field into a one-time confirmation in the site's ConfigMap. A field that is left on therefore
-//! cannot approve a later, unrelated loss.
+//! The feeder, which streams the primary's data to the standby's servers, declines a sync that
+//! could destroy the only copy of some writes. The user overrides that with
+//! `replication.discardLocalData`. Values persist across upgrades, so this step turns the field
+//! into a one-time confirmation in the site's ConfigMap. A field that is left on therefore cannot
+//! approve a later, unrelated loss.
 
 use midships_engine::step::Verdict;
 use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, INTENT, PROMOTION, STOP};
@@ -14,8 +15,8 @@ use super::command::{remove, set};
 use super::site::{Assessment, Site, failure, now, wait_up_to};
 use crate::query::Observation;
 
-/// Stored in place of an accepted chain, to mark `discardLocalData` as used without accepting any
-/// chain.
+/// A placeholder for the ID of the primary's recording that may overwrite local data. It means that
+/// `discardLocalData` has been used up and permits no further overwrite.
 pub(super) const USED: &str = "used";
 /// How long a storage error must last before it counts as a misconfiguration instead of a temporary
 /// failure.
@@ -29,7 +30,8 @@ pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
             "canceling an unfinished promotion",
         ));
     }
-    // Turning the field off clears the used confirmation, so that it can be given again.
+    // When the user turns `discardLocalData` off, clear its stored use, so that turning it on again
+    // counts as a new confirmation.
     if !site.is_confirmed && record.accepted.is_some() {
         return Ok(site.write(
             remove(&[ACCEPTED]),
@@ -54,12 +56,14 @@ pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
         // The user has agreed to lose the local data. Record the narrowest confirmation that lets
         // the sync proceed.
         let chain = if status.chain.is_empty() {
-            // The data did not come from a feeder, as after a demotion. Any chain may replace it,
-            // and the feeder honors this only until the servers hold a chain.
+            // The local data was not replicated from any recording of the primary, as after a
+            // demotion. Let any recording replace it. This permission ends once the servers have
+            // replicated one.
             Some(ANY_CHAIN)
         } else {
-            // Accept only the chain that the feeder has declined. If the standby is in sync,
-            // nothing needs discarding, so the confirmation is used up. Otherwise, decide later.
+            // Permit only the recording that replication has refused to load over the local data.
+            // If the standby is in sync, nothing needs discarding, so the confirmation is used up.
+            // Otherwise, decide later.
             declined.or(status.is_synced.then_some(USED))
         };
         if let Some(chain) = chain {
@@ -82,7 +86,8 @@ pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
         // decide that, so waiting would not help.
         Some(trouble) if declined.is_some() && status.chain.is_empty() => failure(trouble),
         _ if status.is_synced || status.awaits_promotion => Verdict::Done,
-        // The standby has a copy, and the fault is at the other site. It must not block changes here.
+        // The standby already has a copy of the data, and the replication error comes from the
+        // primary site. That error must not block upgrades of the standby.
         Some(_) if status.applied.is_some() => Verdict::Done,
         Some(trouble) => wait(trouble.why.as_str()),
         None => wait("the servers are syncing from the recording"),

@@ -32,7 +32,8 @@ pub(super) fn stray_slots_dropped(
     Ok(act(orders, "giving up the slots of stray keys"))
 }
 
-/// Whether a server has data and is outside the cluster: it is still a standby, or was promoted and then replaced.
+/// Whether a server is left outside the cluster after a promotion: it is still a standby replica,
+/// or it has keys but knows no other cluster node.
 pub(super) fn is_left_over(one: Member, seen: &Observation) -> bool {
     let is_alone = |nodes| {
         ServerClusterView {
@@ -44,7 +45,7 @@ pub(super) fn is_left_over(one: Member, seen: &Observation) -> bool {
     one.is_standby() || (one.has_keys() && View::new(seen).nodes(one.server).is_ok_and(is_alone))
 }
 
-/// Whether the servers outside `pods` own every slot.
+/// Whether the servers other than those in `pods` together own every hash slot.
 pub(super) fn others_serve(site: &Site, pods: &[String], seen: &Observation) -> bool {
     let others = site.only(|server| !pods.contains(&server.pod));
     View::new(seen).answering(&others.shards).owned().len() == SLOTS

@@ -73,13 +73,16 @@ fn recorded(site: &Site, entries: super::command::ConfigMapEntries, why: &str) -
     .at(site)
 }
 
-/// Identifies an attempt. It also serves as a fence, so it must fit `min-replicas-to-write`.
+/// Generates a time-based ID for one promotion or demotion attempt. A demotion also sets
+/// `min-replicas-to-write` to this ID to block writes, so the ID must be a valid value of that
+/// setting.
 fn attempt(seen: &Observation) -> u64 {
     FIRST_FENCE + seen.now % FIRST_FENCE
 }
 
 impl SiteOperation {
-    /// The site. In the pre-upgrade phase, it has the existing servers instead of the desired ones.
+    /// Returns the site's shards and servers. In the pre-upgrade phase, these are the existing
+    /// servers instead of the desired ones.
     fn standing(&self, seen: &Observation) -> Result<Site, PendingReason> {
         let mut site = self.site.clone();
         if self.phase == Phase::Before {
@@ -97,7 +100,8 @@ impl SiteOperation {
         Ok(site)
     }
 
-    /// A rollback must not repeat a confirmation that an old revision contains.
+    /// Whether this Helm revision is a rollback. A rollback must not act on a data loss
+    /// confirmation, such as `discardLocalData`, that the old revision contains.
     fn is_rollback(&self, seen: &Observation) -> Result<bool, PendingReason> {
         Ok(self.phase == Phase::Before
             && growth::is_rollback(
@@ -106,7 +110,8 @@ impl SiteOperation {
             ))
     }
 
-    /// The site to store in the steps. Refuses a role change that also adds or removes servers.
+    /// Returns the shards and servers for the steps of a promotion or demotion. Fails if the same
+    /// upgrade also adds or removes servers.
     fn unscaled(&self, seen: &Observation) -> Result<Site, PlanningObstacle> {
         if self.standing(seen)?.shards != self.site.shards {
             return refuse(
@@ -145,7 +150,8 @@ impl SiteOperation {
             };
         };
         let is_stale = self.site.has_unused_consent(&record) && self.is_rollback(seen)?;
-        // This step comes last: it cannot be undone, and would block the undo of earlier steps.
+        // The step that marks `discardLocalData` as used comes last. It cannot be undone, so it
+        // would block the undo of any step before it.
         let used = is_stale.then(|| {
             recorded(
                 &self.site,
@@ -187,7 +193,8 @@ impl SiteOperation {
                 },
                 StepGoal::RecordingSealed,
             ],
-            // The lossless path: every write is recorded before a server is demoted.
+            // Demote without data loss: every write is uploaded to the bucket before a server is
+            // demoted.
             None if records && !site.is_confirmed && !has_standby && owned.len() == SLOTS => vec![
                 StepGoal::WritesStopped { fence: id },
                 StepGoal::HandoverRecorded { id, drains: true },
@@ -198,8 +205,8 @@ impl SiteOperation {
             None if owned.is_empty() && !nodes.iter().any(|one| one.has_keys()) => {
                 vec![StepGoal::ServersDemoted { fence: None }]
             }
-            // Unrecorded writes may be lost. The user has accepted that with `discardLocalData`, or
-            // there are no keys.
+            // Writes that have not reached the bucket may be lost. The user has accepted that with
+            // `discardLocalData`, or there are no keys.
             None if site.is_confirmed || !nodes.iter().any(|one| one.has_keys()) => {
                 vec![
                     StepGoal::HandoverRecorded { id, drains: false },
@@ -281,7 +288,8 @@ impl SiteOperation {
 
     fn promote(&self, seen: &Observation) -> Steps {
         let Some(record) = self.site.stored(seen)? else {
-            // The apply creates the ConfigMap, so the post-upgrade Job decides.
+            // The site's state ConfigMap exists only after Helm applies the manifests, so leave the
+            // promotion to the post-upgrade Job.
             return Ok(Vec::new());
         };
         let is_whole = View::new(seen).answering(&self.site.shards).owned().len() == SLOTS;
@@ -299,7 +307,9 @@ impl SiteOperation {
                     copy.is_serving || matches!(masters_restarted(&site, seen), Ok(Verdict::Done));
                 Vec::from_iter((!is_done).then_some(restart))
             }
-            // The standby servers are left over, and must never replace a cluster.
+            // A cluster is already running here, so any standby servers are left over from an
+            // earlier promotion. Do not promote them, because their older data would replace the
+            // cluster's.
             Record { handover: None, .. } if site.has_cluster(seen) => Vec::new(),
             Record {
                 handover: Some(begun),
@@ -338,7 +348,8 @@ impl SiteOperation {
                 "canceling the demotion",
             ));
         }
-        // A server with save points rejects writes until a save succeeds.
+        // A server whose last RDB save failed rejects writes if it has save points, so make such
+        // servers save again.
         let before = baselines(
             site.nodes(seen)
                 .into_iter()
@@ -366,7 +377,8 @@ impl SiteOperation {
         let pods: Vec<_> = left_over.map(|one| one.server.pod.clone()).collect();
         let mut steps = forming.map(|copy| form(site, copy)).unwrap_or_default();
         if !pods.is_empty() && (forming.is_some() || others_serve(site, &pods, seen)) {
-            // After the apply, the usual operations attach the reset servers to their masters.
+            // The regular post-upgrade operations later attach these emptied servers to their
+            // masters as replicas.
             steps.push(StepGoal::ServersReset { pods }.at(&site.responding(seen)));
         } else if !pods.is_empty() {
             return Ok(steps);
@@ -390,7 +402,8 @@ fn form(site: &Site, copy: &Dataset) -> Vec<SiteStep> {
         .iter()
         .map(|it| it.slots.parse().ok().filter(|_| !it.slots.is_empty()))
         .collect();
-    // Without a layout, each master keeps the slots in which it has keys.
+    // If the shards' slot ranges were not stored with the data, each master keeps the slots in
+    // which it has keys.
     let ranges = known
         .clone()
         .unwrap_or_else(|| layout::fresh(copy.holders.len()));

@@ -15,26 +15,29 @@ use crate::query::Observation;
 use crate::steps::condition::PendingReason;
 use crate::view::{ServerClusterView, View};
 
-/// How long the feeder may take to acknowledge a request. `SERVER_SECONDS` is how long a server may
-/// be unresponsive before another one replaces it.
+/// How long the standby's replication process (the feeder) may take to acknowledge a request.
+/// `SERVER_SECONDS` is how long a server may be unresponsive before another one replaces it.
 const FEEDER_SECONDS: i64 = 10;
 const SERVER_SECONDS: i64 = 45;
-/// How long a server may be unresponsive if no other one can replace it.
+/// How long a promotion waits for an unresponsive server if no other server of its shard has the
+/// data, in seconds.
 const LAST_SERVER_SECONDS: i64 = SERVER_SECONDS + BACK_OFF_SECONDS.cast_signed();
-/// The seconds that a recorder may take to announce a promotion.
+/// How long the recorder, which uploads the site's writes to the bucket, may take to announce a
+/// promotion there, in seconds.
 const RECORDER_SECONDS: i64 = 30;
 
 fn holder(one: Member, slots: String) -> ShardServer {
     let mut holder = ShardServer::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
     holder.keys = one.permanent_keys();
-    // An offset is a position in a recording chain, so a server that has replicated no chain gets 0.
+    // The offset is a position in the primary's recorded write log, so a server that has never
+    // replicated from such a log gets 0.
     holder.offset = one.stream().map_or(0, |_| one.offset());
     holder
 }
 
-/// For each shard, the server that has replicated most of `chain`. If `offsets` is given, the
-/// server must be at exactly that offset.
+/// For each shard, finds the server that has replicated furthest in `chain`, one continuous write
+/// log of the primary. If `offsets` is given, the server must be at exactly that offset.
 fn of_chain(
     site: &Site,
     record: &Record,
@@ -70,7 +73,8 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
         .unwrap_or_default()
 }
 
-/// Whether a standby server has all the data recorded in `holder`, judging by its offset in `chain` or else by its key count.
+/// Whether a standby server has all the data of the server that `holder` describes. It compares
+/// their offsets in the primary's write log `chain`, or else their key counts.
 fn has_data(one: Member, chain: &str, holder: &ShardServer) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
@@ -94,7 +98,8 @@ fn peers<'a>(
         .filter(move |one| one.server.pod != pod && set(&one.server.pod) == set(pod))
 }
 
-/// The newest copy for which each shard has a responding server.
+/// Returns the newest replicated dataset that is complete: each shard has a responding server with
+/// its part of the data.
 pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
     let mut copy = Dataset::default();
     let chains: BTreeSet<_> = site
@@ -135,7 +140,8 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
     (!copy.holders.is_empty()).then_some(copy)
 }
 
-/// Assembles a copy from the remains of the newest chain.
+/// Assembles a dataset to promote when some shards lack the newest chain, the primary's latest
+/// continuous write log.
 ///
 /// A shard without that chain uses a server with keys of unknown origin, as after a reinstall on
 /// retained volumes. It uses an empty server only if the user has accepted the loss with
@@ -152,7 +158,8 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     };
     let is_usable = |one: &Member| {
         if one.has_keys() {
-            // After a demotion, keys that came from no chain may be much older than those of the other shards.
+            // After a demotion, keys that were not replicated from the primary's write log may be
+            // much older than those of the other shards.
             one.is_standby()
                 && one.stream().is_none()
                 && (record.handover.is_none() || site.discards_lost_slots)
@@ -175,8 +182,8 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     Some(copy)
 }
 
-/// Waits until the recorder has announced the promotion to the other site. Unless the promotion is
-/// forced, the feeder may check that site only afterwards.
+/// Waits until this site has announced its promotion to the other site through the bucket. Unless
+/// the promotion is forced, the state of the other site may be checked only after that.
 pub(super) fn promotion_announced(site: &Site, id: u64, seen: &Observation) -> Assessment {
     let record = site.record(seen)?;
     if record.intent != Some(id) {
@@ -185,7 +192,8 @@ pub(super) fn promotion_announced(site: &Site, id: u64, seen: &Observation) -> A
             "announcing the promotion to the other site",
         ));
     }
-    // If this site has never recorded, the other site has no recording to be promoted from.
+    // If this site has never uploaded a write log, the other site cannot be promoted from one, so
+    // no announcement is needed.
     let is_unknown =
         !site.has_recorder(seen)? && record.handover.is_none_or(|it| it.chain.is_empty());
     if site.is_confirmed || is_unknown || site.recorder(ANNOUNCED, seen)? == Some(&id.to_string()) {
@@ -210,7 +218,9 @@ pub(super) fn announcement_withdrawn(site: &Site, id: u64, seen: &Observation) -
     })
 }
 
-/// Asks the feeder to stop, and records the copy to promote. `skips_feeder` is for a demotion that the other site cannot have seen.
+/// Stops the replication from the bucket, and stores which servers hold the data to promote. Set
+/// `skips_feeder` to bypass the replicating process (the feeder) after a demotion that the other
+/// site cannot have seen.
 pub(super) fn copy_chosen(
     site: &Site,
     id: u64,
@@ -312,7 +322,8 @@ fn choose(
     };
     copy.id = id;
     let mut entries = vec![set(PROMOTION, &copy)];
-    // After a canceled demotion, the data still continues the same chain as before.
+    // Update the stored origin of the data, which is the ID of the write log that it came from.
+    // After a canceled demotion the origin is unchanged, so it stays as it is.
     if is_exact && stopped.is_complete {
         entries.push(set(ORIGIN, &copy.chain));
     } else if is_partial || !copy.chain.is_empty() {
@@ -347,12 +358,13 @@ pub(super) fn copy_released(site: &Site, id: u64, seen: &Observation) -> Assessm
     })
 }
 
-/// The next order toward restarting a server with its data but without its cluster configuration.
-/// With an AOF, this needs no RDB save and therefore no free disk space.
+/// Returns the next command that prepares a server to restart with its data but without its cluster
+/// configuration. With an AOF, this needs no RDB save and therefore no free disk space.
 fn promote(one: Member) -> Option<SiteCommand> {
     let has_aof = one.info.truth("aof_enabled") == Some(true)
         && one.info.text("aof_last_write_status") != Some("err");
-    // The file must be complete before the order, because a crash could follow it.
+    // Finish the RDB save before sending the promotion command, because the server could crash
+    // right after that command.
     if has_aof || one.info.value("rdb_changes_since_last_save") == Some(0_u64) && !one.is_saving() {
         Some(one.order(RoleChangeCommand::Promote))
     } else if one.is_saving() {
@@ -398,7 +410,8 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
     ))
 }
 
-/// Restarts each holder as a cluster master. Another server of its shard replaces one that is lost.
+/// Restarts the server that was chosen for each shard as a cluster master. If that server is lost,
+/// another server of its shard replaces it.
 pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
     let Some(mut copy) = site.record(seen)?.promotion else {
         return Ok(wait("the promotion is not recorded"));
@@ -413,8 +426,8 @@ pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
             Some(one) if one.is_loading() => {
                 busy = Some(format!("pod {} is loading its data", holder.pod));
             }
-            // It may already be serving writes, so the key count only checks that its volume
-            // survived.
+            // The promoted server may already be serving writes, so its key count need not match
+            // exactly. Half of the stored count is enough to show that its volume survived.
             Some(one) if !one.is_standby() && 2 * one.permanent_keys() >= holder.keys => {}
             Some(one)
                 if one.is_standby()

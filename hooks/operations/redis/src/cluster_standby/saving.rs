@@ -11,14 +11,15 @@ use super::command::SiteCommand;
 use super::site::{Member, Site};
 use crate::query::Observation;
 
-/// How many saves a server had begun when the step was planned.
+/// The number of RDB saves that a server had started when the demotion was planned. Only later
+/// saves prove that its disk has room.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct SaveBaseline {
     run_id: String,
     saves: u64,
 }
 
-/// The baseline of each server, keyed by pod name.
+/// Each server's count of RDB saves at planning time, keyed by pod name.
 pub(super) type SaveBaselines = BTreeMap<String, SaveBaseline>;
 
 fn baseline(one: Member) -> SaveBaseline {
@@ -33,7 +34,7 @@ pub(super) fn baselines<'a>(members: impl IntoIterator<Item = Member<'a>>) -> Sa
     members.into_iter().map(entry).collect()
 }
 
-/// The refusal for a server whose last save has failed.
+/// The error that blocks a demotion because a server's last RDB save has failed.
 fn no_room(one: Member) -> Problem {
     Problem::new(
         format!("pod {}", one.server.pod),

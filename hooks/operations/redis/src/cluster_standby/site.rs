@@ -1,4 +1,5 @@
-//! The servers and the stored state of one site, as every step of a role change observes them.
+//! The servers and the stored state of one site: a Redis Cluster release that is either the primary
+//! or the standby of another one.
 
 use midships_client_redis::role::MIN_REPLICAS;
 use midships_client_redis::site_role::{self, RoleChangeCommand};
@@ -22,10 +23,11 @@ use crate::vocabulary::Command;
 pub(super) type Assessment = Result<Verdict<SiteCommand>, PendingReason>;
 
 const SINCE: &str = "since";
-/// The longest time by which the kubelet delays a restart. It counts the restarts of a role change like crashes.
+/// The kubelet's maximum `CrashLoopBackOff` delay. Promotion and demotion restart the container,
+/// and the kubelet delays those restarts like crashes.
 pub(super) const BACK_OFF_SECONDS: u64 = 300;
 
-/// A digest of the values that a feeder reads at its start.
+/// A hash of the values that the standby's replication process (the feeder) reads at startup.
 #[must_use]
 pub fn configuration(desired: &Desired, replication: &ClusterReplication) -> String {
     let ClusterReplication {
@@ -55,7 +57,7 @@ pub struct Site {
     pub(super) seconds: u64,
 }
 
-/// A server that has responded.
+/// A Redis server of this site, with the status that it reported.
 #[derive(Clone, Copy)]
 pub(super) struct Member<'a> {
     pub server: &'a Server,
@@ -72,7 +74,8 @@ impl Member<'_> {
         self.info.truth("loading") == Some(true)
     }
 
-    /// The chain that this standby server has replicated, from its replication ID.
+    /// Identifies the primary's write log that this standby server has replicated, from the
+    /// server's replication ID.
     pub fn stream(self) -> Option<Stream> {
         let stream = Stream::parse(self.info.text("master_replid")?)?;
         (self.is_standby() && !self.is_loading() && stream.shard == self.shard as usize)
@@ -91,14 +94,16 @@ impl Member<'_> {
         Size::of(self.info).permanent.unwrap_or(0)
     }
 
-    /// The fence with which a demotion has stopped its writes.
+    /// The `min-replicas-to-write` value with which a demotion has blocked this server's writes, or
+    /// `None` if they are not blocked.
     pub fn fence(self) -> Option<u64> {
         self.info
             .value(MIN_REPLICAS)
             .filter(|fence| *fence >= FIRST_FENCE)
     }
 
-    /// The command that stops the server's writes. A `fence` of 0 resumes them.
+    /// The command that blocks the server's writes by setting `min-replicas-to-write` to `fence`. A
+    /// `fence` of 0 resumes them.
     pub fn set_fence(self, fence: u64) -> SiteCommand {
         let request = Request::Configure {
             name: MIN_REPLICAS.to_owned(),
@@ -107,9 +112,11 @@ impl Member<'_> {
         SiteCommand::Usual(Command::redis(&self.server.address, request))
     }
 
-    /// Withdraws the order that its next restart would carry out, if it has one.
+    /// The command that cancels the promotion or demotion that the server's next restart would
+    /// carry out, or `None` if none is pending.
     pub fn withdrawal(self) -> Option<SiteCommand> {
-        // The feeder recognizes a standby server by this address.
+        // A standby server announces its pod name as its address, because the process that it
+        // replicates from (the feeder) identifies it by that name.
         let address = if self.is_standby() {
             &self.server.pod
         } else {
@@ -242,7 +249,8 @@ impl Site {
         }
     }
 
-    /// The stored state; `None` if its ConfigMap does not exist.
+    /// Reads the site's promotion and demotion state from its ConfigMap. Returns `None` if the
+    /// ConfigMap does not exist.
     pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, PendingReason> {
         Ok(View::new(seen)
             .config_map(&self.config_map(SUFFIX))?
@@ -258,7 +266,7 @@ impl Site {
         })
     }
 
-    /// Whether the ConfigMap has these entries.
+    /// Whether the site's state ConfigMap already has the given keys and values.
     pub(super) fn has(
         &self,
         entries: &ConfigMapEntries,
@@ -284,7 +292,8 @@ impl Site {
         )
     }
 
-    /// A key of the recorder's status.
+    /// Reads one key from the status ConfigMap of the recorder, the Deployment that uploads the
+    /// site's writes to the bucket.
     pub(super) fn recorder<'a>(
         &self,
         key: &str,
@@ -294,7 +303,8 @@ impl Site {
         Ok(map.and_then(|map| map.data.get(key)).map(String::as_str))
     }
 
-    /// Whether the site has a recorder, also one that has not reported yet.
+    /// Whether the site runs a recorder, which uploads its writes to the bucket. A recorder counts
+    /// even before it has reported a status.
     pub(super) fn has_recorder(&self, seen: &Observation) -> Result<bool, PendingReason> {
         Ok(View::new(seen)
             .config_map(&self.config_map("recorder"))?
@@ -320,7 +330,8 @@ pub(super) fn now(seen: &Observation) -> i64 {
     i64::try_from(seen.now).unwrap_or(0).saturating_mul(1_000)
 }
 
-/// Returns a waiting verdict for up to `seconds` since the first such wait, and then `None`.
+/// Tells the step to keep waiting, until `seconds` have passed since it first waited here. After
+/// that, returns `None`.
 pub(super) fn wait_up_to(
     seconds: i64,
     why: impl Into<String>,

@@ -1,4 +1,4 @@
-//! The steps of a site, in their stored form.
+//! The steps that promote or demote a Redis Cluster site, in the form that the journal stores.
 
 use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::verdict::{self, wait};
@@ -13,7 +13,7 @@ use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::steps::condition::PendingReason;
 
-/// How long writes may stay stopped while the recorder stores the last ones.
+/// How long a demotion may block writes while the last ones are uploaded to the bucket, in seconds.
 const DRAIN_SECONDS: u64 = 30;
 
 /// A step of any Redis release. It is untagged, so a regular step serializes exactly as a
@@ -22,9 +22,10 @@ const DRAIN_SECONDS: u64 = 30;
 #[serde(untagged)]
 #[non_exhaustive]
 pub enum SiteStep {
-    /// A regular step. These also form the cluster after a promotion.
+    /// A step that is not specific to promotion or demotion. Such steps also form the cluster after
+    /// a promotion.
     Usual(RedisStep),
-    /// A step of a role change.
+    /// A step that promotes or demotes a Redis Cluster site.
     Own(RoleChangeStep),
 }
 
@@ -192,7 +193,8 @@ impl Step for SiteStep {
                 | StepGoal::RecordingSealed => 2 * DRAIN_SECONDS,
                 _ => site.seconds.max(Limits::default().seconds) + BACK_OFF_SECONDS,
             },
-            // Each shard may be saved and restarted at its own time.
+            // Allow more attempts for more shards, because each shard may need separate attempts to
+            // save and to restart.
             attempts: 20 + 4 * u32::try_from(site.shards.len()).unwrap_or(0),
             poll_milliseconds: 250,
             ..Limits::default()
@@ -242,7 +244,8 @@ impl Step for SiteStep {
         }
     }
 
-    /// The next plan continues from the state of the servers and the ConfigMap.
+    /// These steps are safe to abandon, because the next plan continues from the state of the
+    /// servers and of the site's ConfigMap.
     fn severable(&self) -> bool {
         true
     }

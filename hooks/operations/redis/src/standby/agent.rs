@@ -1,4 +1,5 @@
-//! The decisions of a standby's agent: whether its servers may connect to the primary.
+//! The logic of the agent that runs beside a standby release and decides whether its servers may
+//! connect to the primary.
 //!
 //! A connection can start a full sync, which replaces all data. Servers are therefore locked, and the agent unlocks a disconnected one
 //! only while the primary has the standby's data.
@@ -23,13 +24,16 @@ pub fn config_map(full_name: &str) -> String {
 /// The agent's state that persists across restarts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct State {
-    /// Why a sync was declined. Clients soon refill an empty primary, so the evidence does not last.
+    /// Why the agent refused to sync from the primary. It is stored because the evidence
+    /// disappears: clients soon refill a primary that has lost its data.
     pub(crate) declined: Option<String>,
-    /// Whether the standby has synced since `discardLocalData` was set. A forgotten confirmation must not cover the next loss.
+    /// Whether the standby has synced since `discardLocalData` was set. The field permits only one
+    /// sync, so that leaving it on cannot approve a later data loss.
     pub(crate) is_confirmation_used: bool,
 }
 
-/// The agent's decision after one observation.
+/// Whether the standby's servers may sync from the primary, as decided from one poll of their
+/// status.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Decision {
@@ -40,7 +44,7 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// Whether a server must be kept from opening a link.
+    /// Whether a standby server must be prevented from connecting to the primary.
     #[must_use]
     pub fn locks(&self, server: &Information) -> bool {
         let server = Status(server);
@@ -49,13 +53,13 @@ impl Decision {
     }
 }
 
-/// Whether a role status is that of a standby's server.
+/// Whether a server's reported replication status shows that it belongs to a standby release.
 #[must_use]
 pub fn is_standby(server: &Information) -> bool {
     Status(server).is_standby()
 }
 
-/// Whether a server has no link, and is neither loading nor receiving data.
+/// Whether a server is disconnected from the primary, and is neither loading nor receiving data.
 fn is_waiting(server: Status<'_>) -> bool {
     !server.is_linked()
         && !server.is_loading()
@@ -95,12 +99,15 @@ impl State {
         ]
     }
 
-    /// Whether the standby waits for a confirmation, given the value of `discardLocalData`.
+    /// Whether syncing is suspended until the user agrees to discard the standby's data. `discards`
+    /// is the value of `discardLocalData`.
     pub(crate) fn holds(&self, discards: bool) -> bool {
         self.declined.is_some() && (!discards || self.is_confirmation_used)
     }
 
-    /// Decides from the role status of the servers that responded and of [`primary_to_query`]. `expected` is the number of servers.
+    /// Decides whether the standby's servers may sync, from the replication status of those that
+    /// responded and of the primary that [`primary_to_query`] names. `expected` is the number of
+    /// servers.
     pub fn decide(
         &mut self,
         servers: &[Information],
@@ -141,7 +148,9 @@ impl State {
             }
             Ok(peer) => peer,
         };
-        // An empty server waits for its siblings too, or it would serve the primary's empty data beside theirs.
+        // If a sync would lose data on any standby server, block all of them, even empty ones.
+        // Otherwise an empty server would copy the emptied primary and serve different data than
+        // the others.
         let endangered: Vec<_> = standbys()
             .filter(|one| is_waiting(*one) && one.keys() > 0 && !peer.includes(*one))
             .collect();
@@ -182,7 +191,8 @@ fn loss(own: Status<'_>, peer: Status<'_>) -> Option<String> {
     if let Some(evidence) = Size::of(own.0).loss_in(Size::of(peer.0)) {
         return Some(evidence);
     }
-    // A standby notices a silent failure only after `repl-timeout`.
+    // Check whether the primary has restarted since the link went down. Allow 60 extra seconds,
+    // because a standby notices a silent failure only after `repl-timeout`.
     let down: u64 = own.0.value("master_link_down_since_seconds")?;
     let has_restarted = number(peer.0, "uptime_in_seconds") <= down + 60;
     if own.offset() == 0 || !has_restarted || peer.0.truth("aof_enabled") != Some(false) {

@@ -16,7 +16,9 @@ use crate::waits::SINCE;
 const HOST: &str = "replication.primaryHost";
 /// How long writes may be stopped before the switchover is given up, in milliseconds.
 const CATCH_UP: i64 = 30_000;
-/// The memory key of the master's offset after the fence. Pings and expiring keys keep advancing the live one.
+/// The key under which the step remembers the master's replication offset at the time when writes
+/// were blocked. The live offset is no substitute, because pings and expiring keys keep advancing
+/// it.
 const FINAL_OFFSET: &str = "final offset";
 
 pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
@@ -25,7 +27,8 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     changing.retain(|(_, one)| !one.is_standby() || one.upstream().as_ref() != Some(&primary));
     // The master changes last: once the replicas have priority 0, the Sentinels cannot fail over.
     changing.sort_by_key(|(_, one)| one.is_master());
-    // A replaced pod gets its role from the start script.
+    // Do not wait for an unresponsive server whose pod is about to be replaced. The new pod gets
+    // its role from the start script.
     let unknown = site.unknown(seen, |server| {
         site.is_outdated(server, view)
             && (site.servers.len() == 1 || view.is_unready(&site.cluster, server))
@@ -159,7 +162,7 @@ fn synced(
     )))
 }
 
-/// Refuses a server that this release could not replicate from.
+/// Checks that this release can replicate from `peer`, the server at the other site.
 fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(), Problem> {
     let primary = site.primary();
     let other = "use the address of the other site's server, or of its HAProxy Service";
@@ -213,7 +216,8 @@ fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(
     Ok(())
 }
 
-/// A replica ignores `maxmemory`, so a smaller standby would evict keys or reject writes only after its promotion.
+/// Checks that this release has enough memory for the other site's data. A replica ignores
+/// `maxmemory`, so a smaller standby would evict keys or reject writes only after its promotion.
 fn check_capacity(site: &Site, peer: Status<'_>, master: Status<'_>) -> Result<(), Problem> {
     let limit = |server: Status<'_>| match fitting::number(server.0, "maxmemory") {
         0 => u64::MAX,
@@ -255,7 +259,8 @@ fn check_overwrite(
     let losing = changing
         .iter()
         .rfind(|(_, one)| one.keys() > 0 && !peer.includes(*one));
-    // The field confirms one sync. Left on, it does not cover another primary.
+    // `discardLocalData` permits one sync. If it was left on after that sync, it does not permit
+    // overwriting the data from another primary.
     let is_set = site.replication.discard_local_data;
     let is_confirmed = is_set && !site.agent(View::new(seen)).is_confirmation_used;
     let again = if is_set {

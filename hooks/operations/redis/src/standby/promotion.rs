@@ -89,7 +89,9 @@ fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
     if let Some(third) = peer.upstream() {
         match Status::at(&third, seen) {
             Ok(other) if other.is_master() => return Err(format!("{third} is already a primary")),
-            // With a link, the writes of a third site would show in the comparison below.
+            // An unreachable third site is a risk only if the former primary is disconnected from
+            // it. Otherwise its writes reach the former primary, and the data comparison below
+            // detects them.
             Err(why) if !peer.is_linked() => {
                 return Err(format!(
                     "{primary} replicates from {third}, which may be a primary: it {why}"
@@ -112,7 +114,8 @@ fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
     }
 }
 
-/// Lifts the fence of an aborted switchover, and waits until the Sentinels have found the master, which they do by themselves.
+/// Re-enables the writes that an aborted switchover has blocked, and waits until the Sentinels have
+/// found the master, which they do by themselves.
 fn finish(site: &Site, has_master: bool, seen: &Observation) -> Verdict<Command> {
     let view = View::new(seen);
     let commands = site.unfence(seen);

@@ -63,7 +63,8 @@ impl Site {
         self.replication.role == Role::Standby
     }
 
-    /// Whether the release is to be a standby, or some server still is one or is fenced. Otherwise no role change is needed.
+    /// Whether the release should be a standby, or some server still is a standby replica or has
+    /// its writes blocked. Otherwise no promotion or demotion is needed.
     pub(crate) fn is_involved(&self, seen: &Observation) -> bool {
         self.is_standby()
             || self
@@ -89,7 +90,8 @@ impl Site {
 
     pub(crate) fn queries(&self, seen: &Observation) -> Vec<Query> {
         let mut queries = seen.unasked(self.local_queries());
-        // The other site is queried second, so that a replica there can have reached the offset that was seen here.
+        // Query the local servers first and the other site afterwards. A replica at the other site
+        // then has time to reach the replication offset that was read here.
         if !queries.is_empty() {
             return queries;
         }
@@ -117,7 +119,8 @@ impl Site {
         queries
     }
 
-    /// The state that the standby's agent has stored.
+    /// Reads the ConfigMap of the agent that decides whether the standby's servers may sync from
+    /// the primary.
     pub(crate) fn agent(&self, view: View<'_>) -> agent::State {
         let stored = view
             .config_map(&agent::config_map(&self.cluster))
@@ -128,7 +131,8 @@ impl Site {
             .unwrap_or_default()
     }
 
-    /// A standby server that has data but no link, and so could not get the data back after losing it.
+    /// Finds a standby server that has data but is disconnected from the primary, and so could not
+    /// get the data back after losing it.
     pub(crate) fn stranded<'a>(&'a self, seen: &'a Observation) -> Option<&'a Server> {
         let mut members = self.members(seen).into_iter();
         members
@@ -136,7 +140,7 @@ impl Site {
             .map(|(server, _)| server)
     }
 
-    /// Lets fenced servers accept writes again.
+    /// The commands that re-enable writes on the servers where a switchover has blocked them.
     pub(crate) fn unfence(&self, seen: &Observation) -> Vec<Command> {
         let fenced = self
             .members(seen)

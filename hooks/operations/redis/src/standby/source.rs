@@ -1,4 +1,5 @@
-//! The servers of a takeover's source: finding them, and stopping and resuming their writes.
+//! Finds the servers of an external Redis deployment that a release takes over from, and stops and
+//! resumes their writes.
 
 use midships_client_redis::Request;
 use midships_client_redis::role::{MAX_LAG, MIN_REPLICAS};
@@ -14,7 +15,9 @@ use crate::vocabulary::{Command, Query};
 #[doc(hidden)]
 pub const CUTOVER_FENCE: u64 = 900_000;
 
-/// The address that the standby uses, then its peers, then theirs. A Service can lead to any server, so this reaches the master either way.
+/// Lists the addresses of the external Redis deployment: the one that the standby replicates from,
+/// that server's master and replicas, and theirs in turn. The first address may be a Service that
+/// leads to any server, so two hops are needed to be sure of finding the master.
 fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
     let mut found: Vec<_> = site
         .members(seen)
@@ -32,7 +35,7 @@ fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
     found
 }
 
-/// The queries that find the source's servers.
+/// The queries that discover the servers of the external Redis deployment that is being taken over.
 pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
     discovered(site, seen)
         .iter()
@@ -40,7 +43,8 @@ pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
         .collect()
 }
 
-/// The source's master, preferably at the address that its own replicas use.
+/// Finds the master of the external Redis deployment, preferably at the address that its own
+/// replicas use.
 pub(super) fn master<'a>(
     site: &Site,
     seen: &'a Observation,
@@ -60,7 +64,7 @@ pub(super) fn master<'a>(
     ))
 }
 
-/// Refuses a server whose writes the fence would not stop.
+/// Fails if raising `min-replicas-to-write` would not stop this server's writes.
 pub(super) fn check_fenceable(address: &str, seen: &Observation) -> Result<(), Problem> {
     let why = match Status::at(address, seen) {
         Err(why) => format!("{why}, and it would accept writes after a failover"),

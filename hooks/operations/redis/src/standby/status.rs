@@ -10,10 +10,11 @@ use crate::vocabulary::{Answer, Query};
 /// An address where nothing listens. A standby announces it, because Sentinels that can reach a replica of their master undo its
 /// promotion. The start scripts use it as the master of a server that must not sync yet.
 pub(super) const NOWHERE: (&str, u16) = ("127.0.0.1", 1);
-/// The `min-replicas-to-write` that stops writes during a switchover. A server that is still joining has a different number.
+/// The `min-replicas-to-write` value that blocks writes during a switchover. The start script uses
+/// a different value for a server that is still joining, so the two cases can be told apart.
 pub(super) const FENCE: &str = "999999";
 
-/// The response to [`Request::RoleStatus`].
+/// A server's role and replication state, as returned for [`Request::RoleStatus`].
 #[derive(Clone, Copy)]
 pub(super) struct Status<'a>(pub &'a Information);
 
@@ -47,12 +48,12 @@ impl<'a> Status<'a> {
         self.0.text("master_link_status") == Some("up")
     }
 
-    /// Whether its key count and offset are still incomplete.
+    /// Whether the server is still loading data, so that its key count and offset are incomplete.
     pub fn is_loading(self) -> bool {
         self.0.truth("loading") == Some(true)
     }
 
-    /// The address that it replicates from.
+    /// The address of the master that this server replicates from.
     pub fn upstream(self) -> Option<String> {
         let master = (self.0.text("master_host")?, self.0.value("master_port")?);
         (master != NOWHERE).then(|| address(master.0, master.1))
@@ -94,7 +95,7 @@ impl<'a> Status<'a> {
         self.0.text("master_replid") == other.0.text("master_replid")
     }
 
-    /// Whether it has every write that the other server has.
+    /// Whether this server has every write that the server `other` has.
     pub fn includes(self, other: Self) -> bool {
         // A server that has loaded its data from disk may have keys at offset 0.
         let extent =
@@ -103,7 +104,8 @@ impl<'a> Status<'a> {
     }
 }
 
-/// How the data of a server relates to that of `holder`, according to the `INFO replication` of both.
+/// Whether the data of `server` is contained in, or has diverged from, the data of the server
+/// `holder`, according to the `INFO replication` of both.
 #[must_use]
 pub fn lineage(server: &Information, holder: &Information) -> Lineage {
     let (server, holder) = (Status(server), Status(holder));

@@ -15,11 +15,12 @@ use crate::vocabulary::{Command, Query};
 #[doc(hidden)]
 pub const CONFIG_FILE: &str = "/run/redis/redis.conf";
 
-/// A standby and the source that it takes over from.
+/// A migration in which a standby release replaces its source, a Redis master that midships does
+/// not manage.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Takeover {
     pub(crate) site: Site,
-    /// The address of the source's master.
+    /// The address of the external master that is being replaced.
     pub(crate) master: String,
     /// The master's replication ID, which a restart or failover changes.
     history: String,
@@ -65,7 +66,8 @@ impl Takeover {
         })
     }
 
-    /// The source is queried first, so that the standby can have reached the offset that was seen there.
+    /// Returns the queries for the external master first, and those for the standby afterwards. The
+    /// standby then has time to reach the replication offset that the master reported.
     pub(crate) fn queries(&self, seen: &Observation) -> Vec<Query> {
         let source = seen.unasked(
             self.fenced
@@ -97,14 +99,16 @@ impl Takeover {
         )
     }
 
-    /// Whether the fenced servers belong to a midships release, whose pods keep the fence on their volumes.
+    /// Whether the source servers belong to a midships release. Its pods persist the write block on
+    /// their volumes, so that it survives a restart.
     pub(crate) fn records_fence(&self, seen: &Observation) -> bool {
         self.fenced.iter().any(|address| {
             Status::at(address, seen).is_ok_and(|it| it.0.text("config_file") == Some(CONFIG_FILE))
         })
     }
 
-    /// A counter that every write to the source changes. Its offset also moves with pings and Sentinel messages.
+    /// A counter that changes with every write to the external master. The replication offset is
+    /// unsuitable, because pings and Sentinel messages advance it too.
     pub(crate) fn changes(&self, seen: &Observation) -> Option<i64> {
         Status::at(&self.master, seen)
             .ok()?
@@ -112,7 +116,8 @@ impl Takeover {
             .value("rdb_changes_since_last_save")
     }
 
-    /// Whether a local master continues the source's history.
+    /// Whether a local server has been promoted from the external master's data, according to its
+    /// replication IDs.
     pub(crate) fn is_promoted(&self, seen: &Observation) -> bool {
         self.site
             .members(seen)
@@ -128,7 +133,8 @@ impl Takeover {
             .all(|server| Status::at(&server.address, seen).is_ok_and(Status::is_standby))
     }
 
-    /// Returns the number of keys if the source is fenced and every local server has all of them.
+    /// Checks that the external master's writes are blocked and that every local server has all its
+    /// keys. Returns the number of keys.
     pub(crate) fn verify(&self, seen: &Observation) -> Result<u64, String> {
         let master = &self.master;
         let source = Status::at(master, seen).map_err(|why| format!("{master} {why}"))?;

@@ -36,8 +36,9 @@ const NAMES: &str = "hostname";
 const ADDRESSES: &str = "ip";
 /// The setting that holds the pod IP.
 pub(crate) const OF_POD: &str = "replica-announce-ip";
-/// The setting that holds the node IP, after the last `BEFORE_NODE`. The start script stores it
-/// there because it has no effect on the server.
+/// The Redis setting whose value ends with the Kubernetes node's IP, after the separator
+/// `BEFORE_NODE`. The start script stores the IP in `pidfile` because that setting has no effect on
+/// the server.
 pub(crate) const OF_NODE: &str = "pidfile";
 const BEFORE_NODE: &str = "/on-";
 
@@ -73,7 +74,7 @@ impl<'a> AnnounceSettings<'a> {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    /// Whether the server can change its announcement at runtime.
+    /// Whether the server can change its announced address without a restart.
     pub(crate) fn is_changeable(self) -> bool {
         self.0.contains_key(NAME)
     }
@@ -222,7 +223,8 @@ impl AddressAnnounced<'_> {
             return Ok(wait(why));
         }
         if landscape.owned() != Slots::all() {
-            // A master is down and was left out, so the cluster cannot serve whatever is announced.
+            // Some slots belong to a master that is down. Do not wait for a healthy cluster,
+            // because no change of address can make it healthy.
             return Ok(Verdict::Done);
         }
         Ok(serving(landscape, view))

@@ -11,7 +11,7 @@ use crate::vocabulary::{Command, Query};
 pub(super) const KUBELET_SECONDS: u64 = 900;
 /// The time limit for switchovers, and for replicas to sync with their masters.
 pub(super) const HANDING_OVER_SECONDS: u64 = 900;
-/// The limits of a step that repairs members or replaces pods.
+/// The time limit, in seconds, of a step that repairs cluster membership or replaces pods.
 const REPAIR_SECONDS: u64 = 300;
 const REPAIR_ATTEMPTS: u32 = 200;
 
@@ -33,7 +33,8 @@ impl From<Vec<Unanswered>> for PendingReason {
 
 pub(crate) type Assessment = Result<Verdict<Command>, PendingReason>;
 
-/// A condition that a step establishes. The engine's `Step` trait documents the contract.
+/// The interface of one Redis step: how to observe, reach and undo a state of the release. The
+/// engine's `Step` trait documents the contract.
 pub(crate) trait Condition {
     /// The shards whose servers are queried with `CLUSTER NODES`, in addition to `queries`.
     fn shards(&self) -> &[Shard] {
@@ -59,7 +60,7 @@ pub(crate) trait Condition {
         false
     }
 
-    /// The additional queries of `undo`.
+    /// The queries that `undo` needs in addition to the step's regular ones.
     fn undo_queries(&self) -> Vec<Query> {
         Vec::new()
     }
@@ -91,7 +92,8 @@ pub(super) fn switchover_limits(shards: &[Shard]) -> Limits {
     limits
 }
 
-/// Servers rejoin one at a time, and an election may be retried only after a minute.
+/// The limits of a step that repairs cluster membership. They are generous, because servers rejoin
+/// one at a time, and a failover election may be retried only after a minute.
 pub(super) fn repair_limits() -> Limits {
     Limits {
         attempts: REPAIR_ATTEMPTS,

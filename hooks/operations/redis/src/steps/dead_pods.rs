@@ -88,7 +88,9 @@ impl ReleasePods {
             return state.is_err() && is_failing && !loses_files;
         }
         match state {
-            // Outside a cluster, the rolling restart starts with such a server, provided that another one is ready.
+            // The server does not respond. Outside a cluster, leave it to the rolling restart,
+            // which replaces unresponsive servers first, unless its pod is failing or no server is
+            // ready.
             Err(_) => {
                 is_failing
                     || self.is_cluster
@@ -150,7 +152,8 @@ impl Condition for ReleasePods {
             .into_iter()
             .partition(|one| one.pod.ready);
         dead.extend(failing);
-        // Servers cannot become ready while the Sentinels have, for example, the wrong certificate.
+        // If no server is ready, also replace a running outdated pod. For example, a Sentinel with
+        // the wrong certificate can keep all servers unready.
         let is_unready = |server: &Server| view.is_unready(&self.cluster, server);
         if dead.is_empty()
             && !self.is_scheduled

@@ -93,7 +93,8 @@ pub(crate) fn assess(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Verd
     verdict(commands())
 }
 
-/// Gives a restarted server of a cluster its users back: those of its master, or of the other masters if it is one.
+/// Restores the ACL users of a restarted cluster server. A replica gets its master's users, and a
+/// master gets those of the other masters.
 pub(crate) fn restore_in_cluster(
     server: &Server,
     landscape: &ClusterTopology<'_>,
@@ -135,7 +136,8 @@ fn owners<'a>(landscape: &ClusterTopology<'a>) -> Vec<&'a Server> {
         .collect()
 }
 
-/// Copies the users that the sources have in common. A source without any has lost them in a restart and is ignored.
+/// Copies the ACL users that all source servers have in common. A source without users has lost
+/// them in a restart and is ignored.
 fn copy_users(
     sources: &[&Server],
     target: &Server,
@@ -164,7 +166,8 @@ fn copy_users(
         .map(|(from, names)| Command::redis(&target.address, Request::CopyUsers { from, names })))
 }
 
-/// Copies every library of any source. If the sources have different code, the first one wins.
+/// Copies every Redis function library that any source server has. If sources have different code
+/// for a library, the first source wins.
 fn copy_libraries(
     sources: &[&Server],
     target: &Server,

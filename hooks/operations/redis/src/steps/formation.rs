@@ -96,7 +96,7 @@ pub(crate) fn met(landscape: &ClusterTopology<'_>, seen: &Observation) -> Verdic
                 .to_owned(),
         });
     }
-    // The server that knows the most nodes meets the others.
+    // The server that knows the most nodes sends `CLUSTER MEET` to the others.
     let first = (0..servers.len())
         .min_by_key(|one| lacks(*one).count())
         .unwrap_or(0);
@@ -250,7 +250,8 @@ impl Condition for NodesForgotten<'_> {
         let landscape = &view.landscape(self.staying)?;
         let leaving = view.landscape(self.leaving)?;
         let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
-        // Servers that have not joined have no master, and join after the upgrade.
+        // Reattach replicas only if one follows a master that is being removed. Servers that have
+        // not joined the cluster have no master, and join after the upgrade.
         let follows_leaving = landscape
             .servers()
             .any(|one| one.followed().is_some_and(leaves));

@@ -10,7 +10,8 @@ use crate::query::Observation;
 use crate::view::{View, ask_health, without_master};
 use crate::vocabulary::{Command, Query};
 
-/// The memory key that records that a master was seen among the servers being removed.
+/// The key under which the step remembers, between polls, that one of the servers being removed was
+/// a master.
 const LEAVES: &str = "leaves";
 
 /// Switches over from the masters that are being removed.

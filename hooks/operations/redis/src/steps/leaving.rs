@@ -28,10 +28,11 @@ const LAST_CHOICE: u32 = 200;
 pub(crate) const PRIORITY: &str = "replica-priority";
 /// The setting for the number of replicas that a master needs to accept writes.
 pub(crate) const LEAST: &str = "min-replicas-to-write";
-/// The highest value that the chart configures. A higher one marks a master that must not accept
-/// writes yet.
+/// The highest `min-replicas-to-write` that the chart configures. A higher value deliberately
+/// blocks the writes of a master that is not ready for them.
 const MOST_REPLICAS: u32 = midships_model::redis_sentinel::servers::MOST_REPLICAS;
-/// The memory key that records that the master was seen among the servers being removed.
+/// The key under which the step remembers, between polls, that one of the servers being removed was
+/// the master.
 const LEAVES: &str = "leaves";
 
 /// The scale-in of a Sentinel release, as the plan stores it.
@@ -183,7 +184,8 @@ impl Condition for SentinelScaleIn {
             return Ok(act(commands, why));
         }
         Ok(match self.clear(master, view) {
-            // Observe twice, because one observation may predate the last change.
+            // Evict the master only after a second poll confirms its role, because the first poll
+            // may predate the last failover.
             Ok(_) if !seen.memory.contains_key(LEAVES) => remembering(leaves(master), LEAVES, 1),
             Ok(clearance) => act([Command::Restart(clearance)], leaves(master)),
             Err(why) => wait(why),
@@ -207,7 +209,8 @@ fn number(settings: &BTreeMap<String, String>, name: &str) -> u32 {
     value.unwrap_or_default()
 }
 
-/// Whether a Sentinel that reports these fields prefers the replica to the removed servers.
+/// Whether Sentinel would promote this replica in preference to the servers being removed, judging
+/// by its fields in `SENTINEL REPLICAS`.
 fn is_first_choice(replica: &Information) -> bool {
     let priority = replica.value("slave-priority").unwrap_or(0u32);
     let is_down = replica

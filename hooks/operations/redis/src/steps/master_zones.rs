@@ -101,8 +101,9 @@ fn evaluate(
     )
 }
 
-/// Finds the shortest chain of switchovers from the critical zone to one with room, and returns its last link. Starting there never
-/// overfills a zone, and makes room for the link before it.
+/// Chooses the next switchover that helps move a master out of the zone with too many. It finds the
+/// shortest path of switchovers from that zone to a zone with room, and returns the last one.
+/// Starting at the end never overfills a zone, and makes room for the switchover before it.
 fn next_switch<'a>(
     critical: &'a str,
     masters: &[&str],

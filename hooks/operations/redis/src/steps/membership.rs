@@ -38,7 +38,8 @@ impl Condition for MembersRepaired<'_> {
     }
 }
 
-/// The queries that choose among replicas whose master is gone. They follow `CLUSTER NODES`.
+/// The queries that are needed to choose which replica to promote when its master is gone. They
+/// depend on the `CLUSTER NODES` responses, so they are sent after those.
 pub(crate) fn queries(shards: &[Shard], view: View<'_>) -> Vec<Query> {
     let landscape = view.answering(shards);
     let orphans = landscape
@@ -88,7 +89,8 @@ pub(crate) fn rejoin(
         .or_else(|| shards().find_map(|shard| attach(shard, landscape, is_complete)))
 }
 
-/// The master of a replica, if it is none of the servers that responded.
+/// Returns the node ID of a replica's master, if that master is not among the servers that
+/// responded.
 fn missing_master<'a>(
     replica: &ServerClusterView<'a>,
     landscape: &ClusterTopology<'_>,
@@ -105,7 +107,8 @@ fn is_unreachable(id: &NodeId, landscape: &ClusterTopology<'_>) -> bool {
     opinions.any(|node| node.health != Health::Well || node.link == Link::Disconnected)
 }
 
-/// Whether a server is new or knows another one of the release. Meeting any other server could merge two clusters.
+/// Whether a server has never joined a cluster, or knows another server of this release. Sending
+/// `CLUSTER MEET` to any other server could merge two clusters.
 fn belongs(server: &ServerClusterView<'_>, landscape: &ClusterTopology<'_>) -> bool {
     server.is_alone() || server.nodes.others.keys().any(|id| landscape.has(id))
 }
@@ -163,7 +166,8 @@ fn promote<'a>(
                 one.server.pod
             )));
         };
-        // A restarted replica has data but no offset.
+        // Rank replicas first by whether they have keys, and then by offset, because a restarted
+        // replica has data but no replication offset.
         candidates.push((
             (keys > 0, replication.value::<u64>("slave_repl_offset")),
             one,

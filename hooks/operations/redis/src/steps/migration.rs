@@ -23,7 +23,8 @@ const MOVES: u32 = 100_000;
 const FAILURES: u32 = 5;
 const PAUSE: u64 = 100;
 
-/// Where slots should be. The fields are their owners before and after the step.
+/// The slot assignment that a migration step must reach. The variants' fields are the slot owners
+/// before and after the step.
 #[derive(Clone, Copy)]
 pub(crate) enum SlotGoal<'a> {
     Placed(&'a [ShardSlots], &'a [ShardSlots]),

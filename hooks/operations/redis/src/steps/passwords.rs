@@ -15,7 +15,8 @@ use crate::vocabulary::{Command, Query};
 /// mount within 90 seconds.
 const READ: i64 = 100_000;
 
-/// The memory key for the time since which all servers accept the new password.
+/// The key under which the step remembers, between polls, since when all servers have accepted the
+/// new password.
 pub(crate) const TAKEN: &str = "taken";
 
 /// The servers and Sentinels whose passwords are rotated.
@@ -137,7 +138,8 @@ pub(crate) struct PasswordsRotated<'a> {
 }
 
 impl Condition for PasswordsRotated<'_> {
-    /// HAProxy reads the Secret only after the kubelet has synced it.
+    /// The time limit allows for the kubelet, because HAProxy sees a new password only after the
+    /// kubelet has updated the mounted Secret.
     fn limits(&self) -> Limits {
         limits(KUBELET_SECONDS)
     }

@@ -19,7 +19,7 @@ use crate::view::{
 };
 use crate::vocabulary::{Command, Query};
 
-/// The memory key that records that the pod was seen on an outdated revision.
+/// The key under which the step remembers, between polls, that the pod was on an outdated revision.
 const OUTDATED: &str = "outdated";
 
 /// The restart of one server's pod, as the plan stores it.
@@ -43,7 +43,8 @@ impl ServerRestart {
         limits(self.seconds.max(Limits::default().seconds))
     }
 
-    /// The queries of [`stage`], together with a step's own.
+    /// The Kubernetes queries that [`stage`] needs, together with the step's other queries in
+    /// `own`.
     pub(super) fn queries(&self, own: impl Iterator<Item = Query>) -> Vec<Query> {
         let workloads = [ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
         own.chain(workloads).collect()
@@ -160,7 +161,7 @@ pub(crate) fn wait_for_confirmation(why: String) -> Verdict<Command> {
     remembering(why, OUTDATED, 1)
 }
 
-/// The verdict that evicts a cleared pod.
+/// Tells the engine to evict a pod that has passed the redundancy checks.
 pub(crate) fn evicting(clearance: EvictionPermit, pod: &str) -> Verdict<Command> {
     let why = format!("restarting pod {pod}, which is on an outdated revision");
     act([Command::Restart(clearance)], why)

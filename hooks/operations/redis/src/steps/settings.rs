@@ -66,7 +66,8 @@ pub(crate) struct ServersConfigured<'a> {
 }
 
 impl Condition for ServersConfigured<'_> {
-    /// A server that rejects a setting will reject it again.
+    /// The default limits are enough. More retries would not help, because a server that rejects a
+    /// setting will reject it again.
     fn limits(&self) -> Limits {
         Limits::default()
     }

@@ -9,10 +9,12 @@ use crate::standby::{self, Takeover};
 use crate::vocabulary::{Command, Query};
 use crate::waits::SINCE;
 
-/// How long a source without a fence must have had no write, in milliseconds.
+/// How long the external master must have received no write, in milliseconds, if the user stops the
+/// clients instead of letting the hook block writes.
 const QUIET: i64 = 5_000;
 const CHANGES: &str = "changes";
-/// How long the probes of a midships source need to record a change of its fence, in milliseconds. They run every 5 seconds.
+/// How long to wait, in milliseconds, after blocking or unblocking writes on a source that is
+/// itself a midships release. Its probes persist that state, and run every 5 seconds.
 const RECORDING: u64 = 7_000;
 
 /// Clients cannot write during these steps, so they poll often and give up early.
@@ -24,7 +26,8 @@ fn urgent_limits() -> Limits {
     }
 }
 
-/// Waits until the fence of a midships source, or its removal, would survive a restart.
+/// If the source is a midships release, waits until its pods have persisted that writes are blocked
+/// or unblocked, so that a restart keeps that state.
 fn await_record(takeover: &Takeover, seen: &Observation) -> Verdict<Command> {
     let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
     let since = seen.memory.get(SINCE).copied().unwrap_or(now);
@@ -35,7 +38,8 @@ fn await_record(takeover: &Takeover, seen: &Observation) -> Verdict<Command> {
     Verdict::Done
 }
 
-/// The source accepts no writes, and the standby has all of its data.
+/// The step that blocks writes on the external master, and waits until the standby has all of its
+/// data.
 pub(crate) struct SourceFenced<'a>(pub &'a Takeover);
 
 impl Condition for SourceFenced<'_> {
@@ -111,7 +115,7 @@ impl Condition for SourceFenced<'_> {
     }
 }
 
-/// One server of the standby is a master.
+/// The step that promotes one server of the standby to master.
 pub(crate) struct StandbyPromoted<'a>(pub &'a Takeover);
 
 impl Condition for StandbyPromoted<'_> {
@@ -127,7 +131,8 @@ impl Condition for StandbyPromoted<'_> {
         if self.0.is_promoted(seen) {
             return Ok(Verdict::Done);
         }
-        // An earlier run may have lifted the fence when it gave up.
+        // Block the source's writes again if needed, because an earlier run may have unblocked them
+        // when it gave up.
         if let (commands, None) = self.0.set_fence(true, seen)
             && !commands.is_empty()
             && self.0.is_unpromoted(seen)
@@ -135,7 +140,8 @@ impl Condition for StandbyPromoted<'_> {
             return Ok(act(commands, "stopping writes to the source again"));
         }
         let keys = self.0.verify(seen).map_err(PendingReason)?;
-        // This verification replaces the one between two midships releases.
+        // The data has just been verified against the external master, so force the promotion. That
+        // skips the usual checks, which expect a midships release as the former primary.
         let mut site = self.0.site.clone();
         site.replication.force_promotion = true;
         Ok(match standby::assess(&site, seen) {

@@ -30,7 +30,7 @@ pub enum StatefulSetChange {
     RemoveLeftovers {
         /// All shards that exist.
         standing: Vec<Shard>,
-        /// The numbers of those to delete.
+        /// The numbers of the shards to delete.
         leftovers: Vec<u32>,
     },
 }
@@ -86,7 +86,7 @@ impl StatefulSetChange {
     }
 }
 
-/// Applies an adjustment to a release.
+/// The step that applies a [`StatefulSetChange`] to a release's StatefulSets.
 pub(crate) struct WorkloadsAdjusted<'a> {
     pub cluster: &'a str,
     pub adjustment: &'a StatefulSetChange,

@@ -182,7 +182,8 @@ fn without_replica(servers: &[Server]) -> Vec<Problem> {
             .filter(|server| server.part == ReplicationRole::Master);
         masters.filter(|server| match server.slot_count {
             Some(slots) => slots > 0,
-            // A master that has been failed over no longer has replicas.
+            // Skip a failed or unresponsive master. After a failover, it is expected to have no
+            // replicas.
             None => !matches!(server.state, State::Failed | State::Silent),
         })
     };

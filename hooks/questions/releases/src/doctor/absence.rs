@@ -59,7 +59,8 @@ pub(super) fn examine_shards(
         let (Some(replica), absent) = (present.first(), absent.join(" ")) else {
             continue;
         };
-        // A master that waits for its peers is not lost, and has its own finding.
+        // Skip a master whose start script is waiting for its peers. It is not lost, and a separate
+        // finding reports it.
         let waits = |pod: &str| seen.unready.get(pod).is_some_and(|it| it.absence.is_some());
         let has_master = present.iter().any(|pod| masters.contains(&pod.as_str()))
             || absent.split(' ').any(waits);

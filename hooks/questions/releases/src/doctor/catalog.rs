@@ -16,7 +16,8 @@ pub enum Severity {
     Notice,
 }
 
-/// How a finding relates to other findings, which affects its severity and rank.
+/// How a finding (a problem that `doctor` reports) relates to other findings, which affects its
+/// severity and rank.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum FindingRelation {
     /// The fault makes servers unavailable. It becomes critical if there is also an outage.
@@ -26,7 +27,7 @@ pub(crate) enum FindingRelation {
     Drift,
     /// A loss of service that unavailable servers can explain.
     Outage,
-    /// Work that has not been carried out yet.
+    /// The finding reports a change that is still waiting to be applied, such as a pod restart.
     Pending,
     /// The finding is independent of other findings.
     Other,

@@ -23,14 +23,15 @@ fn record(seen: &Observation) -> Record {
     data.map(Record::read).unwrap_or_default()
 }
 
-/// Returns the status that the standby's feeder published, if it is still current.
+/// Returns the replication status that the standby has published, unless it is stale.
 pub(super) fn status(seen: &Observation) -> Option<Status> {
     record(seen)
         .status
         .filter(|it| is_standby(seen) && it.is_current(seen.now.as_microsecond()))
 }
 
-/// How old the standby's data was when the feeder reported.
+/// The age of the standby's data, in seconds, at the time when its replication status was
+/// published.
 pub(super) fn age_seconds(status: &Status) -> Option<u64> {
     Some(u64::try_from(status.updated - status.applied?).unwrap_or(0) / 1_000_000)
 }
@@ -40,8 +41,9 @@ fn format_time(time: Option<i64>) -> String {
     time.map_or("an unknown time".to_owned(), |time| format!("{time:.0}"))
 }
 
-/// Reports the state of the standby's feeder. If the feeder is not replicating, the reason is in an
-/// annotation, which `upkeep` reports as for any other standby.
+/// Reports the state of the feeder, the process that streams the primary's data to a Redis Cluster
+/// standby. If it is not replicating, the reason is in an annotation, which the `upkeep` module
+/// reports as for any other standby.
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     let log = |advice| seen.read_log(advice, &format!("deployment/{}", seen.object(SUFFIX)));
     if let Some(report) = record(seen)

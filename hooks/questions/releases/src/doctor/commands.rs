@@ -1,4 +1,5 @@
-//! Writes the commands of findings for the caller's context and for the tool that deploys the release.
+//! Builds the shell commands that `doctor` suggests, adapted to the user's kubeconfig context and
+//! to the tool that deploys the release.
 
 use std::path::Path;
 
@@ -97,13 +98,13 @@ impl Observation {
         )
     }
 
-    /// Returns a remedy that runs the post-upgrade Job again, which works with every deployment
+    /// Suggests the command that runs the post-upgrade Job again, which works with every deployment
     /// tool.
     pub fn reconcile(&self, advice: &str) -> Remedy {
         Remedy::fix(advice, self.cli("reconcile", ""))
     }
 
-    /// Returns a remedy that shows the log of a pod.
+    /// Suggests the command that shows the log of a pod.
     pub fn read_log(&self, advice: &str, pod: &str) -> Remedy {
         Remedy::inspect(
             advice,
@@ -111,7 +112,7 @@ impl Observation {
         )
     }
 
-    /// Returns a remedy that lists the release's pods with their nodes.
+    /// Suggests the command that lists the release's pods with their nodes.
     pub fn list_pods(&self, advice: &str) -> Remedy {
         Remedy::inspect(
             advice,
@@ -162,8 +163,8 @@ impl Observation {
         }
     }
 
-    /// Returns a remedy that applies the current manifests again. Unless `needs_hooks` is set, the
-    /// hooks run only after the apply, because a pre-upgrade Job may need the broken object.
+    /// Suggests the command that applies the current manifests again. Unless `needs_hooks` is set,
+    /// the hooks run only after the apply, because a pre-upgrade Job may need the broken object.
     pub fn reapply(&self, advice: &str, needs_hooks: bool) -> Remedy {
         let tracked = self
             .maps
@@ -197,7 +198,7 @@ impl Observation {
         }
     }
 
-    /// Returns a remedy that rolls back to a Helm revision, with hooks.
+    /// Suggests the command that rolls back to a Helm revision, with hooks.
     pub fn roll_back(&self, advice: &str, revision: Option<u64>) -> Remedy {
         match revision.filter(|_| self.is_from_helm()) {
             Some(revision) => Remedy::fix(
@@ -244,7 +245,7 @@ impl Observation {
         })
     }
 
-    /// Returns a remedy that sets one field of the values.
+    /// Suggests the command that sets one field of the Helm values.
     pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
         if let Some(command) =
             self.upgrade(&format!(" --set {}", quote(&format!("{field}={value}"))))
@@ -261,7 +262,7 @@ impl Observation {
         }
     }
 
-    /// Returns a remedy that doubles a quantity in the values.
+    /// Suggests the command that doubles a quantity in the Helm values.
     pub fn double(&self, advice: &str, field: &str) -> Remedy {
         self.double_from(advice, field, None)
     }
@@ -280,8 +281,8 @@ impl Observation {
         }
     }
 
-    /// Returns a remedy for a full data volume. It starts from the PVC's size, because an
-    /// autoscaler may have expanded the PVC beyond the size in the values.
+    /// Suggests the command that expands a full data volume. The new size is computed from the
+    /// PVC's size, because an autoscaler may have expanded the PVC beyond the size in the values.
     pub fn expand(&self, pod: &str) -> Remedy {
         let section = self.section(pod);
         if self.text(&format!("/{section}/storage/mode")) == "StorageClass" {

@@ -12,7 +12,7 @@ use super::observation::Observation;
 use super::start_failure::{Cause, SALVAGE};
 use crate::details::{has_condition, running_containers};
 
-/// How long a crash remains a finding.
+/// How long after a container crash `doctor` still reports it.
 const MEMORY: SignedDuration = SignedDuration::from_hours(1);
 /// The exit code after SIGTERM, with which a Sentinel restarts itself to load a certificate.
 const TERMINATED: i32 = 143;
@@ -150,8 +150,9 @@ fn permissions(seen: &Observation, pod: &Pod) -> Remedy {
     }
 }
 
-/// Returns the remedy for damaged data that no other pod has. It discards only the data from the
-/// damaged file or position on, because the server cannot start otherwise.
+/// Suggests the command that starts a server whose data is damaged and has no copy on another pod.
+/// It discards only the data from the damaged file or position on, because the server cannot start
+/// otherwise.
 fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
     // The file name comes from a log and ends up in a shell command, so allow only harmless
     // characters.
@@ -178,7 +179,7 @@ fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
                 ". /scripts/server.sh && cp {file} {file}.before && echo y | \"$check\" --fix {file}"
             ),
         ),
-        // The scripts of chart 0.5.0 rebuild a deleted manifest.
+        // Deleting the AOF manifest is safe, because the start scripts of chart 0.5.0 rebuild it.
         (Some(file), _) if file.starts_with("/data/appendonlydir/") => (
             "server",
             "start WITHOUT the writes in that file",

@@ -57,7 +57,8 @@ impl Difference {
     pub fn survives_apply(&self) -> bool {
         let key = self.pointer.rsplit('/').next().unwrap_or_default();
         let is_identity = ["port", "containerPort", "protocol", "mountPath"].contains(&key);
-        // Under its old name, the item would be added beside the renamed one.
+        // A renamed list item counts too: an apply would add the item again under its old name, and
+        // keep the renamed one.
         let is_identity = is_identity || key == "name";
         self.is_addition() || is_identity || self.pointer.ends_with("/ports/-")
     }
@@ -96,8 +97,8 @@ impl fmt::Display for Difference {
     }
 }
 
-/// A field manager, with the fields that it owns at the cursor's position. An empty set means that
-/// it owns everything below that position.
+/// A field manager from `managedFields`, with the fields that it owns below the path being
+/// compared. An empty set means that it owns everything below that path.
 #[derive(Clone, Copy)]
 struct FieldOwner<'a> {
     manager: &'a str,
@@ -105,7 +106,7 @@ struct FieldOwner<'a> {
     fields: &'a Map<String, Value>,
 }
 
-/// A position in both the rendered and the live object, with the field managers that own it.
+/// A field path in both the rendered and the live object, with the field managers that own it.
 #[derive(Clone)]
 struct FieldCursor<'a> {
     pointer: String,
@@ -123,8 +124,9 @@ impl<'a> FieldCursor<'a> {
             })
         });
         let mut claims: Vec<_> = explicit.collect();
-        // A map whose keys other managers have all taken over looks like an atomic map, so explicit
-        // ownership of the child takes precedence.
+        // In `managedFields`, an empty field set means ownership of the whole map, but it also
+        // remains when other managers have taken over every key. Use such owners only if no manager
+        // lists the child explicitly.
         if claims.is_empty() {
             claims.extend(self.claims.iter().filter(|claim| claim.fields.is_empty()));
         }
@@ -168,7 +170,8 @@ impl<'a> FieldCursor<'a> {
         strangers.next().map(|claim| claim.manager)
     }
 
-    /// Whether a field that was not rendered matters here. Unknown controllers add many, but none to a selector or a policy's rules.
+    /// Whether a live field that the chart did not render counts as drift at this path. Third-party
+    /// controllers add many harmless fields, but none to a selector or to a NetworkPolicy's rules.
     fn counts_additions(&self) -> bool {
         let is_exact = [
             "/spec/selector",
@@ -289,7 +292,8 @@ pub(super) fn differences(wanted: &Value, live: &Value, is_from_helm: bool) -> V
     };
     let mut found = Vec::new();
     for key in ["spec", "data", "rules", "subjects", "roleRef"] {
-        // The hook fills ConfigMaps that are rendered without data.
+        // Do not compare the `data` of a ConfigMap that the chart renders empty, because the hook
+        // fills it at run time.
         if key != "data" || wanted.is_null() || !wanted[key].is_null() {
             let cursor = root.field(key);
             match &live[key] {

@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 const FULL: u64 = 1024;
 /// Above this usage, in percent, a broker rejects messages whatever its configuration says.
 const BROKER_FULL: u32 = 90;
-/// The files in which the start scripts record the usage.
+/// The files in which the pods' start scripts record the history of disk usage.
 const HISTORIES: &str =
     "/run/redis/volume-usage /run/midships/volume-usage /var/rocketmq/volume-usage";
 
@@ -194,7 +194,8 @@ fn deleted(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
     }
 }
 
-/// Finds the PVCs that a replacement has not reached, or that a rollback has left in another StorageClass.
+/// Finds the PVCs that are in the wrong StorageClass, because a volume replacement is unfinished or
+/// was rolled back.
 pub(super) fn examine_claims(seen: &Observation, found: &mut Diagnosis) {
     for pod in seen.pods.iter().map(ResourceExt::name_any) {
         let Some(claim) = data_claim(&pod, &seen.claims) else {

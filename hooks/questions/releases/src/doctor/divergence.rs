@@ -18,9 +18,10 @@ use crate::families::rocketmq::{RocketmqPods, connect};
 use crate::long_stop;
 
 const AT_ONCE: usize = 8;
-/// How much of the newest data is compared. A rebuild and a scale-in compare everything.
+/// How many bytes at the end of the commit logs are compared. Only a broker rebuild and a scale-in
+/// compare the whole logs.
 const WINDOW: u64 = 64 << 20;
-/// Indexing normally follows within milliseconds.
+/// How long a broker is given to index new commit log data, which normally takes milliseconds.
 const INDEXING: Duration = Duration::from_secs(1);
 
 /// How a replica differs from its master.
@@ -31,7 +32,7 @@ pub(super) enum CommitLogDifference {
     /// The replica cannot index this many bytes.
     Unindexed(u64),
     Content,
-    /// The master retains this many bytes from before the replica's log.
+    /// The master still stores this many bytes that precede the start of the replica's commit log.
     Partial(u64),
 }
 
@@ -97,7 +98,7 @@ async fn compare(
         Reply::Runtime(table) => CommitLog::of(&table),
         _ => None,
     };
-    // Other findings cover a broker that does not respond.
+    // Skip the comparison if a broker does not respond, because other checks report that.
     let (Some(copy), Some(original)) = (report(replica.1).await, report(master.1).await) else {
         return Ok(None);
     };

@@ -45,7 +45,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     services::examine(seen, (!changed.is_empty()).then_some(&remedy), found);
 }
 
-/// The differences that no other finding reports.
+/// The differences between a rendered object and the live one, except those that another check
+/// reports.
 fn changes(seen: &Observation, object: &RenderedObject, is_from_helm: bool) -> Vec<Difference> {
     let mut changes = differences(&object.wanted, &object.live, is_from_helm);
     changes.retain(
@@ -64,7 +65,8 @@ fn changes(seen: &Observation, object: &RenderedObject, is_from_helm: bool) -> V
 
 fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<Difference>)]) -> Remedy {
     let all = || changed.iter().flat_map(|(_, changes)| changes);
-    // Only the hooks can remove a server safely.
+    // If a StatefulSet was scaled by hand, the fix must run the Helm hooks, because only they can
+    // remove a server safely.
     let needs_hooks = changed.iter().any(|(object, changes)| {
         object.kind == "StatefulSet"
             && changes
@@ -102,7 +104,8 @@ fn patches(
             .iter()
             .filter(|change| select(change))
             .partition(|change| change.is_addition());
-        // Removing an item shifts the later ones.
+        // Remove added items last and in reverse order, because removing a list item shifts the
+        // indexes of later items.
         let operations: Vec<_> = others
             .into_iter()
             .chain(added.into_iter().rev())

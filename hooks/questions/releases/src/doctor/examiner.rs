@@ -15,7 +15,7 @@ use crate::family::Family;
 /// peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
 
-/// The name of the check that compares the servers with the values.
+/// The name of the `doctor` check that compares the servers' live settings with the Helm values.
 pub(super) const SETTINGS: &str = "server settings";
 
 /// The checks of one product family that need to query its servers.
@@ -24,7 +24,7 @@ pub(super) struct FamilyExaminer {
     /// Queries the servers, and adds the findings about them.
     pub servers:
         for<'a> fn(ServerQueryContext<'a>, &'a mut Diagnosis) -> LocalBoxFuture<'a, Result<()>>,
-    /// How the family discovers links to other sites.
+    /// The functions that find this product's replication links to releases at other sites.
     pub links: LinkDiscovery,
 }
 

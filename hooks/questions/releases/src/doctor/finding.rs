@@ -82,7 +82,7 @@ impl Display for Finding {
     }
 }
 
-/// The advice and the command of a finding.
+/// A suggested fix for a problem: advice for the user, and a shell command to run.
 #[derive(Clone, Debug)]
 pub(super) struct Remedy {
     advice: String,
@@ -91,7 +91,7 @@ pub(super) struct Remedy {
 }
 
 impl Remedy {
-    /// Prepends `command`, so that it runs before the remedy's own command.
+    /// Prepends `command` to the suggested shell command, so that it runs first.
     pub fn after(mut self, command: &str) -> Self {
         self.command = format!("{command} && {}", self.command);
         self
@@ -136,8 +136,8 @@ pub struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// Adds evidence to the finding of this kind, creating the finding if needed. The first remedy
-    /// for a kind is kept.
+    /// Adds evidence to the finding of this kind, creating the finding if needed. An existing
+    /// finding keeps its advice and command.
     pub(super) fn add(
         &mut self,
         kind: Kind,
@@ -186,7 +186,8 @@ impl Diagnosis {
         }
     }
 
-    /// Adds evidence with a severity of its own. A finding has the severity and the remedy of its worst evidence.
+    /// Adds evidence with a severity of its own. A finding has the severity, advice and command of
+    /// its most severe evidence.
     pub(super) fn add_as(
         &mut self,
         (kind, severity): (Kind, Severity),
@@ -276,10 +277,11 @@ impl Diagnosis {
     }
 }
 
-/// The advice for drift.
+/// The advice shown when a live object or setting differs from the Helm values.
 pub(super) const UNDO: &str = "Undo the change. To keep it, put it in the values.";
 
-/// The name of the check without which a release cannot be called healthy.
+/// The name of the check that queries the servers. If it could not run, the release is not reported
+/// as healthy.
 pub(super) const SERVERS: &str = "servers";
 
 impl QueryResult for Diagnosis {

@@ -4,11 +4,13 @@ use midships_model::monitoring::forecast::{FROM_PERCENT, Forecast};
 
 /// The minimum length of the usage history, in seconds, that a forecast needs.
 const SHORTEST: u64 = 180;
-/// With a history shorter than two windows, the forecast looks ahead at most this many times the
-/// history's length, and at most one window.
+/// Limits how far ahead a short usage history is extrapolated. If the history is shorter than twice
+/// `window_hours`, the forecast reaches at most this many times the history's length, and at most
+/// `window_hours`.
 const REACH: u64 = 20;
 
-/// The seconds until the usage reaches `limit`, if that is near. `history` has times in seconds and usages, and ends with the present.
+/// Predicts the seconds until disk usage reaches `limit`, or returns `None` if that is not soon.
+/// `history` holds pairs of Unix time and usage, and ends with the current usage.
 pub(super) fn seconds_left(
     history: &[(u64, u64)],
     capacity: u64,

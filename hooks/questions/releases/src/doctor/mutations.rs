@@ -11,7 +11,8 @@ use crate::memory_limits::LoweredLimit;
 /// How long the other containers of a Job's pod may need to end after the hook.
 const GRACE_SECONDS: i64 = 15;
 
-/// The containers that still run long after a pod's hook has ended. Native sidecars are init containers, which Kubernetes stops.
+/// Returns the sidecars that still run long after the hook container of their pod has exited.
+/// Native sidecars are ignored, because Kubernetes stops them itself.
 fn lingering<'a>(seen: &Observation, pod: &'a Pod) -> Option<Vec<&'a str>> {
     let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
     let hook = statuses.iter().find(|it| it.name == "hook")?;

@@ -1,5 +1,5 @@
-//! Findings about lost nodes and about volumes that are being deleted. Their remedies guide the
-//! user from a dead node to the `rebuild` command.
+//! Findings about lost nodes and about volumes that are being deleted. Their suggested commands
+//! guide the user from a dead node to the `rebuild` command.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -89,8 +89,8 @@ fn rebuild_stranded(seen: &Observation) -> Remedy {
     )
 }
 
-/// Returns the lost node and the remedy for a pod whose HostPath data is on that node. There is no
-/// PVC to delete, so the user must accept the data loss by listing the node in `lostNodes`.
+/// Returns the lost node and the suggested fix for a pod whose HostPath data is on that node. There
+/// is no PVC to delete, so the user must accept the data loss by listing the node in `lostNodes`.
 fn give_up_host_path(seen: &Observation, pod: &Pod) -> Option<(String, Remedy)> {
     let pinned = nodes::is_unschedulable(pod).then(|| pod.clone().into())?;
     let name = pinning::absent_from(&pinned).filter(|_| !seen.nodes.is_empty())?;

@@ -260,7 +260,8 @@ impl Observation {
     pub fn list(&self) -> Option<&ConfigMap> {
         let list = self.map("objects")?;
         let applied = self.map("after").and_then(|map| input_of(map).ok());
-        // Helm renders the list too if it creates the namespace.
+        // The ConfigMap alone does not prove that Argo CD applied the release: Helm also renders it
+        // when Helm creates the namespace.
         let is_helms = self.helm.applied.as_ref().is_some_and(|(_, manifest)| {
             manifest.contains(&format!("name: {}\n", list.name_any()))
                 && list
@@ -308,7 +309,8 @@ impl Observation {
         })
     }
 
-    /// Whether a pod is ready, and has the current template. Any other pod may rightly differ from the values.
+    /// Whether a pod is ready and runs the current pod template. Other pods are expected to differ
+    /// from the Helm values, so they are not checked for drift.
     pub fn is_current(&self, name: &str) -> bool {
         self.is_ready(name)
             && self.sets.iter().flatten().all(|set| {
@@ -378,7 +380,8 @@ impl Observation {
         self.nodes = nodes.unwrap_or_default();
     }
 
-    /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
+    /// Infers from the scheduler's messages which pods cannot be scheduled because of their
+    /// volume's node. This is for callers who may not read PVs or Nodes.
     pub fn stranded_by_scheduler(&self) -> Vec<StrandedPod> {
         let is_about_node = self.blockers.iter().any(|blocker| {
             blocker.reason == "Unschedulable"
@@ -409,7 +412,8 @@ impl Observation {
         Ok(reached.await?.1)
     }
 
-    /// The release's family, unless its chart only runs an operation.
+    /// The release's product family (Redis, RabbitMQ or RocketMQ), or `None` if its chart only runs
+    /// an operation and has no servers.
     pub fn family(&self) -> Option<&'static Family> {
         families::of_chart(&self.desired.chart)
     }
@@ -424,7 +428,8 @@ impl Observation {
         self.desired.values.pointer(pointer)?.as_u64()
     }
 
-    /// A field of `alerts.thresholds`, which findings share with the alerts. Older releases lack the group.
+    /// Reads a field of `alerts.thresholds`, which `doctor` shares with the Prometheus alerts.
+    /// Returns `default` for older releases, which lack those values.
     pub fn threshold(&self, name: &str, default: u32) -> u64 {
         self.number(&format!("/alerts/thresholds/{name}"))
             .unwrap_or(default.into())

@@ -197,7 +197,8 @@ fn definition(
             seen.reconcile(UNDO),
         );
     }
-    // Only the Job compares URIs and files with their Secrets, and a finding must not show them.
+    // Leave URIs and secret files out of the comparison. Only the hook Job can compare them with
+    // their Secrets, and they must not appear in the output.
     let mut live = live.clone();
     if let Some(fields) = live.as_object_mut() {
         fields.insert(MATCHES_SECRET.to_owned(), true.into());

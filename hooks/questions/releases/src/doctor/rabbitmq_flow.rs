@@ -180,7 +180,8 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
         .queues
         .iter()
         .any(|queue| count(queue, "consumers") > 0);
-    // A delay queue returns its messages to a work queue, which does not make that a dead-letter queue.
+    // Ignore delay queues. They use dead-lettering to return messages to a work queue, which does
+    // not make the work queue a dead-letter queue.
     let is_delay = |queue: &Value| {
         !setting(queue, "message-ttl").is_null()
             && !setting(queue, "dead-letter-exchange").is_null()

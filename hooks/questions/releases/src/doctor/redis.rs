@@ -123,7 +123,8 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
     if !hides_masters.into_iter().any(|kind| found.has(kind)) {
         masters(seen, reports, found);
     }
-    // Operations stop writes on purpose.
+    // Do not report rejected writes during an operation or on a standby, where writes are blocked
+    // on purpose.
     if !found.has(Kind::OperationRunning) && !is_standby(seen) {
         for (pod, inspection) in &reports.servers {
             if let Some(inspection) = inspection.as_ref().ok().filter(|_| seen.is_ready(pod)) {

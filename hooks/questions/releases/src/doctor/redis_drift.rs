@@ -23,7 +23,8 @@ use crate::access::{items, text};
 use crate::api::Result;
 use crate::memory_limits::LoweredLimit;
 
-/// Operations also use this setting to stop writes, so no Job resets it without knowing why it is set.
+/// The Redis setting that operations also use to block writes on purpose. No Job resets it
+/// automatically, because the reason for a changed value is unknown.
 const MIN_REPLICAS: &str = "min-replicas-to-write";
 const PRIORITY: &str = "replica-priority";
 
@@ -47,8 +48,8 @@ impl WantedSettings {
             desired.reduce_memory(limit.real, limit.declared);
         }
         let configured = &seen.desired.values["tuning"]["configuration"];
-        // Compare only sizes and booleans, because servers rewrite other values. The recorder sets
-        // `repl-backlog-size` itself.
+        // Compare only sizes and booleans, because servers rewrite other values. Skip
+        // `repl-backlog-size`, which the continuous backup process (the recorder) sets itself.
         let named = desired
             .named
             .iter()
@@ -164,7 +165,8 @@ fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
     )
 }
 
-/// Reports a server whose writes a takeover has stopped. Returns `true` for such a server.
+/// Reports a server whose writes were blocked so that another release could take over its data.
+/// Returns `true` for such a server.
 fn fence(
     seen: &Observation,
     pod: &str,

@@ -129,7 +129,8 @@ async fn try_write(
     let answers = if let Ok(answers) = timeout(PATIENCE, &mut pending).await {
         answers?
     } else {
-        // Rule out a slow command of another client, which would block this second connection too.
+        // The test write is blocked. Send a read on a second connection: if another client's slow
+        // command is the cause, and not a write pause, the read blocks too.
         pods.ask(address, &[Query::Keys]).await?;
         match timeout(PATIENCE / 4, pending).await {
             Ok(answers) => answers?,

@@ -16,7 +16,8 @@ use crate::details::CLUSTER;
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// The annotation of the objects that the post-install Job removes.
 const TEMPORARY: &str = "midships/temporary";
-/// Kinds that are deleted when they have finished, are in no namespace, or must not be shown.
+/// The object kinds that are not checked for drift, because they are deleted when they finish, are
+/// cluster-scoped, or hold secrets.
 const SKIPPED: [&str; 6] = [
     "Job",
     "Pod",
@@ -57,7 +58,8 @@ pub(super) fn of_manifest(manifest: &str, full_name: &str) -> Result<Vec<Value>>
     Ok(objects)
 }
 
-/// The objects in the list that a chart renders when it has no access to the cluster. They have only their names.
+/// Returns name-only manifests from the ConfigMap in which a chart lists its objects. The chart
+/// renders that list when it has no access to the cluster, as under Argo CD.
 pub(super) fn of_list(list: &ConfigMap) -> Vec<Value> {
     let lines = list
         .data
@@ -130,7 +132,8 @@ async fn read_kind(
         };
         let wanted = if manifest["metadata"]["labels"].is_null() {
             let applied = live["metadata"]["annotations"][LAST_APPLIED].as_str();
-            // `kubectl replace` writes its own input into the annotation.
+            // Ignore the last-applied annotation after `kubectl replace`, which overwrites it with
+            // its own input instead of the chart's manifest.
             let mut managers = items(&live["metadata"]["managedFields"]);
             let is_replaced = managers.any(|entry| entry["manager"] == "kubectl-replace");
             applied

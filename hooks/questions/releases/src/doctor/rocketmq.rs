@@ -235,7 +235,8 @@ pub(super) async fn query_consumers(
         suspects().await
     };
     let mut stuck = Vec::new();
-    // A quiet topic looks the same until its consumer has committed the newest message.
+    // On a quiet topic, a healthy consumer also looks stuck until it commits the newest message.
+    // Wait one commit interval and check again.
     if !first.is_empty() {
         tokio::time::sleep(COMMIT_INTERVAL).await;
         let position = |progress: &QueueOffset| {

@@ -14,7 +14,8 @@ use super::observation::Observation;
 use super::rocketmq_survey::ClusterSnapshot;
 use crate::inventory::certificates;
 
-/// A broker that was stopped for long starts with a longer retention, so that unread messages survive.
+/// The broker setting for message retention. It may exceed the Helm values, because a broker that
+/// was stopped for a long time starts with a longer retention, so that unread messages survive.
 const RETENTION: &str = "fileReservedTime";
 /// Broker settings that controllers and operations change at run time, so they are not drift.
 const ASSIGNED: [&str; 5] = [
@@ -106,7 +107,7 @@ fn settings(
     if live.id() != Some(0) {
         return;
     }
-    // A read-only master has a finding of its own.
+    // Skip a read-only master, which another check reports.
     if !live.is_open() && live.permission() != READ_ONLY {
         let evidence = format!(
             "master {pod} has {PERMISSION_SETTING}={}",

@@ -1,4 +1,5 @@
-//! Findings from the controllers' record of each RocketMQ broker group.
+//! Finds problems in the master election state that the RocketMQ controllers store for each broker
+//! group.
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
@@ -6,9 +7,9 @@ use super::observation::Observation;
 use super::rocketmq::no_master;
 use super::rocketmq_survey::ClusterSnapshot;
 
-/// Returns the remedy that registers a broker group with the controllers. Unlike
-/// `recover-controllers`, `reconcile` repairs the replicas of a fixed master before they can be
-/// elected.
+/// Suggests the command that registers a broker group with the RocketMQ controllers. If a broker is
+/// not in controller mode yet, that is `reconcile` instead of `recover-controllers`, because only
+/// `reconcile` repairs the replicas before they can be elected.
 fn registration(seen: &Observation, survey: &ClusterSnapshot) -> Remedy {
     let has_fixed_role = survey.desired.brokers.iter().any(|broker| {
         let settings = survey.view().settings(&broker.address);

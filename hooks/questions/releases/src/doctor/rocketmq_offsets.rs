@@ -44,7 +44,8 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Off
     if first.is_empty() {
         return Ok(first);
     }
-    // The offset and the end are read at different times, so only an offset that has not moved counts.
+    // The consumer offset and the end of the queue are read at different times, so a busy consumer
+    // can seem to be ahead. Read again, and report only offsets that have not moved.
     let mut second = overruns(Progress::ask(&pods, &scope).await);
     second.retain(|(place, offset, _)| first.iter().any(|it| (&it.0, &it.1) == (place, offset)));
     Ok(second)

@@ -39,7 +39,8 @@ pub(super) async fn query(
         .iter()
         .filter(|it| it.name == master.name)
     {
-        // Other findings cover a broker that does not respond or has no role.
+        // Skip the comparison if a broker does not respond or has no role, because other checks
+        // report that.
         if survey
             .view()
             .settings(&replica.address)

@@ -128,7 +128,8 @@ fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
                     update(seen, master, topic, READ | WRITE),
                 ),
             };
-            // A topic that the values do not declare may be retired.
+            // Lower the severity for a topic that the Helm values do not declare, because it may
+            // have been retired on purpose.
             let severity = if declared.contains_key(name) {
                 Severity::Critical
             } else {
@@ -266,7 +267,8 @@ fn paused_groups(
             .iter()
             .find(|it| it.name == group.name)
         {
-            // The values declare the pause, so it is either intended or reported as drift.
+            // Skip a consumer group whose `paused` field is set in the Helm values. Its pause is
+            // either intended, or reported by the drift check.
             Some(declared) if declared.paused.is_some() => continue,
             Some(_) => Severity::Warning,
             None => Severity::Notice,
@@ -283,7 +285,7 @@ fn paused_groups(
     }
 }
 
-/// Returns the remedy that resumes a paused consumer group. It repeats the group's settings,
+/// Suggests the command that resumes a paused consumer group. It repeats the group's settings,
 /// because `updateSubGroup` resets those that it is not given.
 fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Remedy {
     let mut words = [

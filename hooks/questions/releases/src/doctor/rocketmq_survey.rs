@@ -39,7 +39,8 @@ impl ClusterSnapshot {
         View::new(&self.answers)
     }
 
-    /// The operation with which `reconcile` declares topics and groups.
+    /// Builds the operation that creates the topics and consumer groups from the Helm values, as
+    /// the `reconcile` command runs it.
     pub fn declaration(&self) -> DeclareTopics {
         DeclareTopics::new(self.desired.clone(), Phase::After)
     }
@@ -111,7 +112,8 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Cluster
     while !queries.is_empty() {
         let answers = stream::iter(queries).map(async |query| {
             let answer = match &query {
-                // A pod that is not ready may only run into the timeout, and has a finding already.
+                // Query only ready pods. A request to an unready pod would probably time out, and
+                // another check reports that pod.
                 Query::Rocketmq { address, request } if is_ready(address) => pods
                     .call(address, request)
                     .await

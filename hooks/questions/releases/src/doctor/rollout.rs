@@ -15,7 +15,8 @@ use crate::families;
 use crate::operations::{self, Operations};
 use crate::releases::job_finding;
 
-/// The annotation that the hook's guards put on a pod whose restart was skipped in a chart update.
+/// The annotation that the hook puts on a pod when it skips the pod's restart, because only the
+/// chart version changed.
 const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
 
 /// Examines the deployment of the release, and returns whether an operation is running.
@@ -45,8 +46,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
             remedy,
         );
     }
-    // A scheduled self-healing Job does not count as an operation, but while it runs, its open plan
-    // must not be reported as abandoned.
+    // A scheduled self-healing Job is not reported as a running operation. But the unfinished plan
+    // in the journal is that Job's, so it must not be reported as abandoned.
     if let Some(job) = newest(JobState::Running)
         .filter(|_| implied == Some(Kind::OperationRunning) || journal.open.is_some())
     {
@@ -112,7 +113,8 @@ fn lacks_pod(seen: &Observation, job: &Job) -> bool {
 
 /// Whether the servers should match the values: a Job has applied them, and none is changing the servers.
 pub(super) fn is_settled(seen: &Observation, found: &Diagnosis) -> bool {
-    // A restore raises limits while it runs.
+    // A restore Job temporarily raises the servers' limits, so they differ from the Helm values
+    // while it runs.
     let is_restoring = seen.jobs.iter().any(|job| {
         state_of(job) == JobState::Running && job.name_any().starts_with(&seen.object("restore"))
     });
@@ -167,8 +169,8 @@ fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
     );
 }
 
-/// Reports an unfinished switchover or rebuild. These actions have their own journal section, so
-/// that older hooks ignore their steps.
+/// Reports a user-started switchover or rebuild that has not finished. The journal stores these in
+/// a separate section, so that older hook versions ignore their steps.
 fn action(seen: &Observation, found: &mut Diagnosis) {
     let mut stored = operations::stored(seen.map("journal").cloned().unwrap_or_default());
     let section = stored
@@ -221,7 +223,8 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
             .upgrade("")
             .filter(|_| !has_worked && seen.deployed_revision().is_none());
         let remedy = if let Some(command) = retry {
-            // A rollback that is refused too would leave the release locked.
+            // No revision has ever succeeded, so suggest an upgrade. The hooks could reject a
+            // rollback too, which would leave the release locked.
             let advice = "No revision has worked yet. Remove the cause or correct the values, then upgrade. CHARTS is the address of your charts.";
             Remedy::fix(advice, command)
         } else if has_worked || seen.deployed_revision().is_none() {

@@ -86,7 +86,7 @@ fn create(seen: &Observation, name: &str) -> Remedy {
     }
 }
 
-/// Returns a remedy that restores a Secret's keys from the files in running pods. A new password
+/// Suggests a command that restores a Secret's keys from the files in running pods. A new password
 /// would lock the clients out.
 fn restore(
     seen: &Observation,

@@ -95,7 +95,8 @@ pub(super) fn obstacle(object: &RenderedObject, changes: &[Difference]) -> Optio
         .then(|| format!("a port of Service {name} no longer leads to the servers"))
 }
 
-/// A port to which the rendered policy admits a peer, and the live one does not.
+/// Finds a port that the rendered NetworkPolicy opens to some peer, but the live NetworkPolicy does
+/// not.
 fn closed_port<'a>(wanted: &'a Value, live: &Value) -> Option<&'a Value> {
     let anyone = json!({"namespaceSelector": {}});
     let admits = |peer: &Value, port: &Value| {

@@ -110,8 +110,8 @@ pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause,
         if STARTED.iter().any(|phrase| text.contains(phrase)) {
             found.clear();
         } else if text.ends_with(WRITABLE) {
-            // The volume is writable again, so keep only the findings of damage. A script that logs
-            // this line also checks the files again.
+            // The volume is writable again, so discard the earlier write errors, and keep only the
+            // reports of damaged files. A script that logs this line also checks the files again.
             found.retain(|(cause, _)| *cause >= Cause::Metadata);
         } else {
             found.extend(cause_of(&text).map(|cause| (cause, line)));

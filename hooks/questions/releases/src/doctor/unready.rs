@@ -28,7 +28,8 @@ pub(super) struct UnreadyReasons {
     pub probe: Option<String>,
     /// Whether the pod waits for a hook to replace its lost data.
     pub has_lost_volume: bool,
-    /// Whether the pod is a RocketMQ broker that waits for `recover-controllers`.
+    /// Whether the pod is a RocketMQ broker that does not start until a user runs the
+    /// `recover-controllers` command.
     pub is_held: bool,
     /// Why the pod cannot use its volume, and the log line that shows the cause.
     pub failure: Option<(Cause, String)>,
@@ -76,7 +77,8 @@ async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
         })?
         .name;
     let containers = &pod.spec.as_ref()?.containers;
-    // The agent logs each change of its status, which also explains why the server does not listen.
+    // For a RabbitMQ pod, use the log of the `agent` sidecar. It logs each change of its status,
+    // which also explains why the server does not listen.
     if containers.iter().any(|container| container.name == "agent") {
         return log_lines(client, pod, "agent").await.pop();
     }

@@ -18,10 +18,12 @@ use crate::details::{JobState, state_of};
 use crate::inventory::{self, last_backup, validities};
 use crate::{long_stop, recorder};
 
-/// The lag at which the recorder is reported as behind: three missed status updates.
+/// The lag at which continuous backup is reported as behind: three missed status updates of the
+/// recorder.
 const RECORDER_LAG: SignedDuration = SignedDuration::from_secs(100);
 const GAP_NOTICE: SignedDuration = SignedDuration::from_hours(24);
-/// A recording gap that starts within this time of a release's stop is attributed to the stop.
+/// A gap in the continuous backup that starts within this time of a release being stopped is
+/// attributed to the stop.
 const STOPPING: SignedDuration = SignedDuration::from_mins(15);
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {

@@ -123,7 +123,8 @@ pub fn connect(access: &Access) -> Result<(Client, Scope)> {
     let expected_members = values["replicas"]
         .as_u64()
         .and_then(|count| count.try_into().ok());
-    // Node names come from the servers, so following them could lead outside the release.
+    // Turn off discovery of other members. Their node names come from the servers, so connecting to
+    // them could lead outside the release.
     Ok((
         client,
         Scope {

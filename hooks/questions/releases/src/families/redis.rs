@@ -255,7 +255,8 @@ pub(crate) async fn with_sentinels(
     topology
         .problems
         .retain(|problem| problem.object != STANDBY);
-    // The feeder of a cluster's standby is not a server, and such a site has no master by design.
+    // The servers of a Redis Cluster standby replicate from a helper process, the feeder. Do not
+    // report it as a server, or report the missing master, which is by design.
     let feeder = format!(
         "{}-{FEEDER_SERVICE}:{FEEDER_PORT}",
         access.desired.full_name

@@ -88,7 +88,8 @@ impl RocketmqPods {
             .ok()
     }
 
-    /// The client, and its route to an advertised address.
+    /// Returns the client, and the address to connect to (a pod IP or a port-forward) for an
+    /// address that a server advertises.
     pub(crate) fn route(&self, address: &str) -> Result<(&rocketmq::Client, String)> {
         let place = self
             .places
@@ -97,7 +98,8 @@ impl RocketmqPods {
         Ok((&self.client, place))
     }
 
-    /// Runs a call on the route to an advertised address.
+    /// Runs a call against the pod behind an advertised address, directly or through a
+    /// port-forward.
     async fn routed<T>(
         &self,
         address: &str,
@@ -111,7 +113,8 @@ impl RocketmqPods {
         };
         let place = self.places.find(address).map_err(unreachable)?;
         call(&place).await.map_err(|mut error| {
-            // Errors name the advertised address, not the route to it.
+            // Report the advertised address in errors, instead of the pod IP or port-forward
+            // address that was used.
             let (E::BadAddress { address: named }
             | E::Unreachable { address: named, .. }
             | E::Untrusted { address: named, .. }
@@ -185,7 +188,8 @@ pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
     }
 }
 
-/// Creates a client for the release's servers, and the scope that names its name servers.
+/// Creates a client for the release's servers, and returns it with the addresses of the release's
+/// name servers.
 ///
 /// # Errors
 /// When its name servers are not pods of a midships release, or its Secrets are unusable.

@@ -27,7 +27,8 @@ const DIRECTORIES: [(&str, &str); 6] = [
     ("proxy", ROCKETMQ),
 ];
 const ROCKETMQ: &str = "/var/rocketmq/logs/rocketmqlogs";
-/// RocketMQ rotates into a subdirectory. `ls` fails for a pattern that matches nothing.
+/// The shell script that lists the log files, including the subdirectory into which RocketMQ
+/// rotates them. It tolerates that `ls` fails for a pattern that matches nothing.
 const LIST: &str =
     r#"cd "$1" 2>/dev/null || exit 0; LC_ALL=C ls -lnd -- *.log* */*.log* 2>/dev/null; exit 0"#;
 /// How long the pod may send no data before the read fails.
@@ -134,8 +135,8 @@ impl<'a> Directory<'a> {
         let mut decoder = LogDecoder {
             redactor,
             gzip: is_compressed.then(|| MultiGzDecoder::new(Vec::new())),
-            // Rotation and `tail` can both cut a record, so mask lines until the first record
-            // starts.
+            // Log rotation and `tail` can both cut a multi-line log record, whose remaining lines
+            // may hold user data. Mask all lines until the first complete record starts.
             position: MaskingState::InData,
             line: Vec::new(),
         };

@@ -12,18 +12,19 @@ macro_rules! credential_name {
     };
 }
 
-/// A pattern whose group `x` is masked.
+/// A regular expression whose capture group `x` is replaced with `[masked]` in logs.
 pub(super) struct MaskingRule {
     pub(super) regex: Regex,
     pub(super) scope: RuleScope,
 }
 
-/// Where a rule applies.
+/// The log lines to which a masking rule applies.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum RuleScope {
     /// Any line.
     Line,
-    /// Any line. The data can contain line breaks, so the following lines are masked up to the next record.
+    /// The rule applies to any line. The matched data can contain line breaks, so the following
+    /// lines are masked too, up to the next log record.
     Record,
     /// Only lines of RabbitMQ.
     Erlang,

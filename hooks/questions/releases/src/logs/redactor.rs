@@ -51,7 +51,8 @@ impl Redactor {
             .map(|found| String::from_utf8_lossy(found.as_bytes()));
         let text = String::from_utf8_lossy(value);
         let is_one_line = text.trim().lines().count() == 1;
-        // Short lines of a file are syntax, such as `accounts:`.
+        // Do not treat the short lines of a Secret's file as secrets, because they are syntax such
+        // as `accounts:`.
         let lines = text
             .lines()
             .map(str::trim)

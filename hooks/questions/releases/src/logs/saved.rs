@@ -153,7 +153,8 @@ fn shrink(files: &mut BTreeMap<String, ByteString>) -> io::Result<()> {
             pods.entry(pod).or_default().insert(time);
         }
     }
-    // The time, the number of newer pods of that name, and the prefix of the keys.
+    // One entry per saved pod: when it was replaced, how many newer pods of that name are saved,
+    // and the prefix of its ConfigMap keys.
     let mut saved: Vec<(&String, usize, String)> = Vec::new();
     for (pod, times) in &pods {
         let times = times.iter().rev().enumerate();

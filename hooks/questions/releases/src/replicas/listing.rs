@@ -19,13 +19,14 @@ const MAX_USERS: usize = 200;
 pub(super) struct VolumeListing {
     /// The IDs of each topic's queues that have a file.
     topics: BTreeMap<String, Vec<u32>>,
-    /// The topics whose directories last changed by the removal of a queue.
+    /// The topics for which the last change to their directory was the removal of a consume queue.
     thinned: BTreeSet<String>,
     /// Whether queues may be in `RocksDB` instead.
     pub is_database: bool,
     /// The offset of the first commit log file that has not expired. Brokers go by the time of the file, not that of its messages.
     pub retained_start: Option<u64>,
-    /// Those of the given users that the broker imports from its Secret at each start.
+    /// The users, among those passed to the script, that the broker imports from its Secret at each
+    /// start.
     pub imported: BTreeSet<String>,
 }
 

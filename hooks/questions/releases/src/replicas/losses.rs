@@ -11,7 +11,8 @@ use super::queues;
 use super::tables::Tables;
 use crate::api::Result;
 
-/// A topic that the table lacks, although its queues have unread messages.
+/// A topic that is missing from the broker's topic table, although its consume queues have unread
+/// messages.
 #[derive(Debug)]
 pub(crate) struct LostTopic {
     pub name: String,
@@ -20,7 +21,8 @@ pub(crate) struct LostTopic {
     pub unread: i64,
 }
 
-/// The data that a broker has in only one of its topic table and its volume.
+/// The inconsistencies between a broker's topic table and its volume: topics without their consume
+/// queues, and consume queues without their topic.
 #[derive(Debug, Default)]
 pub(crate) struct BrokerLosses {
     /// The topics that have lost a consume queue. The broker serves a deleted file until it restarts.

@@ -159,7 +159,8 @@ impl ReplicaPair<'_> {
         }
     }
 
-    /// Compares the queues on the volumes. `earlier` is the master's listing from before the survey.
+    /// Compares the consume queue files on the master's and the replica's volumes. `earlier` lists
+    /// the master's files from before the queue offsets were read.
     async fn compare_volumes(
         &self,
         client: &Client,
@@ -291,7 +292,8 @@ pub async fn compare(
             found.add(kind, text);
         }
     }
-    // A replica that is ahead may have topics that the master has lost.
+    // Skip the volume comparison if the replica's commit log is ahead, because the replica may then
+    // have topics that the master has lost.
     if let Some(client) = client.filter(|_| log.end <= source.end) {
         pair.compare_volumes(client, [&earlier, &listed], &survey, &mut found)
             .await?;
@@ -300,7 +302,8 @@ pub async fn compare(
         .retained_start
         .is_some_and(|start| start < log.start)
     {
-        // With controllers, the files of a rebuilt broker are newer than their messages, and outlive those of the others.
+        // With controllers, this is expected after a broker rebuild. Commit log files expire by
+        // file time, so the rebuilt broker's newer files outlive those of the other brokers.
         found.add_latent(
             is_elected,
             Mismatch::Stale,

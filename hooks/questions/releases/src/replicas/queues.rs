@@ -39,7 +39,8 @@ pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u
     {
         Ok(Reply::TopicStatistics(statistics)) => statistics.queues,
         Ok(_) => return Err(peer.unreadable("queues")),
-        // A replica has a topic's messages before its configuration.
+        // Treat an unknown topic as empty: a replica can receive a topic's messages before it has
+        // fetched the topic's configuration.
         Err(CallError::Declined { code: NO_TOPIC, .. }) => Vec::new(),
         Err(error) => return Err(peer.failure(&error)),
     };
@@ -136,7 +137,8 @@ pub(super) fn find_deviation(
             Some(QueueDeviation::Older)
         }
         _ if replica.end > after.end && has_same_head => Some(QueueDeviation::Fuller),
-        // The master has appended the first message of a recreated topic to the expired ones.
+        // The master's queue lacks the replica's first message. The topic was recreated, and the
+        // master appended its first new message after the expired ones.
         _ if lacks_first(before, replica, horizons[0]) => Some(QueueDeviation::Fuller),
         _ if replica.end > after.end || has_other_last => Some(QueueDeviation::Older),
         _ if replica.end < before.end => Some(QueueDeviation::Short),

@@ -14,14 +14,16 @@ use super::peer::Peer;
 use crate::api::Result;
 
 const TIMER_TOPIC: &str = "rmq_sys_wheel_timer";
-/// The request code, the enabling setting and the key of the tables of users and ACLs.
+/// For a broker's user table and ACL table: the display name, the request code that lists it, the
+/// broker setting that enables it, and the field that identifies an entry.
 const ACCOUNT_TABLES: [(&str, i32, &str, &str); 2] = [
     ("user", 3005, "authenticationMetadataProvider", "username"),
     ("ACL", 3010, "authorizationMetadataProvider", "subject"),
 ];
 const REQUEST_MODES: i32 = 402;
 
-/// A digest of each entry, which keeps 10,000 topics small and passwords out of reports.
+/// A hash of each entry of a broker's metadata table, by name. Hashes keep 10,000 topics small in
+/// memory, and keep passwords out of reports.
 type DigestTable = BTreeMap<String, u64>;
 
 fn digest(value: impl Hash) -> u64 {
@@ -44,7 +46,8 @@ fn differing<'a>(one: &'a DigestTable, other: &'a DigestTable) -> BTreeSet<&'a S
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Tables {
-    /// The next message of each delay level. A 4.x replica reports them as of its start.
+    /// The offset of the next message to deliver in each delay level. A RocketMQ 4.x replica
+    /// reports the offsets that it had at startup.
     pub delays: BTreeMap<u32, i64>,
     /// Set if the broker retains timer messages: the time up to which they are delivered, and the
     /// number that have entered the timer wheel.
@@ -187,7 +190,8 @@ impl Tables {
                 .and_then(|it| it.parse::<i64>().ok())
                 .ok_or_else(|| peer.unreadable("timer progress"))
         };
-        // A delay does not depend on the broker's clock, but a broker on IPv6 reports none.
+        // Prefer the reported timer lag, which does not depend on the broker's clock. A broker on
+        // IPv6 does not report it, so read its timer checkpoint instead.
         let delivered = if let Ok(delay) = number("timerReadBehind") {
             jiff::Timestamp::now().as_second() - delay
         } else {

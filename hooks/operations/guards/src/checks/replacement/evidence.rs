@@ -59,8 +59,8 @@ pub fn admission(
     may_raise_quota: bool,
 ) -> Option<Evidence> {
     let is_definite = if message.contains("exceeded quota") {
-        // In a first install, the hook Job's pod has ended before the servers are created, so it no
-        // longer counts.
+        // In a first install, the hook Job's pod ends before the servers are created, so count its
+        // place in the pod quota as free.
         let mut freed = new.freed();
         if new.current.is_none() {
             freed.extend(quota::of_pods([&Pod::default()]));

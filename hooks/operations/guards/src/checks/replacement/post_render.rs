@@ -13,7 +13,8 @@ use super::pods::{containers, node_affinity};
 use crate::objects::{REVISION, spec, template};
 use crate::snapshot::next_revision;
 
-/// Sets `new` to the live value if the upgrade does not change the field.
+/// Overwrites a field of the `new` pod with its `live` value, if the chart's `old` and `new` pods
+/// agree on that field.
 fn inherit<T: Clone + PartialEq>(new: &mut T, old: &T, live: &T) {
     if new == old {
         new.clone_from(live);

@@ -183,7 +183,9 @@ pub(super) fn groups(sites: &[Site]) -> Vec<(Vec<&Site>, Group)> {
     }
     for (index, site) in all.iter().enumerate() {
         for (earlier, other) in all[..index].iter().enumerate() {
-            // A primary that restarts after a failover has a new replication ID, so often only the name is left.
+            // Also group two primaries with the same namespace and name. A former primary that
+            // restarts after a failover has a new replication ID, so the name is often the only
+            // sign that they were a pair.
             let is_namesake = (site.role, other.role) == (Role::Primary, Role::Primary)
                 && (&site.namespace, &site.full_name) == (&other.namespace, &other.full_name)
                 && !is_followed[index]

@@ -15,9 +15,10 @@ pub(super) type StandbyServicePort = (String, &'static str);
 
 /// The functions that discover the links of one product family.
 pub(in crate::doctor) struct LinkDiscovery {
-    /// Whether the values suggest a link. Only then are the servers queried.
+    /// Whether the Helm values suggest a connection to another site. Only then are the servers
+    /// queried.
     pub(super) is_active: fn(&Value) -> bool,
-    /// Adds the role, identity and peers that follow from the values.
+    /// Fills in the site's role, name and remote addresses from the Helm values.
     pub(super) describe: fn(&Desired<Value>, &mut Site),
     /// Returns the Services and ports through which a standby reaches the release.
     pub(super) entrances: fn(&Desired<Value>) -> Vec<StandbyServicePort>,
@@ -25,7 +26,7 @@ pub(in crate::doctor) struct LinkDiscovery {
     pub(super) query: for<'a> fn(LinkedRelease<'a>, &'a mut Site) -> LocalBoxFuture<'a, Result<()>>,
 }
 
-/// A running release whose values suggest a link.
+/// A running release whose Helm values suggest a connection to another site.
 pub(super) struct LinkedRelease<'a> {
     pub api: &'a dyn DynApi,
     pub place: ReleaseRef,

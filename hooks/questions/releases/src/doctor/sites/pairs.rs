@@ -7,7 +7,8 @@ use crate::doctor::catalog::{Kind, Severity};
 use crate::doctor::finding::{Diagnosis, Remedy};
 use crate::families;
 
-/// Adds the findings and the switchover plans. `members` are the group's first nodes.
+/// Adds findings and switchover plans to a group of linked releases. `members` are those releases,
+/// in the order of `group.nodes`.
 pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
     let mut found = Diagnosis::default();
     let broken = group.links.iter().filter(|link| link.is_up == Some(false));

@@ -1,4 +1,5 @@
-//! The link between two Redis Clusters, which is the primary's recording.
+//! The link between a primary and a standby Redis Cluster. The primary uploads a log of its writes,
+//! called a recording, to a bucket that the standby reads.
 
 use midships_model::backup::Location;
 use midships_model::backup::location::StoreType;
@@ -32,8 +33,8 @@ const LOGIN: [&str; 7] = [
     "s3.proxyUrl",
 ];
 
-/// Returns the URL that identifies a release's recording. The endpoint is left out, because each
-/// site may reach the storage under another name.
+/// Returns the URL that identifies a release's recorded write log in the bucket. The endpoint is
+/// left out, because each site may reach the storage under another name.
 fn place(location: &Location, release: &str) -> String {
     let root = match location.kind {
         StoreType::S3 => format!("s3://{}", location.s3.bucket),
@@ -47,7 +48,8 @@ fn place(location: &Location, release: &str) -> String {
         .join("/")
 }
 
-/// The assignments that give `replication.source` these fields of a location.
+/// Builds the `FIELD=VALUE` assignments that copy `fields` of a backup location into
+/// `replication.source`.
 fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec<String> {
     let (location, default) = (json!(location), json!(Location::default()));
     let assign = |field: &&str| {
@@ -59,7 +61,8 @@ fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec
     fields.iter().filter_map(assign).collect()
 }
 
-/// Adds the recording locations and the peer that follow from a Redis Cluster's values.
+/// Fills in where a Redis Cluster stores its write log and which other site's log it reads, from
+/// its Helm values.
 pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     let backup = &desired.values["backup"];
     let replication =
@@ -86,7 +89,8 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     recordings
         .location
         .push(format!("replication.primaryRelease={own}"));
-    // A site that has never been a standby most likely reads with the credentials that it writes with.
+    // If no `replication.source` is configured yet, assume that the site can read the other site's
+    // bucket with its own backup credentials.
     if !has_source {
         recordings.credentials = assignments(&LOGIN, &destination, false);
     }
@@ -113,7 +117,9 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     site.recordings = Some(recordings);
 }
 
-/// Takes the link state from the feeder's status. The servers' own links only lead to the feeder.
+/// Fills in a standby's replication state from the status of its feeder, the process that reads the
+/// primary's writes from the bucket. The servers' own state shows only their connection to that
+/// process.
 pub(super) fn add_status(seen: &Observation, site: &mut Site) {
     let (Some(recordings), Some(replication)) = (&mut site.recordings, &mut site.replication)
     else {
@@ -131,7 +137,8 @@ pub(super) fn add_status(seen: &Observation, site: &mut Site) {
         &recordings.own
     };
     replication.histories = Vec::from_iter((!followed.is_empty()).then(|| followed.clone()));
-    // In an unfinished switchover, the site to promote is the one that has followed the other's demotion.
+    // Use 1 as the offset if this site has replicated the other site's demotion, and 0 otherwise.
+    // After an unfinished switchover, the site with the higher offset is the one to promote.
     replication.offset = status
         .as_ref()
         .is_some_and(|it| it.is_primary_demoted)
@@ -156,7 +163,7 @@ pub(super) fn follow(site: &Recordings, primary: &Recordings) -> Vec<String> {
     values
 }
 
-/// Why the old primary could not follow the standby.
+/// Returns why `primary` could not replicate from `standby` after a switchover, if it could not.
 pub(super) fn obstacle(primary: &Site, standby: &Site) -> Option<String> {
     let (old, new) = (primary.recordings.as_ref()?, standby.recordings.as_ref()?);
     if old.shards != new.shards {

@@ -97,7 +97,8 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
 fn add_obstacles(found: &Diagnosis, site: &mut Site) {
     let findings = found.findings.iter().filter(|finding| match finding.kind {
         Kind::OperationRunning => true,
-        // A switchover does not make these problems worse, and may fix them.
+        // These findings do not block a switchover, because it does not make them worse and may fix
+        // them.
         Kind::SingleNode | Kind::MemoryHigh | Kind::ConnectionsHigh | Kind::PodCrashed => false,
         _ => finding.severity != Severity::Notice,
     });

@@ -1,4 +1,5 @@
-//! One release's end of its links to other sites.
+//! Describes one release that may be connected to releases at other sites: its role, its addresses
+//! and the remote addresses that it connects to.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -156,7 +157,8 @@ impl Site {
         label.trim_start_matches('/').to_owned()
     }
 
-    /// The assignments for a role change, and the Helm command with them.
+    /// Returns the `FIELD=VALUE` assignments for a promotion or demotion, and the Helm command that
+    /// sets them. They also clear any data loss confirmation that is still set.
     pub(super) fn change(&self, wanted: &[String]) -> (Vec<String>, Option<String>) {
         let cleared = self.confirmations.iter().map(|field| {
             format!(
@@ -218,7 +220,8 @@ impl Site {
 
 impl Peer {
     pub fn address(&self) -> String {
-        // Port 0 marks a Redis Cluster recording, whose host is a storage location.
+        // Port 0 means that the peer is not a server, but the bucket location of a Redis Cluster's
+        // write log.
         if self.port == 0 {
             self.host.clone()
         } else if self.host.contains(':') {
