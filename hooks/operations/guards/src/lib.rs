@@ -4,7 +4,7 @@
 //!
 //! A [`Rollout`] describes the revision that is being deployed, and a [`Snapshot`] holds the
 //! release's live objects. The functions in [`checks`] compare the two, and refuse an unsafe
-//! revision before anything changes. A [`Guard`] plans the changes of one [`Stage`] of the hook
+//! revision before anything changes. A [`Guard`] plans the changes of one [`GuardStage`] of the hook
 //! Job, such as protecting StatefulSets from pruning, resizing pods in place or deleting drained
 //! PVCs. The engine runs the plan under the release's lease.
 //!
@@ -25,8 +25,12 @@ mod snapshot;
 pub mod steps;
 pub mod volumes;
 
-pub use operation::{Guard, Stage};
+/// The former name of [`GuardStage`].
+pub use operation::GuardStage as Stage;
+pub use operation::{Guard, GuardStage};
 pub use plans::protection::{is_guarded, undrained};
 pub use plans::revisions::assume_relabeled;
 pub use rollout::{AppliedRevision as Applied, AppliedRevision, Rollout, Workload};
-pub use snapshot::{Scope, Snapshot};
+/// The former name of [`SnapshotQuery`].
+pub use snapshot::SnapshotQuery as Scope;
+pub use snapshot::{Snapshot, SnapshotQuery};

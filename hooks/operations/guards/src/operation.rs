@@ -9,14 +9,14 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Respons
 use crate::objects::Object;
 use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
 use crate::rollout::Rollout;
-use crate::snapshot::{Scope, Snapshot};
-use crate::steps::{GuardStep, Kind, StepGoal, Target, observed};
+use crate::snapshot::{Snapshot, SnapshotQuery};
+use crate::steps::{GuardStep, ObjectKind, StepGoal, TargetObject, observed};
 use crate::volumes;
 
 /// The point in a hook Job at which a [`Guard`] runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Stage {
+pub enum GuardStage {
     /// Protects StatefulSets from deletion. Runs before the checks, because a refused revision may
     /// be retried without hooks.
     Protect,
@@ -35,10 +35,10 @@ pub enum Stage {
     Label,
 }
 
-/// The engine operation that makes the Kubernetes changes of one [`Stage`].
+/// The engine operation that makes the Kubernetes changes of one [`GuardStage`].
 #[derive(Debug)]
 pub struct Guard<'a> {
-    stage: Stage,
+    stage: GuardStage,
     rollout: &'a Rollout,
     /// The pods that existed before the Redis, RabbitMQ or RocketMQ operations ran. Any other pod
     /// has not been drained.
@@ -51,7 +51,7 @@ impl<'a> Guard<'a> {
     /// or RocketMQ operations. `run` identifies this run: a different run plans again instead of
     /// resuming, because an older hook may have changed the release in between.
     #[must_use]
-    pub fn new(stage: Stage, rollout: &'a Rollout, start: &Snapshot, run: &'a str) -> Self {
+    pub fn new(stage: GuardStage, rollout: &'a Rollout, start: &Snapshot, run: &'a str) -> Self {
         let present = start
             .pods
             .iter()
@@ -72,24 +72,24 @@ impl<'a> Guard<'a> {
         let jobs = || {
             live.jobs
                 .iter()
-                .map(|job| Target::new(Kind::Job, job))
+                .map(|job| TargetObject::new(ObjectKind::Job, job))
                 .collect()
         };
         let goals = match self.stage {
-            Stage::Protect => vec![(
+            GuardStage::Protect => vec![(
                 StepGoal::MembersProtected,
                 protection::protect(rollout, live),
             )],
-            Stage::Install => vec![(
+            GuardStage::Install => vec![(
                 StepGoal::BlankClaimsDeleted,
                 claims::of_workloads(rollout, live),
             )],
-            Stage::Resize => vec![(StepGoal::PodsResized, resize::targets(rollout, live))],
-            Stage::Label => vec![(
+            GuardStage::Resize => vec![(StepGoal::PodsResized, resize::targets(rollout, live))],
+            GuardStage::Label => vec![(
                 StepGoal::ClaimsLabeled,
                 claim_metadata::targets(rollout, live),
             )],
-            Stage::Prepare => vec![
+            GuardStage::Prepare => vec![
                 (StepGoal::PodsRelabeled, revisions::relabel(rollout, live)),
                 (
                     StepGoal::RestartsSkipped,
@@ -101,7 +101,7 @@ impl<'a> Guard<'a> {
                 ),
                 (StepGoal::ReplacedClaimsMarked, volumes::mark(rollout, live)),
             ],
-            Stage::Finish if rollout.applied.is_some() => vec![
+            GuardStage::Finish if rollout.applied.is_some() => vec![
                 (
                     StepGoal::DrainedClaimsMarked,
                     claims::mark(rollout, live, &self.present),
@@ -121,7 +121,7 @@ impl<'a> Guard<'a> {
                 ),
                 (StepGoal::JobsDeleted, jobs()),
             ],
-            Stage::Finish => vec![
+            GuardStage::Finish => vec![
                 (
                     StepGoal::DrainedClaimsDeleted,
                     claims::removed(rollout, live),
@@ -145,13 +145,13 @@ impl Operation for Guard<'_> {
 
     fn name(&self) -> &'static str {
         match self.stage {
-            Stage::Protect => "protect_members",
-            Stage::Install => "delete_blank_claims",
-            Stage::Resize => "resize_pods",
-            Stage::Prepare => "keep_pods",
-            Stage::Label => "label_claims",
-            Stage::Finish if self.rollout.applied.is_some() => "prepare_apply",
-            Stage::Finish => "delete_removed_objects",
+            GuardStage::Protect => "protect_members",
+            GuardStage::Install => "delete_blank_claims",
+            GuardStage::Resize => "resize_pods",
+            GuardStage::Prepare => "keep_pods",
+            GuardStage::Label => "label_claims",
+            GuardStage::Finish if self.rollout.applied.is_some() => "prepare_apply",
+            GuardStage::Finish => "delete_removed_objects",
         }
     }
 
@@ -171,11 +171,11 @@ impl Operation for Guard<'_> {
         Limits::default()
     }
 
-    fn observe(&self, _: &Responses<Scope, Arc<Snapshot>>) -> Vec<Scope> {
+    fn observe(&self, _: &Responses<SnapshotQuery, Arc<Snapshot>>) -> Vec<SnapshotQuery> {
         vec![self.rollout.scope()]
     }
 
-    fn plan(&self, seen: &Responses<Scope, Arc<Snapshot>>) -> PlanningOutcome<GuardStep> {
+    fn plan(&self, seen: &Responses<SnapshotQuery, Arc<Snapshot>>) -> PlanningOutcome<GuardStep> {
         match observed(&self.rollout.scope(), seen).map(|snapshot| self.steps(snapshot)) {
             Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {
                 why: "no object needs a change".to_owned(),

@@ -8,7 +8,7 @@ use midships_model::manifest::values::Claims;
 use serde_json::Value;
 
 use crate::objects::Object;
-use crate::snapshot::Scope;
+use crate::snapshot::SnapshotQuery;
 
 /// A StatefulSet that the Helm values declare.
 #[derive(Clone, Debug)]
@@ -112,8 +112,8 @@ impl Rollout {
 
     /// Returns the query for the Kubernetes objects that the guards observe.
     #[must_use]
-    pub fn scope(&self) -> Scope {
-        Scope {
+    pub fn scope(&self) -> SnapshotQuery {
+        SnapshotQuery {
             cluster: self.desired.full_name.clone(),
             has_services: self.desired.values.get("brokers").is_some()
                 || self.announces_hostnames(),

@@ -1,4 +1,4 @@
-//! Reads the live Kubernetes objects of a release. A [`Scope`] selects the objects, and a
+//! Reads the live Kubernetes objects of a release. A [`SnapshotQuery`] selects the objects, and a
 //! [`Snapshot`] holds them.
 
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ use crate::objects::{Object, REVISION, spec, template};
 /// Selects the Kubernetes objects to read into a [`Snapshot`]. The Job's Role allows exactly these.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[non_exhaustive]
-pub struct Scope {
+pub struct SnapshotQuery {
     /// The full name of the release.
     pub cluster: String,
     /// Whether to read the Services of individual RocketMQ brokers and Redis Cluster servers.
@@ -43,9 +43,9 @@ pub struct Snapshot {
     pub services: Vec<Service>,
     /// The pod templates of the current and the next revision of outdated pods, by revision name.
     pub templates: BTreeMap<String, PodTemplateSpec>,
-    /// References to both objects in [`Scope::owners`], or empty if either is missing.
+    /// References to both objects in [`SnapshotQuery::owners`], or empty if either is missing.
     pub owners: Vec<OwnerReference>,
-    /// The Jobs in [`Scope::jobs`] that exist.
+    /// The Jobs in [`SnapshotQuery::jobs`] that exist.
     pub jobs: Vec<Job>,
 }
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::objects::{Object, REVISION};
 use crate::resources::{ResourcesByContainer, is_applied, is_requested};
-use crate::snapshot::{Scope, Snapshot};
+use crate::snapshot::{Snapshot, SnapshotQuery};
 
 /// The annotation on the PVC of a pod that the pre-upgrade Job has drained.
 pub(crate) const DRAINED: &str = "midships/drained";
@@ -26,7 +26,7 @@ const RESIZE_MILLISECONDS: i64 = 60_000;
 
 /// The kinds of Kubernetes object that the guards change.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub enum Kind {
+pub enum ObjectKind {
     /// The StatefulSet of a shard, a broker or another component.
     StatefulSet,
     /// A server pod.
@@ -39,12 +39,15 @@ pub enum Kind {
     Job,
 }
 
+/// The former name of [`ObjectKind`].
+pub use self::ObjectKind as Kind;
+
 /// An object that a step changes or deletes, with the metadata that it should have after a change.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Target {
+pub struct TargetObject {
     /// The object's Kubernetes kind.
-    pub kind: Kind,
+    pub kind: ObjectKind,
     /// The object's name in the release's namespace.
     pub name: String,
     /// The object's UID. A recreated object with the same name is not changed.
@@ -63,8 +66,11 @@ pub struct Target {
     pub resources: ResourcesByContainer,
 }
 
-impl Target {
-    pub(crate) fn new(kind: Kind, object: &dyn Object) -> Self {
+/// The former name of [`TargetObject`].
+pub use self::TargetObject as Target;
+
+impl TargetObject {
+    pub(crate) fn new(kind: ObjectKind, object: &dyn Object) -> Self {
         let (name, uid) = (object.name().to_owned(), object.uid().to_owned());
         Self {
             kind,
@@ -92,11 +98,11 @@ impl Target {
                 .map(|object| object as _)
         }
         match self.kind {
-            Kind::StatefulSet => among(&snapshot.sets, &self.uid),
-            Kind::Pod => among(&snapshot.pods, &self.uid),
-            Kind::Claim => among(&snapshot.claims, &self.uid),
-            Kind::Service => among(&snapshot.services, &self.uid),
-            Kind::Job => among(&snapshot.jobs, &self.uid),
+            ObjectKind::StatefulSet => among(&snapshot.sets, &self.uid),
+            ObjectKind::Pod => among(&snapshot.pods, &self.uid),
+            ObjectKind::Claim => among(&snapshot.claims, &self.uid),
+            ObjectKind::Service => among(&snapshot.services, &self.uid),
+            ObjectKind::Job => among(&snapshot.jobs, &self.uid),
         }
     }
 
@@ -125,13 +131,13 @@ impl Target {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
     /// Sets the metadata of an object.
-    Edit(Target),
+    Edit(TargetObject),
     /// Requests new resources for a running pod, or annotates the pod if the API server refuses.
-    Resize(Target),
+    Resize(TargetObject),
     /// Deletes a Service or a Job.
-    Delete(Target),
+    Delete(TargetObject),
     /// Deletes a StatefulSet and leaves its pods running.
-    Orphan(Target),
+    Orphan(TargetObject),
     /// Deletes a PVC, unless it has changed since it was observed.
     DeleteClaim(Claim),
 }
@@ -195,8 +201,8 @@ impl StepGoal {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct GuardStep {
     goal: StepGoal,
-    scope: Scope,
-    targets: Vec<Target>,
+    scope: SnapshotQuery,
+    targets: Vec<TargetObject>,
 }
 
 impl GuardStep {
@@ -204,8 +210,8 @@ impl GuardStep {
     /// none.
     pub(crate) fn new(
         goal: StepGoal,
-        scope: Scope,
-        targets: Vec<Target>,
+        scope: SnapshotQuery,
+        targets: Vec<TargetObject>,
         snapshot: &Snapshot,
     ) -> Option<Self> {
         let mut step = Self {
@@ -225,7 +231,7 @@ impl GuardStep {
     /// Returns the command that `target` still needs, if it is safe in this snapshot. A PVC is
     /// deleted only if it holds no needed data: either its pod was drained and no StatefulSet uses
     /// it, or it was never bound.
-    fn command(&self, target: &Target, snapshot: &Snapshot) -> Option<Command> {
+    fn command(&self, target: &TargetObject, snapshot: &Snapshot) -> Option<Command> {
         let object = target
             .find(snapshot)
             .filter(|object| !object.is_terminating())?;
@@ -266,7 +272,7 @@ impl GuardStep {
 
     /// Returns the target's pod, unless it is already labeled as up to date or its resize was
     /// refused.
-    fn unresized<'a>(target: &Target, snapshot: &'a Snapshot) -> Option<&'a Pod> {
+    fn unresized<'a>(target: &TargetObject, snapshot: &'a Snapshot) -> Option<&'a Pod> {
         let pod = snapshot
             .pods
             .iter()
@@ -277,7 +283,7 @@ impl GuardStep {
 
     /// Whether the step must wait for a resize or a deletion to finish. A deletion must finish if
     /// the new manifests create an object with the same name.
-    fn awaits(&self, target: &Target, snapshot: &Snapshot) -> bool {
+    fn awaits(&self, target: &TargetObject, snapshot: &Snapshot) -> bool {
         if self.goal == StepGoal::PodsResized {
             return Self::unresized(target, snapshot).is_some();
         }
@@ -305,8 +311,8 @@ fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
 /// Returns the Kubernetes objects that were read for the query `scope`, or the reason why they
 /// could not be read.
 pub(crate) fn observed<'a>(
-    scope: &Scope,
-    seen: &'a Responses<Scope, Arc<Snapshot>>,
+    scope: &SnapshotQuery,
+    seen: &'a Responses<SnapshotQuery, Arc<Snapshot>>,
 ) -> Result<&'a Snapshot, String> {
     match seen.answer(scope) {
         Some(Ok(snapshot)) => Ok(snapshot),
@@ -316,7 +322,7 @@ pub(crate) fn observed<'a>(
 }
 
 impl Step for GuardStep {
-    type Query = Scope;
+    type Query = SnapshotQuery;
     type Answer = Arc<Snapshot>;
     type Command = Command;
 
@@ -327,11 +333,19 @@ impl Step for GuardStep {
             .to_owned()
     }
 
-    fn observe(&self, _: Direction, _: &Responses<Scope, Arc<Snapshot>>) -> Vec<Scope> {
+    fn observe(
+        &self,
+        _: Direction,
+        _: &Responses<SnapshotQuery, Arc<Snapshot>>,
+    ) -> Vec<SnapshotQuery> {
         vec![self.scope.clone()]
     }
 
-    fn assess(&self, _: Direction, seen: &Responses<Scope, Arc<Snapshot>>) -> Verdict<Command> {
+    fn assess(
+        &self,
+        _: Direction,
+        seen: &Responses<SnapshotQuery, Arc<Snapshot>>,
+    ) -> Verdict<Command> {
         let snapshot = match observed(&self.scope, seen) {
             Ok(snapshot) => snapshot,
             Err(why) => return wait(why),

@@ -16,7 +16,7 @@ use crate::objects::Object;
 use crate::plans::claims::of_members;
 use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 /// The StorageClass and size of a volume, in the notation of the Helm values.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -275,34 +275,34 @@ pub fn new_templates<'a>(
 
 /// Annotates the PVCs that the revision replaces, and removes that annotation from all others. Has
 /// an effect only before the manifests are applied.
-pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let moves = moves(rollout, live);
     let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());
     let marks = claims.map(|(_, claim, _)| {
         let own = moves.iter().find(|one| one.uid == claim.uid());
         let mark = own.map(|one| one.new.mark());
-        Target::new(Kind::Claim, claim).annotated(REPLACE_ANNOTATION, mark.as_deref())
+        TargetObject::new(ObjectKind::Claim, claim).annotated(REPLACE_ANNOTATION, mark.as_deref())
     });
     marks.collect()
 }
 
 /// Returns the StatefulSets to delete while orphaning their pods, so that the new manifests can
 /// recreate them with the new volume claim template.
-pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let targets = templates
         .iter()
-        .map(|it| Target::new(Kind::StatefulSet, it.set));
+        .map(|it| TargetObject::new(ObjectKind::StatefulSet, it.set));
     targets.collect()
 }
 
 /// Returns the PVCs to delete because the previous StorageClass never provisioned them. They hold
 /// no data, and their pods would stay Pending.
-pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let claims = of_members(rollout, live).filter(|(workload, claim, _)| {
         !is_bound(claim) && templates.iter().any(|it| it.set.name() == workload.name)
     });
-    let targets = claims.map(|(_, claim, _)| Target::new(Kind::Claim, claim));
+    let targets = claims.map(|(_, claim, _)| TargetObject::new(ObjectKind::Claim, claim));
     targets.collect()
 }

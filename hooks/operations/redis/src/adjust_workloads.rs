@@ -12,7 +12,7 @@ use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::workloads::StatefulSetChange;
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{View, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
@@ -28,11 +28,11 @@ pub(crate) enum AdjustmentKind {
 pub(crate) struct AdjustWorkloads {
     desired: Desired,
     task: AdjustmentKind,
-    run: Trigger,
+    run: OperationTrigger,
 }
 
 impl AdjustWorkloads {
-    pub(crate) fn new(desired: Desired, task: AdjustmentKind, run: Trigger) -> Self {
+    pub(crate) fn new(desired: Desired, task: AdjustmentKind, run: OperationTrigger) -> Self {
         Self { desired, task, run }
     }
 
@@ -64,7 +64,7 @@ impl AdjustWorkloads {
             replicas: i64::try_from(shard.servers.len()).unwrap_or(i64::MAX),
             lost_nodes: storage.lost_nodes.clone(),
             custom_affinity: requirements.has_node_affinity,
-            relocation: if self.run == Trigger::Before {
+            relocation: if self.run == OperationTrigger::Before {
                 Relocation::Never
             } else {
                 Relocation::Steer

@@ -10,7 +10,7 @@ use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait_with;
 
 use crate::desired::Shard;
-use crate::imports::{Imports, batch_size};
+use crate::imports::{MasterSlotImports, batch_size};
 use crate::query::Observation;
 use crate::view::{ClusterTopology, ServerClusterView, View};
 use crate::vocabulary::{Answer, Command, Query};
@@ -32,7 +32,7 @@ pub(crate) struct Migrations<'a> {
     can: bool,
     /// The slot imports that Redis masters report. `None` on Valkey, which uses a different
     /// migration protocol.
-    imports: Option<Imports<'a>>,
+    imports: Option<MasterSlotImports<'a>>,
 }
 
 impl<'a> Migrations<'a> {
@@ -56,7 +56,7 @@ impl<'a> Migrations<'a> {
         Ok(Self {
             told,
             can,
-            imports: Imports::seen(landscape, view),
+            imports: MasterSlotImports::seen(landscape, view),
         })
     }
 

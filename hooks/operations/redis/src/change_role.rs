@@ -12,7 +12,7 @@ use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::standby::{self, Site, Takeover};
 use crate::steps::RedisStep;
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{View, ask_config_map, describe_failures};
 use crate::vocabulary::Query;
 
@@ -33,7 +33,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     if cutover(job, &site, seen).is_some() {
         queries.extend(standby::source::queries(&site, seen));
     }
-    if job.run == Trigger::Before {
+    if job.run == OperationTrigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
     seen.unasked(queries)
@@ -44,7 +44,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     if let Some(problem) = check_last_copy(job, &site, seen) {
         return PlanningOutcome::Refused(problem);
     }
-    if job.run == Trigger::Before {
+    if job.run == OperationTrigger::Before {
         return validate(job, &site, seen);
     }
     if let Some(writes) = cutover(job, &site, seen) {
@@ -52,7 +52,8 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     }
     // A scheduled self-healing run never promotes or demotes the release. It only attaches servers
     // that missed an earlier promotion.
-    let is_allowed = job.run == Trigger::After || (!site.is_standby() && site.has_master(seen));
+    let is_allowed =
+        job.run == OperationTrigger::After || (!site.is_standby() && site.has_master(seen));
     match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
         None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
         Some(Verdict::Fail(problem)) => PlanningOutcome::Refused(problem),
@@ -66,7 +67,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
 fn cutover(job: &PlanInput, site: &Site, seen: &Observation) -> Option<SourceWrites> {
     let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
     let takeover = job.desired.requirements.takeover.as_ref()?;
-    (promotes && job.run != Trigger::Scheduled && !site.replication.force_promotion)
+    (promotes && job.run != OperationTrigger::Scheduled && !site.replication.force_promotion)
         .then_some(takeover.source_writes)
 }
 
@@ -93,7 +94,7 @@ fn take_over(
     }
     match Takeover::plan(site, writes, seen) {
         Err(problem) => PlanningOutcome::Refused(problem),
-        Ok(_) if job.run == Trigger::Before => nothing("the source can be taken over"),
+        Ok(_) if job.run == OperationTrigger::Before => nothing("the source can be taken over"),
         Ok(takeover) => PlanningOutcome::Steps(vec![
             RedisStep::SourceFenced {
                 takeover: takeover.clone(),
@@ -112,7 +113,8 @@ fn site(job: &PlanInput, view: View<'_>) -> Site {
         .flatten();
     // Ignore fields that confirm data loss in a rollback or a scheduled run. The user set them for
     // one upgrade only.
-    if job.run == Trigger::Scheduled || growth::is_rollback(job.desired.revision, applied) {
+    if job.run == OperationTrigger::Scheduled || growth::is_rollback(job.desired.revision, applied)
+    {
         site.replication.force_promotion = false;
         site.replication.discard_local_data = false;
     }
@@ -152,7 +154,7 @@ fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<P
     let (view, required) = (View::new(seen), &job.desired.requirements);
     let server = site
         .stranded(seen)
-        .filter(|_| site.is_standby() && job.run != Trigger::Scheduled)?;
+        .filter(|_| site.is_standby() && job.run != OperationTrigger::Scheduled)?;
     let is_used = site.agent(view).is_confirmation_used;
     if required.replication.discard_local_data && !is_used {
         // Refuse a rollback that turns `discardLocalData` on again. The standby's replication agent

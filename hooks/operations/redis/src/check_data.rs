@@ -13,7 +13,7 @@ use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::spelling;
 use crate::steps::RedisStep;
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{
     View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets, describe_failures,
 };
@@ -32,7 +32,7 @@ pub(crate) const CHECK_DATA: Planner = Planner {
 fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let cluster = &job.desired.full_name;
     let mut queries = vec![ask_stateful_sets(cluster)];
-    if job.run == Trigger::Before {
+    if job.run == OperationTrigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
     for shard in job
@@ -129,8 +129,12 @@ fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Op
         desired.revision,
         view.config_map(&desired.after_config_map()).ok().flatten(),
     );
-    (job.run == Trigger::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
-        || Problem {
+    (job.run == OperationTrigger::Before
+        && !is_rollback
+        && !evicts
+        && is_lowered
+        && used > maxmemory)
+        .then(|| Problem {
             object: "memory.percent".to_owned(),
             why: format!(
                 "maxmemory would be {} MiB, but {holds} and would reject every write",
@@ -139,8 +143,7 @@ fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Op
             remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or \
                      choose a memory.policy that evicts"
                 .to_owned(),
-        },
-    )
+        })
 }
 
 /// Detects a change to the immutable volume claim template early. Kubernetes would reject it only
@@ -169,7 +172,7 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
     };
     // Allow the change if no pod is ready: a StatefulSet whose pods have never run is deleted and
     // recreated with the new volume claim template.
-    (job.run == Trigger::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
+    (job.run == OperationTrigger::Before && set.ready_replicas > 0 && !set.deleting).then(|| {
         Problem::new(
             format!("{section}.storage.{field}"),
             format!(

@@ -21,13 +21,13 @@ use midships_model::manifest::values::ClusterReplication;
 use midships_model::redis::replication::Role;
 
 pub use self::command::SiteCommand;
-use self::plans::{Plan, SiteOperation};
+use self::plans::{SiteOperation, SiteOperationKind};
 use self::site::Site;
 pub use self::site::configuration;
 /// The former name of [`RoleChangeStep`].
 pub use self::step::RoleChangeStep as OwnStep;
 pub use self::step::{RoleChangeStep, SiteStep};
-use crate::desired::{Desired, Kind};
+use crate::desired::{Desired, TopologyKind};
 use crate::formats::ReleaseLine;
 use crate::query::{Observation, Query};
 use crate::release;
@@ -40,7 +40,7 @@ type Operations = Vec<Box<dyn Operation<Step = SiteStep>>>;
 #[must_use]
 pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Phase) -> Operations {
     let usual = release::operations(desired, phase);
-    if desired.kind != Kind::Cluster {
+    if desired.kind != TopologyKind::Cluster {
         return wrap(usual, |_| None);
     }
     let site = Site::of(desired, replication);
@@ -56,14 +56,22 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
         phase == Phase::Before && site.role == Role::Primary && !neutral.contains(&name)
     };
     let mut all = wrap(usual, |name| is_gated(name).then(|| site.clone()));
-    let (early, late): (&[Plan], &[Plan]) = match (site.role, phase) {
-        (Role::None, _) => (&[Plan::RefuseStandby], &[]),
-        (Role::Primary, Phase::Before) => (&[Plan::Promote, Plan::Join], &[]),
-        (Role::Primary, Phase::After) => (&[Plan::Promote, Plan::Join], &[Plan::Join]),
-        (Role::Standby, Phase::Before) => (&[Plan::Demote], &[]),
-        (Role::Standby, Phase::After) => (&[Plan::Demote], &[Plan::Demote, Plan::Follow]),
+    let (early, late): (&[SiteOperationKind], &[SiteOperationKind]) = match (site.role, phase) {
+        (Role::None, _) => (&[SiteOperationKind::RefuseStandby], &[]),
+        (Role::Primary, Phase::Before) => {
+            (&[SiteOperationKind::Promote, SiteOperationKind::Join], &[])
+        }
+        (Role::Primary, Phase::After) => (
+            &[SiteOperationKind::Promote, SiteOperationKind::Join],
+            &[SiteOperationKind::Join],
+        ),
+        (Role::Standby, Phase::Before) => (&[SiteOperationKind::Demote], &[]),
+        (Role::Standby, Phase::After) => (
+            &[SiteOperationKind::Demote],
+            &[SiteOperationKind::Demote, SiteOperationKind::Follow],
+        ),
     };
-    let bind = |plan: &Plan| -> Box<dyn Operation<Step = SiteStep>> {
+    let bind = |plan: &SiteOperationKind| -> Box<dyn Operation<Step = SiteStep>> {
         Box::new(SiteOperation {
             plan: *plan,
             desired: desired.clone(),

@@ -5,7 +5,7 @@ use midships_engine::step::{PlanningOutcome, Verdict};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, definitions};
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::View;
 use crate::vocabulary::Query;
 
@@ -29,7 +29,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let mut shards = job.desired.shards.clone();
     // Skip servers that do not respond, except in an upgrade of a cluster. There, slots migrate
     // next, so every server must first have the functions and ACL users.
-    if !is_cluster || job.run == Trigger::Scheduled {
+    if !is_cluster || job.run == OperationTrigger::Scheduled {
         for shard in &mut shards {
             shard
                 .servers

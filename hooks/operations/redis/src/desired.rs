@@ -29,7 +29,7 @@ const LONGEST_PATIENCE: u64 = 900;
 
 /// The replication topology of a release.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Kind {
+pub enum TopologyKind {
     /// A Redis Cluster, whose nodes elect the masters of their shards.
     Cluster,
     /// A standalone server.
@@ -37,6 +37,9 @@ pub enum Kind {
     /// A master with replicas, whose roles Sentinels manage.
     Watched(Watch),
 }
+
+/// The former name of [`TopologyKind`].
+pub use self::TopologyKind as Kind;
 
 /// Which passwords the release's Secret provides for authentication.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -84,7 +87,7 @@ pub struct Desired {
     /// The release's full name.
     pub full_name: String,
     /// The replication topology.
-    pub kind: Kind,
+    pub kind: TopologyKind,
     /// A hash of the desired state. A stored plan is resumed only if it was made for the same hash.
     pub digest: String,
     /// The namespace of the release.
@@ -126,7 +129,7 @@ impl Desired {
     #[must_use]
     pub fn of(file: &redis_cluster::Desired, revision: Option<u64>) -> Self {
         let values = &file.values;
-        let mut desired = Self::without_servers(file, Kind::Cluster, revision);
+        let mut desired = Self::without_servers(file, TopologyKind::Cluster, revision);
         desired.domain.clone_from(&values.cluster_domain);
         desired.outside = match values.announced_ports() {
             ports if !ports.is_empty() => ExternalAccess::NodePorts(ports),
@@ -172,7 +175,7 @@ impl Desired {
     #[doc(hidden)]
     #[must_use]
     pub fn redirects_to_pod_ips(&self) -> bool {
-        self.kind == Kind::Cluster
+        self.kind == TopologyKind::Cluster
             && self.outside == ExternalAccess::Closed
             && self.port != TLS_PORT
             && self.version.has_hostnames()
@@ -181,7 +184,7 @@ impl Desired {
     /// Builds the desired state of a standalone release.
     #[must_use]
     pub fn of_single(file: &redis::Desired, revision: Option<u64>) -> Self {
-        let mut desired = Self::without_servers(file, Kind::Single, revision);
+        let mut desired = Self::without_servers(file, TopologyKind::Single, revision);
         desired.shards = vec![desired.shard(0, 1)];
         desired.requirements.replication = file.values.replication.effective();
         desired.requirements.takeover = file.values.takeover.effective();
@@ -216,7 +219,7 @@ impl Desired {
             sentinels: sentinels.collect(),
             stateful_set: set.clone(),
         };
-        let mut desired = Self::without_servers(file, Kind::Watched(watch), revision);
+        let mut desired = Self::without_servers(file, TopologyKind::Watched(watch), revision);
         desired.has_haproxy = values.haproxy.enabled;
         desired.requirements.replication = values.replication.effective();
         desired.requirements.takeover = values.takeover.effective();
@@ -230,7 +233,7 @@ impl Desired {
     /// Fills in the fields that all Redis charts share.
     fn without_servers<V: Servers>(
         file: &midships_model::desired::Desired<V>,
-        kind: Kind,
+        kind: TopologyKind,
         revision: Option<u64>,
     ) -> Self {
         let (values, groups) = (&file.values, file.values.groups());
@@ -314,8 +317,8 @@ impl Desired {
     #[must_use]
     pub fn stateful_set(&self, shard: u32) -> String {
         match self.kind {
-            Kind::Cluster => format!("{}-shard-{shard}", self.full_name),
-            Kind::Single | Kind::Watched(_) => format!("{}-server", self.full_name),
+            TopologyKind::Cluster => format!("{}-shard-{shard}", self.full_name),
+            TopologyKind::Single | TopologyKind::Watched(_) => format!("{}-server", self.full_name),
         }
     }
 
@@ -323,13 +326,13 @@ impl Desired {
     /// do not: they are plain replicas.
     #[must_use]
     pub fn is_cluster(&self) -> bool {
-        self.kind == Kind::Cluster && !self.is_standby()
+        self.kind == TopologyKind::Cluster && !self.is_standby()
     }
 
     /// Whether the release is the standby of a Redis Cluster at another site.
     #[must_use]
     pub fn is_cluster_standby(&self) -> bool {
-        self.kind == Kind::Cluster && self.is_standby()
+        self.kind == TopologyKind::Cluster && self.is_standby()
     }
 
     /// Whether the release's servers replicate from another release.
@@ -342,8 +345,8 @@ impl Desired {
     #[must_use]
     pub fn watch(&self) -> Option<&Watch> {
         match &self.kind {
-            Kind::Watched(watch) => Some(watch),
-            Kind::Cluster | Kind::Single => None,
+            TopologyKind::Watched(watch) => Some(watch),
+            TopologyKind::Cluster | TopologyKind::Single => None,
         }
     }
 
@@ -357,9 +360,9 @@ impl Desired {
     fn service(&self) -> String {
         let name = &self.full_name;
         match self.kind {
-            Kind::Cluster => format!("{name}-servers"),
-            Kind::Single => format!("{name}-server"),
-            Kind::Watched(_) => format!("{name}-server-pods"),
+            TopologyKind::Cluster => format!("{name}-servers"),
+            TopologyKind::Single => format!("{name}-server"),
+            TopologyKind::Watched(_) => format!("{name}-server-pods"),
         }
     }
 
@@ -438,8 +441,8 @@ impl Desired {
     pub fn standing(&self, sets: &[StatefulSet]) -> Vec<Shard> {
         let standing = sets.iter().filter_map(|set| {
             let number = match self.kind {
-                Kind::Cluster => set.labels.get(SHARD_LABEL)?.parse().ok()?,
-                Kind::Single | Kind::Watched(_) => 0,
+                TopologyKind::Cluster => set.labels.get(SHARD_LABEL)?.parse().ok()?,
+                TopologyKind::Single | TopologyKind::Watched(_) => 0,
             };
             if set.name != self.stateful_set(number) {
                 return None;

@@ -18,9 +18,9 @@ const RETRIES: u32 = 2;
 const CANCELLATIONS: usize = 4;
 
 /// The masters that have `CLUSTER MIGRATION`, with their migrations.
-pub(crate) struct Imports<'a>(Vec<(ServerClusterView<'a>, &'a SlotImports)>);
+pub(crate) struct MasterSlotImports<'a>(Vec<(ServerClusterView<'a>, &'a SlotImports)>);
 
-impl<'a> Imports<'a> {
+impl<'a> MasterSlotImports<'a> {
     /// Collects the slot imports that the masters report. Returns `None` if no master supports
     /// `CLUSTER MIGRATION`.
     pub(crate) fn seen(landscape: &ClusterTopology<'a>, view: View<'a>) -> Option<Self> {

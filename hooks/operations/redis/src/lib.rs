@@ -62,7 +62,9 @@ mod waits;
 pub use desired::ExternalAccess as Outside;
 /// The former name of [`ProvidedPasswords`].
 pub use desired::ProvidedPasswords as Shown;
-pub use desired::{Desired, ExternalAccess, Kind, ProvidedPasswords, Server, Shard, Watch};
+/// The former name of [`TopologyKind`].
+pub use desired::TopologyKind as Kind;
+pub use desired::{Desired, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch};
 pub use vocabulary::{Answer, Command, Query};
 
 /// Exports the data that the journal stores for the step `pods_replaced`, which replaces Pending

@@ -46,7 +46,7 @@ pub struct PlaceSlots {
 }
 
 /// The slots of each shard before and after the operation.
-struct Placement {
+struct SlotRedistribution {
     shards: Vec<Shard>,
     staying: Vec<Shard>,
     leaving: Vec<Shard>,
@@ -149,7 +149,7 @@ impl PlaceSlots {
 
     /// Computes the current and the desired slots of each shard. Returns the final planning result
     /// as `Err` if no slot can or must move.
-    fn placement(&self, view: View<'_>) -> Result<Placement, PlanningOutcome<RedisStep>> {
+    fn placement(&self, view: View<'_>) -> Result<SlotRedistribution, PlanningOutcome<RedisStep>> {
         let ScaleInServers {
             staying,
             leaving,
@@ -180,7 +180,7 @@ impl PlaceSlots {
         }
         let after = placed(&before, &staying);
         let before = before.into_iter().map(|(slots, _)| slots).collect();
-        Ok(Placement {
+        Ok(SlotRedistribution {
             shards,
             staying,
             leaving,
@@ -301,7 +301,7 @@ impl Operation for PlaceSlots {
         } else {
             wanted.extend(ask_nodes(&self.desired.shards));
         }
-        if let Ok(Placement {
+        if let Ok(SlotRedistribution {
             shards,
             before,
             after,
@@ -326,7 +326,7 @@ impl Operation for PlaceSlots {
             ));
         }
         let view = View::new(seen);
-        let Placement {
+        let SlotRedistribution {
             shards,
             staying,
             leaving,

@@ -5,13 +5,13 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome};
 use crate::desired::Desired;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::survey::{Trigger, patient_limits};
+use crate::survey::{OperationTrigger, patient_limits};
 use crate::vocabulary::Query;
 
 /// The desired state that an operation plans for, and the hook or schedule that started it.
 pub(crate) struct PlanInput {
     pub desired: Desired,
-    pub run: Trigger,
+    pub run: OperationTrigger,
 }
 
 /// The name and planning functions of an operation, before they are combined with a release's
@@ -25,7 +25,11 @@ pub(crate) struct Planner {
 }
 
 impl Planner {
-    pub(crate) fn bind(self, desired: Desired, run: Trigger) -> impl Operation<Step = RedisStep> {
+    pub(crate) fn bind(
+        self,
+        desired: Desired,
+        run: OperationTrigger,
+    ) -> impl Operation<Step = RedisStep> {
         BoundPlanner(self, PlanInput { desired, run })
     }
 }

@@ -13,7 +13,7 @@ use crate::check_data::CHECK_DATA;
 use crate::configure_servers::ConfigureServers;
 use crate::copy_definitions::COPY_DEFINITIONS;
 use crate::create_cluster::CreateCluster;
-use crate::desired::{Desired, Kind};
+use crate::desired::{Desired, TopologyKind};
 use crate::grow_volumes::GrowVolumes;
 use crate::place_slots::{MigrationPurpose, PlaceSlots};
 use crate::raise_memory::RAISE_MEMORY;
@@ -26,7 +26,7 @@ use crate::restart_servers::RestartServers;
 use crate::rotate_passwords::RotatePasswords;
 use crate::spread_masters::SPREAD_MASTERS;
 use crate::steps::RedisStep;
-use crate::survey::Trigger;
+use crate::survey::OperationTrigger;
 
 type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 
@@ -38,9 +38,9 @@ type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let (is_before, is_after) = (phase == Phase::Before, phase == Phase::After);
     let run = if is_before {
-        Trigger::Before
+        OperationTrigger::Before
     } else {
-        Trigger::After
+        OperationTrigger::After
     };
     let (is_cluster, is_pinned) = (
         desired.is_cluster(),
@@ -51,7 +51,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let place = |placing| PlaceSlots::new(own(), placing, phase);
     [
         when(
-            is_before && desired.kind != Kind::Single,
+            is_before && desired.kind != TopologyKind::Single,
             CHECK_ACCESS.bind(own(), run),
         ),
         when(is_before, CHECK_DATA.bind(own(), run)),
@@ -68,7 +68,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
             is_after && desired.watch().is_some(),
             readiness::PLANNER.bind(own(), run),
         ),
-        when(desired.kind != Kind::Cluster, CHANGE_ROLE.bind(own(), run)),
+        when(
+            desired.kind != TopologyKind::Cluster,
+            CHANGE_ROLE.bind(own(), run),
+        ),
         when(is_before && is_cluster, RAISE_MEMORY.bind(own(), run)),
         when(is_after && is_cluster, REPAIR_MEMBERS.bind(own(), run)),
         // The cluster is formed before slots are repaired, and open slots are closed before other
@@ -116,7 +119,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
 /// The repairs of a scheduled run. None loses data, scales or restarts a healthy pod, and all plan nothing on a healthy release.
 #[must_use]
 pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
-    let (own, run) = (|| desired.clone(), Trigger::Scheduled);
+    let (own, run) = (|| desired.clone(), OperationTrigger::Scheduled);
     [
         when(
             desired.requirements.host_path().is_some(),

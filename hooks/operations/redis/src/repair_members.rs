@@ -5,7 +5,7 @@ use midships_engine::step::{PlanningOutcome, Verdict};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, membership};
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{View, ask_nodes, describe_failures};
 use crate::vocabulary::Query;
 
@@ -23,7 +23,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, shards) = (View::new(seen), &job.desired.shards);
-    let is_upgrade = job.run == Trigger::After;
+    let is_upgrade = job.run == OperationTrigger::After;
     // The rest of an upgrade needs every server. A scheduled run repairs the shards that it can.
     if is_upgrade && let Err(silent) = view.landscape(shards) {
         return absent(&format!(

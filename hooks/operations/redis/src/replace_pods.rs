@@ -7,7 +7,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::{Condition, PendingReason};
 use crate::steps::dead_pods::ReleasePods;
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::vocabulary::Query;
 
 pub(crate) const REPLACE_PODS: Planner = Planner {
@@ -31,5 +31,5 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
 }
 
 fn fleet(job: &PlanInput) -> ReleasePods {
-    ReleasePods::of(&job.desired, job.run == Trigger::Scheduled)
+    ReleasePods::of(&job.desired, job.run == OperationTrigger::Scheduled)
 }

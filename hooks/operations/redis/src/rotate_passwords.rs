@@ -14,7 +14,7 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswer
 use midships_operations_workloads::operation;
 
 use crate::check_access::rejected_password;
-use crate::desired::{Desired, Kind, ProvidedPasswords, Server};
+use crate::desired::{Desired, ProvidedPasswords, Server, TopologyKind};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 pub use crate::steps::passwords::RotationTargets;
@@ -113,7 +113,7 @@ impl RotatePasswords {
     /// Whether the only server is about to be restarted, and so reads the Secret itself. It may be unreachable with the new values.
     fn is_restarted(&self, view: View<'_>) -> bool {
         let cluster = &self.desired.full_name;
-        let (Kind::Single, Ok([set]), Ok(pods)) = (
+        let (TopologyKind::Single, Ok([set]), Ok(pods)) = (
             &self.desired.kind,
             view.stateful_sets(cluster),
             view.pods(cluster),
@@ -147,7 +147,7 @@ impl Operation for RotatePasswords {
             return Vec::new();
         }
         let mut wanted = vec![ask_pods(&self.desired.full_name)];
-        if self.desired.kind == Kind::Single {
+        if self.desired.kind == TopologyKind::Single {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
         }
         if self.desired.is_cluster() {

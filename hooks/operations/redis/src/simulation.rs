@@ -30,7 +30,9 @@ use midships_engine::step::Moment;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 
-use crate::desired::{Desired, ExternalAccess, Kind, ProvidedPasswords, Server, Shard, Watch};
+use crate::desired::{
+    Desired, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
+};
 use crate::requirements::Requirements;
 use crate::steps::leaving::LEAST;
 
@@ -230,7 +232,7 @@ pub struct Cluster {
 pub fn desired(shards: u32, replicas: u32) -> Desired {
     let mut desired = Desired {
         full_name: "shop-redis-cluster".to_owned(),
-        kind: Kind::Cluster,
+        kind: TopologyKind::Cluster,
         digest: format!("{shards}x{replicas}"),
         namespace: "shop".to_owned(),
         domain: "cluster.local".to_owned(),
@@ -264,7 +266,7 @@ pub fn watched(replicas: u32) -> Desired {
         let address = format!("{pod}.{stateful_set}-pods.shop.svc.cluster.local:26379");
         Server { pod, address }
     };
-    let kind = Kind::Watched(Watch {
+    let kind = TopologyKind::Watched(Watch {
         master_name: "mymaster".to_owned(),
         sentinels: (0..3).map(sentinel).collect(),
         stateful_set: stateful_set.clone(),
@@ -286,10 +288,10 @@ pub fn watched_waiting(replicas: u32, least: u32) -> Desired {
 /// An example standalone release.
 #[must_use]
 pub fn single() -> Desired {
-    alone("shop-redis", Kind::Single, 1)
+    alone("shop-redis", TopologyKind::Single, 1)
 }
 
-fn alone(full_name: &str, kind: Kind, servers: u32) -> Desired {
+fn alone(full_name: &str, kind: TopologyKind, servers: u32) -> Desired {
     let mut desired = Desired {
         full_name: full_name.to_owned(),
         kind,

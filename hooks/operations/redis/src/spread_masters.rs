@@ -5,7 +5,7 @@ use midships_engine::step::{PlanningOutcome, Verdict};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, master_zones};
-use crate::survey::{Trigger, absent, nothing};
+use crate::survey::{OperationTrigger, absent, nothing};
 use crate::vocabulary::Query;
 
 pub(crate) const SPREAD_MASTERS: Planner = Planner {
@@ -29,7 +29,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
         Verdict::Act { .. } => {
             PlanningOutcome::Steps(vec![RedisStep::MastersSpread { cluster, shards }])
         }
-        Verdict::Wait { why, .. } if job.run == Trigger::Scheduled => nothing(&why),
+        Verdict::Wait { why, .. } if job.run == OperationTrigger::Scheduled => nothing(&why),
         Verdict::Wait { why, .. } => absent(&why),
         Verdict::Fail(problem) => PlanningOutcome::Refused(problem),
     }

@@ -8,7 +8,7 @@ use crate::steps::RedisStep;
 
 /// The trigger of an operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Trigger {
+pub(crate) enum OperationTrigger {
     /// The pre-upgrade hook Job.
     Before,
     /// The post-upgrade hook Job.
@@ -17,7 +17,7 @@ pub(crate) enum Trigger {
     Scheduled,
 }
 
-impl Trigger {
+impl OperationTrigger {
     pub(crate) fn phase(self) -> Phase {
         match self {
             Self::Before => Phase::Before,

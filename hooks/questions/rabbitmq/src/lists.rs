@@ -14,7 +14,7 @@ use crate::scope::{Scope, short_name};
 /// The type of object that a [`List`] contains.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Kind {
+pub enum ListedResource {
     /// Client connections.
     Connections,
     /// The consumers of queues, with their connections and prefetch counts.
@@ -24,6 +24,9 @@ pub enum Kind {
     /// Dynamic shovels, with their state, source and destination.
     Shovels,
 }
+
+/// The former name of [`ListedResource`].
+pub use self::ListedResource as Kind;
 
 /// A column, its key in the JSON output, and its JSON pointer in the server's response. No other part of a response is shown.
 type ColumnMapping = (Column, &'static str, &'static str);
@@ -70,7 +73,7 @@ const SHOVELS: [ColumnMapping; 5] = [
     (Column::Text("DESTINATION"), "destination", "/dest"),
 ];
 
-/// The result of listing one [`Kind`] of object. In JSON, the entries are under the name of that kind.
+/// The result of listing one [`ListedResource`] of object. In JSON, the entries are under the name of that kind.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct List {
     #[serde(flatten)]
@@ -85,7 +88,7 @@ impl List {
     pub async fn ask(
         client: &Client,
         scope: &Scope,
-        kind: Kind,
+        kind: ListedResource,
         vhost: Option<&str>,
         limit: usize,
     ) -> Self {
@@ -103,7 +106,7 @@ impl List {
         &mut self,
         client: &Client,
         scope: &Scope,
-        kind: Kind,
+        kind: ListedResource,
         vhost: Option<&str>,
         limit: usize,
     ) -> Result<Vec<Map<String, Value>>, Problem> {
@@ -112,7 +115,7 @@ impl List {
             require_vhost(client, endpoint, vhost).await?;
         }
         let (mut found, mut is_truncated, mut statuses) = (Vec::new(), false, Vec::new());
-        if kind == Kind::Shovels {
+        if kind == ListedResource::Shovels {
             // Without `rabbitmq_shovel_management`, this path does not exist, and the states stay unknown.
             statuses = client
                 .get(&endpoint.address, &["shovels"], &[])
@@ -120,22 +123,22 @@ impl List {
                 .unwrap_or_default();
         }
         let visit = |mut entry: Value| {
-            if kind == Kind::Consumers {
+            if kind == ListedResource::Consumers {
                 entry["vhost"] = entry["queue"]["vhost"].clone();
             }
             let is_wanted = vhost.is_none_or(|vhost| entry["vhost"] == vhost)
-                && (kind != Kind::Bindings || entry["source"] != "")
-                && (kind != Kind::Shovels || entry["component"] == "shovel");
+                && (kind != ListedResource::Bindings || entry["source"] != "")
+                && (kind != ListedResource::Shovels || entry["component"] == "shovel");
             if is_wanted && found.len() == limit {
                 is_truncated = true;
             } else if is_wanted {
-                if kind == Kind::Shovels {
+                if kind == ListedResource::Shovels {
                     self.problems.extend(describe_shovel(&mut entry, &statuses));
                 }
                 found.push(kind.select(&entry));
             }
         };
-        let path = if kind == Kind::Shovels {
+        let path = if kind == ListedResource::Shovels {
             "parameters"
         } else {
             kind.name()
@@ -154,22 +157,22 @@ impl List {
         Ok(found)
     }
 
-    fn fill(&mut self, kind: Kind, mut found: Vec<Map<String, Value>>) {
+    fn fill(&mut self, kind: ListedResource, mut found: Vec<Map<String, Value>>) {
         found.sort_by_cached_key(|entry| {
             let cells = kind.fields().iter().map(|field| cell(entry, field));
             cells.collect::<Vec<_>>()
         });
         self.table = match kind {
-            Kind::Connections => tabulate(CONNECTIONS, &found),
-            Kind::Consumers => tabulate(CONSUMERS, &found),
-            Kind::Bindings => tabulate(BINDINGS, &found),
-            Kind::Shovels => tabulate(SHOVELS, &found),
+            ListedResource::Connections => tabulate(CONNECTIONS, &found),
+            ListedResource::Consumers => tabulate(CONSUMERS, &found),
+            ListedResource::Bindings => tabulate(BINDINGS, &found),
+            ListedResource::Shovels => tabulate(SHOVELS, &found),
         };
         self.entries.insert(kind.name(), found);
     }
 }
 
-impl Kind {
+impl ListedResource {
     fn name(self) -> &'static str {
         match self {
             Self::Connections => "connections",
@@ -275,7 +278,10 @@ mod tests {
         let status = json!({"vhost": "/", "name": entry["name"], "state": "terminated", "reason": "no amqp://u:s3cret@old"});
         let mut list = List::default();
         list.problems.extend(describe_shovel(&mut entry, &[status]));
-        list.fill(Kind::Shovels, vec![Kind::Shovels.select(&entry)]);
+        list.fill(
+            ListedResource::Shovels,
+            vec![ListedResource::Shovels.select(&entry)],
+        );
         let (json, text) = (json!(list), list.text());
         assert_eq!(
             json["shovels"],

@@ -18,7 +18,7 @@ pub struct Status {
     /// The cluster name, if any node responded.
     pub cluster_name: Option<String>,
     /// Every member that any node lists, sorted by name.
-    pub nodes: Vec<Member>,
+    pub nodes: Vec<ClusterMember>,
     /// Empty if all nodes respond, agree on the members and report no partition or alarm.
     pub problems: Vec<Problem>,
 }
@@ -26,7 +26,7 @@ pub struct Status {
 /// A cluster member.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Member {
+pub struct ClusterMember {
     /// The node name.
     pub name: String,
     /// `running`, `maintenance`, `down`, or `unreachable` if only its peers report it as running.
@@ -50,6 +50,9 @@ pub struct Member {
     /// The members from which it is partitioned.
     pub partitions: Vec<String>,
 }
+
+/// The former name of [`ClusterMember`].
+pub use self::ClusterMember as Member;
 
 /// One node's view of itself and of the cluster's members.
 struct NodeResponse {
@@ -118,7 +121,7 @@ impl NodeResponses {
             .collect()
     }
 
-    fn member(&self, name: &str) -> Option<Member> {
+    fn member(&self, name: &str) -> Option<ClusterMember> {
         let view = self.views.get(name);
         let own = view.map_or(&[][..], |view| &view.nodes);
         let from_peers = self
@@ -136,7 +139,7 @@ impl NodeResponses {
             names
         };
         let alarms = [(node.mem_alarm, "memory"), (node.disk_free_alarm, "disk")];
-        Some(Member {
+        Some(ClusterMember {
             name: name.to_owned(),
             state: match view {
                 _ if !node.running => "down",
@@ -207,7 +210,7 @@ impl NodeResponses {
     }
 }
 
-impl Member {
+impl ClusterMember {
     fn faults(&self, all: &[Self]) -> Vec<String> {
         let state = match self.state {
             "down" => Some("is down"),
@@ -288,7 +291,7 @@ impl QueryResult for Status {
             Column::Number("DISK FREE MiB"),
             Column::Number("UPTIME s"),
         ];
-        let rows: Vec<_> = self.nodes.iter().map(Member::row).collect();
+        let rows: Vec<_> = self.nodes.iter().map(ClusterMember::row).collect();
         with_problems(table(columns, &rows), &self.problems)
     }
 

@@ -32,7 +32,7 @@ pub trait Servers {
 
 /// Queries servers over the network, with a connection pool.
 #[derive(Debug)]
-pub struct Network {
+pub struct NetworkClient {
     client: Client,
     /// The credentials for Sentinels, if they differ from those of the servers.
     of_sentinels: Option<Credentials>,
@@ -40,7 +40,7 @@ pub struct Network {
     waiting: Mutex<BTreeMap<String, Vec<Connection>>>,
 }
 
-impl Network {
+impl NetworkClient {
     /// Creates an empty pool. `of_sentinels` is tried if a server rejects the client's credentials.
     #[must_use]
     pub fn new(client: Client, of_sentinels: Option<Credentials>) -> Self {
@@ -91,7 +91,7 @@ impl Network {
     }
 }
 
-impl Servers for Network {
+impl Servers for NetworkClient {
     async fn ask(&self, address: &str, queries: &[Query]) -> Result<Vec<Answer>, CallError> {
         let mut commands = Pipeline::new();
         for query in queries {

@@ -7,7 +7,7 @@ use redis::{Pipeline, Value};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Network, QuerySession, Servers};
+use crate::ask::{NetworkClient, QuerySession, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
 use crate::owner::owner;
@@ -16,7 +16,7 @@ use crate::reading::{number, read, text};
 
 /// A change to one key.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Change {
+pub enum KeyChange {
     /// Deletes the key with `UNLINK`, which frees memory in the background, so that a big value
     /// does not block the server.
     Delete(Bytes),
@@ -24,7 +24,10 @@ pub enum Change {
     Expire(Bytes, u64),
 }
 
-impl Change {
+/// The former name of [`KeyChange`].
+pub use self::KeyChange as Change;
+
+impl KeyChange {
     fn key(&self) -> &Bytes {
         match self {
             Self::Delete(key) | Self::Expire(key, _) => key,
@@ -49,15 +52,15 @@ pub trait WritableServers: Servers {
     fn change(
         &self,
         address: &str,
-        change: &Change,
+        change: &KeyChange,
     ) -> impl Future<Output = Result<Answer, CallError>>;
 }
 
 // Keeps the released name available.
 pub use self::WritableServers as Changing;
 
-impl WritableServers for Network {
-    async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
+impl WritableServers for NetworkClient {
+    async fn change(&self, address: &str, change: &KeyChange) -> Result<Answer, CallError> {
         let mut commands = Pipeline::new();
         change.add_to(&mut commands);
         let answer = self.send(address, &commands).await?.pop();
@@ -65,7 +68,7 @@ impl WritableServers for Network {
     }
 }
 
-/// The outcome of a [`Change`].
+/// The outcome of a [`KeyChange`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ChangeOutcome {
@@ -89,7 +92,7 @@ pub use self::ChangeOutcome as Changed;
 
 impl ChangeOutcome {
     /// Checks that the key exists, and then changes it.
-    pub async fn make<S: WritableServers>(servers: &S, scope: &Scope, change: &Change) -> Self {
+    pub async fn make<S: WritableServers>(servers: &S, scope: &Scope, change: &KeyChange) -> Self {
         let mut changed = Self {
             key: change.key().clone(),
             ..Self::default()
@@ -104,7 +107,7 @@ impl ChangeOutcome {
         &mut self,
         servers: &S,
         scope: &Scope,
-        change: &Change,
+        change: &KeyChange,
     ) -> Result<(), Problem> {
         let asking = QuerySession::new(servers);
         let key = change.key();
@@ -139,8 +142,8 @@ impl ChangeOutcome {
             return Err(Problem::new(key.to_string(), why));
         }
         self.done = Some(match change {
-            Change::Delete(_) => "deleted".to_owned(),
-            Change::Expire(_, seconds) => format!("expires in {seconds} s"),
+            KeyChange::Delete(_) => "deleted".to_owned(),
+            KeyChange::Expire(_, seconds) => format!("expires in {seconds} s"),
         });
         Ok(())
     }

@@ -18,7 +18,7 @@ use crate::reading::{number, read, text};
 #[serde(rename_all = "camelCase")]
 pub struct Clients {
     /// The connections grouped by host, name and kind, largest group first.
-    pub totals: Vec<Total>,
+    pub totals: Vec<ConnectionTotals>,
     /// The connections, by descending output buffer size and then by descending idle time.
     pub connections: Vec<ClientConnection>,
     /// The total number of connections, including those beyond the limit.
@@ -30,7 +30,7 @@ pub struct Clients {
 /// The totals of the connections that share a host, a name and a kind.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Total {
+pub struct ConnectionTotals {
     /// The client's host, without the port.
     pub host: String,
     /// The name set with `CLIENT SETNAME`.
@@ -44,6 +44,9 @@ pub struct Total {
     /// The total size of their output buffers.
     pub output_bytes: u64,
 }
+
+/// The former name of [`ConnectionTotals`].
+pub use self::ConnectionTotals as Total;
 
 /// The kind of a connection, from its flags in `CLIENT LIST`.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
@@ -195,15 +198,16 @@ fn kind(flags: &str) -> ConnectionKind {
     found.map_or(ConnectionKind::Client, |(_, kind)| kind)
 }
 
-fn totals(connections: &[ClientConnection]) -> Vec<Total> {
-    let mut totals: BTreeMap<(&str, Option<&String>, ConnectionKind), Total> = BTreeMap::new();
+fn totals(connections: &[ClientConnection]) -> Vec<ConnectionTotals> {
+    let mut totals: BTreeMap<(&str, Option<&String>, ConnectionKind), ConnectionTotals> =
+        BTreeMap::new();
     for one in connections {
         let host = one
             .address
             .rsplit_once(':')
             .map_or(&*one.address, |(host, _)| host);
         let key = (host, one.name.as_ref(), one.kind);
-        let total = totals.entry(key).or_insert_with(|| Total {
+        let total = totals.entry(key).or_insert_with(|| ConnectionTotals {
             host: host.to_owned(),
             name: one.name.clone(),
             kind: one.kind,
@@ -215,7 +219,7 @@ fn totals(connections: &[ClientConnection]) -> Vec<Total> {
         total.longest_idle_seconds = total.longest_idle_seconds.max(one.idle_seconds);
         total.output_bytes = total.output_bytes.saturating_add(one.output_bytes);
     }
-    let mut totals: Vec<Total> = totals.into_values().collect();
+    let mut totals: Vec<ConnectionTotals> = totals.into_values().collect();
     totals.sort_by_key(|total| Reverse(total.connections));
     totals
 }

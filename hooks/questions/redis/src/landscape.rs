@@ -144,7 +144,7 @@ pub(crate) fn fields(text: &str) -> BTreeMap<&str, &str> {
 /// The deployment mode of the discovered servers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Kind {
+pub enum DeploymentMode {
     /// A Redis Cluster, whose masters partition the keyspace.
     Cluster,
     /// Masters with replicas, monitored by Sentinels.
@@ -402,16 +402,16 @@ impl Discovery {
     }
 
     /// The deployment mode, or `None` if no server responded.
-    pub(crate) fn kind(&self) -> Option<Kind> {
+    pub(crate) fn kind(&self) -> Option<DeploymentMode> {
         let has = |mode| self.found.iter().any(|found| found.mode() == Some(mode));
         if has("cluster") {
-            Some(Kind::Cluster)
+            Some(DeploymentMode::Cluster)
         } else if has("sentinel") {
-            Some(Kind::Sentinel)
+            Some(DeploymentMode::Sentinel)
         } else if self.found.is_empty() {
             None
         } else {
-            Some(Kind::Standalone)
+            Some(DeploymentMode::Standalone)
         }
     }
 
@@ -496,7 +496,7 @@ impl Discovery {
 
     fn replicated_keyspace(&self, scope: &Scope) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let of_sets: BTreeMap<&String, BTreeSet<String>> = self.watched_masters();
-        if self.kind() == Some(Kind::Sentinel) {
+        if self.kind() == Some(DeploymentMode::Sentinel) {
             let chosen = match (&scope.set, of_sets.len()) {
                 (Some(set), _) => of_sets.get(set),
                 (None, 1) => of_sets.values().next(),

@@ -29,15 +29,22 @@ mod tests;
 pub mod topology;
 pub mod value;
 
-pub use ask::{Network, Servers};
+/// The former name of [`NetworkClient`].
+pub use ask::NetworkClient as Network;
+pub use ask::{NetworkClient, Servers};
 pub use big_keys::BigKeys;
 pub use bytes::Bytes;
+/// The former name of [`KeyChange`].
+pub use change::KeyChange as Change;
 pub use change::{
-    Change, ChangeOutcome, ChangeOutcome as Changed, WritableServers, WritableServers as Changing,
+    ChangeOutcome, ChangeOutcome as Changed, KeyChange, WritableServers,
+    WritableServers as Changing,
 };
 pub use clients::Clients;
 pub use keys::Keys;
-pub use landscape::Kind;
+pub use landscape::DeploymentMode;
+/// The former name of [`DeploymentMode`].
+pub use landscape::DeploymentMode as Kind;
 pub use midships_answers::{Problem, QueryResult, Told};
 pub use query::Query;
 pub use scan::{

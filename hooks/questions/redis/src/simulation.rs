@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use crate::Scope;
 use crate::ask::Servers;
 use crate::bytes::Bytes;
-use crate::change::{Change, WritableServers};
+use crate::change::{KeyChange, WritableServers};
 use crate::query::Query;
 
 /// The versions of which there are recordings.
@@ -177,12 +177,12 @@ impl Servers for Simulation {
 }
 
 impl WritableServers for Simulation {
-    async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
+    async fn change(&self, address: &str, change: &KeyChange) -> Result<Answer, CallError> {
         let mut servers = self.servers.borrow_mut();
         let server = servers.get_mut(address).unwrap();
         let is_there = match change {
-            Change::Delete(key) => server.keys.remove(key).is_some(),
-            Change::Expire(key, seconds) => match server.keys.get_mut(key) {
+            KeyChange::Delete(key) => server.keys.remove(key).is_some(),
+            KeyChange::Expire(key, seconds) => match server.keys.get_mut(key) {
                 Some(kept) => {
                     kept.time_left = Some(i64::try_from(*seconds).unwrap() * 1_000);
                     true

@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::Scope;
 use crate::ask::{QuerySession, Servers};
 use crate::figures;
-use crate::landscape::{Discovery, KeyspaceServer, Kind, ranges};
+use crate::landscape::{DeploymentMode, Discovery, KeyspaceServer, ranges};
 use crate::query::Query;
 use crate::reading::{count, read};
 
@@ -24,7 +24,7 @@ pub struct Distribution {
     /// The shards, sorted by their first slot.
     pub shards: Vec<Shard>,
     /// The slots with the most keys, if keys were counted per slot.
-    pub fullest: Option<Vec<FullSlot>>,
+    pub fullest: Option<Vec<SlotKeyCount>>,
     /// The number of slots without keys, if keys were counted per slot.
     pub empty_slots: Option<u64>,
     /// The failed queries and the anomalies that were found.
@@ -50,7 +50,7 @@ pub struct Shard {
 /// One of the slots with the most keys.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct FullSlot {
+pub struct SlotKeyCount {
     /// The slot number.
     pub slot: Slot,
     /// Its master's address.
@@ -59,6 +59,9 @@ pub struct FullSlot {
     pub keys: u64,
 }
 
+/// The former name of [`SlotKeyCount`].
+pub use self::SlotKeyCount as FullSlot;
+
 impl Distribution {
     /// Queries the masters of a cluster. If `fullest` is given, it also counts the keys of every
     /// slot, and reports that many of the fullest slots.
@@ -66,7 +69,7 @@ impl Distribution {
         let asking = QuerySession::new(servers);
         let landscape = Discovery::ask(&asking, scope).await;
         let (places, mut problems) = landscape.keyspace_servers(scope);
-        if landscape.kind() != Some(Kind::Cluster) {
+        if landscape.kind() != Some(DeploymentMode::Cluster) {
             if landscape.kind().is_some() {
                 problems = vec![Problem::new(
                     "the servers",
@@ -127,7 +130,7 @@ impl Distribution {
             for (slot, keys) in counts {
                 if own.contains(slot) {
                     empty += u64::from(keys == 0);
-                    full.push(FullSlot {
+                    full.push(SlotKeyCount {
                         slot,
                         master: place.address.clone(),
                         keys,
@@ -212,13 +215,13 @@ impl QueryResult for Distribution {
     }
 }
 
-fn slot_table(fullest: &[FullSlot]) -> String {
+fn slot_table(fullest: &[SlotKeyCount]) -> String {
     let columns = [
         Column::Number("SLOT"),
         Column::Number("KEYS"),
         Column::Text("MASTER"),
     ];
-    let row = |slot: &FullSlot| {
+    let row = |slot: &SlotKeyCount| {
         let keys = slot.keys.to_string();
         [slot.slot.to_string(), keys, slot.master.clone()]
     };

@@ -10,10 +10,10 @@ use redis::Value as Raw;
 use crate::big_keys::SamplingOptions;
 use crate::keys::KeySearch;
 use crate::simulation::{Simulation, StoredKey, VERSIONS, scope};
-use crate::value::{Content, Limits};
+use crate::value::{Content, FetchLimits};
 use crate::{
-    BigKeys, Bytes, Change, ChangeOutcome, Clients, Distribution, Keys, Query, QueryResult, Rate,
-    ScanProgress, Scope, SlowLog, Topology, Value,
+    BigKeys, Bytes, ChangeOutcome, Clients, Distribution, KeyChange, Keys, Query, QueryResult,
+    Rate, ScanProgress, Scope, SlowLog, Topology, Value,
 };
 
 const FIRST: &str = "127.0.0.1:7770";
@@ -373,7 +373,7 @@ fn who_does_not_answer_is_asked_once() {
         "no server responded\n\nproblem: 127.0.0.1:7770 cannot be reached: connection refused\n"
     );
     let key = &"a".into();
-    let limits = Limits {
+    let limits = FetchLimits {
         elements: 1,
         bytes: 1,
     };
@@ -566,7 +566,7 @@ fn slots_are_told_with_their_keys() {
 }
 
 fn value(simulation: &Simulation, server: &str, key: &str) -> Value {
-    let limits = Limits {
+    let limits = FetchLimits {
         elements: 100,
         bytes: 4,
     };
@@ -627,7 +627,7 @@ fn a_key_on_its_way_is_asked_for_where_it_is() {
     );
     assert_eq!(told.content, None::<Content>);
 
-    let change = Change::Delete("user:1".into());
+    let change = KeyChange::Delete("user:1".into());
     let refused = block_on(ChangeOutcome::make(&cluster, &scope(FIRST), &change));
     assert!(problems(&refused)[0].contains("is migrating to another master"));
 
@@ -678,14 +678,14 @@ fn slow_commands_and_clients_are_told() {
 #[test]
 fn a_key_that_exists_is_changed_and_no_other() {
     let cluster = filled();
-    let make = |change: Change| block_on(ChangeOutcome::make(&cluster, &scope(FIRST), &change));
-    let expire = make(Change::Expire("session:1".into(), 30));
+    let make = |change: KeyChange| block_on(ChangeOutcome::make(&cluster, &scope(FIRST), &change));
+    let expire = make(KeyChange::Expire("session:1".into(), 30));
     assert_eq!(problems(&expire), Vec::<String>::new());
     assert_snapshot!("expire-text", expire.text());
-    let delete = make(Change::Delete("session:1".into()));
+    let delete = make(KeyChange::Delete("session:1".into()));
     assert_eq!(delete.time_left_milliseconds, Some(30_000));
     assert_snapshot!("delete-text", delete.text());
-    let again = make(Change::Delete("session:1".into()));
+    let again = make(KeyChange::Delete("session:1".into()));
     assert_eq!(
         problems(&again),
         ["session:1 does not exist; nothing was changed"]

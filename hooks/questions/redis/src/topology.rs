@@ -16,14 +16,14 @@ pub use self::server::{ReplicationRole, ReplicationRole as Part, Server, State};
 use crate::Scope;
 use crate::ask::{QuerySession, Servers};
 use crate::figures;
-use crate::landscape::{Discovery, Kind, address, address_in, display_address, ranges};
+use crate::landscape::{DeploymentMode, Discovery, address, address_in, display_address, ranges};
 
 /// The discovered servers, with their roles and health.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Topology {
     /// The deployment mode, or `None` if no server responded.
-    pub kind: Option<Kind>,
+    pub kind: Option<DeploymentMode>,
     /// The data servers. Each master is followed by its replicas.
     pub servers: Vec<Server>,
     /// The Sentinels, including those that did not respond.
@@ -47,13 +47,13 @@ pub struct Sentinel {
     /// The time since the Sentinel process started.
     pub uptime_seconds: Option<u64>,
     /// The masters that it monitors.
-    pub sets: Vec<WatchedSet>,
+    pub sets: Vec<SentinelMasterView>,
 }
 
 /// A monitored master and its replicas, as one Sentinel sees them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct WatchedSet {
+pub struct SentinelMasterView {
     /// The name under which the master is monitored.
     pub name: String,
     /// The master's address.
@@ -68,6 +68,9 @@ pub struct WatchedSet {
     pub replicas: Option<u64>,
 }
 
+/// The former name of [`SentinelMasterView`].
+pub use self::SentinelMasterView as WatchedSet;
+
 impl Topology {
     /// Discovers the servers from `scope`, and queries the state of each.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
@@ -77,7 +80,7 @@ impl Topology {
 
     fn tabulate(landscape: &Discovery) -> Self {
         let mut servers = match landscape.kind() {
-            Some(Kind::Cluster) => cluster_servers(landscape),
+            Some(DeploymentMode::Cluster) => cluster_servers(landscape),
             _ => non_cluster_servers(landscape),
         };
         measure(landscape, &mut servers);
@@ -117,15 +120,15 @@ impl Topology {
             pluralize(number(ReplicationRole::Replica), "replica")
         );
         match self.kind {
-            Some(Kind::Cluster) => format!(
+            Some(DeploymentMode::Cluster) => format!(
                 "cluster with {servers}; {} of {SLOTS} slots are served\n",
                 self.slots_served.unwrap_or_default()
             ),
-            Some(Kind::Sentinel) => format!(
+            Some(DeploymentMode::Sentinel) => format!(
                 "{servers}, monitored by {}\n",
                 pluralize(self.sentinels.len(), "Sentinel")
             ),
-            Some(Kind::Standalone) => format!("{servers}, standalone\n"),
+            Some(DeploymentMode::Standalone) => format!("{servers}, standalone\n"),
             None => "no server responded\n".to_owned(),
         }
     }
@@ -351,7 +354,7 @@ fn sentinels(landscape: &Discovery) -> Vec<Sentinel> {
         apply_info(&mut own, &found.information);
         let sets = found.watched.iter().flatten().map(|(name, watched)| {
             let number = |key: &str| watched.master.get(key).and_then(|text| text.parse().ok());
-            WatchedSet {
+            SentinelMasterView {
                 name: name.clone(),
                 master: address_in(&watched.master),
                 flags: watched.master.get("flags").cloned().unwrap_or_default(),
@@ -442,8 +445,8 @@ impl QueryResult for Topology {
 impl Topology {
     fn table_of_servers(&self) -> String {
         let place = match self.kind {
-            Some(Kind::Sentinel) => "MASTER NAME",
-            Some(Kind::Cluster) => "SLOTS",
+            Some(DeploymentMode::Sentinel) => "MASTER NAME",
+            Some(DeploymentMode::Cluster) => "SLOTS",
             _ => "",
         };
         let columns = [
@@ -482,7 +485,7 @@ impl Topology {
         ];
         let mut rows = Vec::new();
         for sentinel in &self.sentinels {
-            let nothing = WatchedSet::default();
+            let nothing = SentinelMasterView::default();
             let sets = if sentinel.sets.is_empty() {
                 std::slice::from_ref(&nothing)
             } else {

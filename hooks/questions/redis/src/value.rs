@@ -20,12 +20,15 @@ const MOST_PORTIONS: usize = 1_000;
 
 /// How much of a value to fetch.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Limits {
+pub struct FetchLimits {
     /// The maximum number of elements of a collection.
     pub elements: u64,
     /// The maximum number of bytes of a string.
     pub bytes: u64,
 }
+
+/// The former name of [`FetchLimits`].
+pub use self::FetchLimits as Limits;
 
 /// A key with its value.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -105,7 +108,12 @@ pub struct Entry {
 
 impl Value {
     /// Fetches the start of a key's value from the server that holds it.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope, key: &Bytes, limits: Limits) -> Self {
+    pub async fn ask<S: Servers>(
+        servers: &S,
+        scope: &Scope,
+        key: &Bytes,
+        limits: FetchLimits,
+    ) -> Self {
         let mut value = Self {
             key: key.clone(),
             ..Self::default()
@@ -121,7 +129,7 @@ impl Value {
         &mut self,
         asking: &QuerySession<'_, S>,
         scope: &Scope,
-        limits: Limits,
+        limits: FetchLimits,
     ) -> Result<(), Problem> {
         let key = self.key.clone();
         let mut owner = owner(asking, scope, &key).await?;
@@ -144,7 +152,7 @@ impl Value {
         let answer = owner.ask(asking, &[length]).await?.pop();
         let length = read(&owner.reached, answer, "a length", count)?;
         self.length = Some(length);
-        let limits = Limits {
+        let limits = FetchLimits {
             elements: self.element_limit(limits.elements, length),
             bytes: limits.bytes.min(MOST_BYTES),
         };
@@ -198,7 +206,7 @@ async fn content<S: Servers>(
     owner: &mut KeyOwner,
     kind: &str,
     key: &Bytes,
-    limits: Limits,
+    limits: FetchLimits,
 ) -> Result<Content, Problem> {
     let elements = limits.elements;
     let most = usize::try_from(elements).unwrap_or(usize::MAX);

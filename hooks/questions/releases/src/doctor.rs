@@ -57,20 +57,20 @@ mod workloads;
 use futures::future::LocalBoxFuture;
 use midships_answers::Problem;
 
-use self::catalog::Kind;
+use self::catalog::FindingKind;
 pub use self::catalog::Severity;
 use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
 use crate::api::{Api, DynApi, ReleaseRef, Result};
-use crate::family::Report;
+use crate::family::QueryReport;
 use crate::{families, long_stop};
 
 /// How much of a release a diagnosis examines. Each level includes the previous one.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
-pub enum Depth {
+pub enum DiagnosisDepth {
     /// Only Kubernetes objects.
     Objects,
     /// Also drift, and whether the servers accept reads and writes.
@@ -79,19 +79,26 @@ pub enum Depth {
     Everything,
 }
 
+/// The former name of [`DiagnosisDepth`].
+pub use self::DiagnosisDepth as Depth;
+
 /// Examines everything about a release. The future is not `Send`.
 ///
 /// # Errors
 /// When the release or its pods cannot be read.
 pub async fn examine(api: &impl Api, place: &ReleaseRef) -> Result<Diagnosis> {
-    diagnose(api, place, Depth::Everything, &[]).await
+    diagnose(api, place, DiagnosisDepth::Everything, &[]).await
 }
 
 /// Like [`examine`], but runs only the checks up to `depth`.
 ///
 /// # Errors
 /// As [`examine`].
-pub async fn examine_to(api: &impl Api, place: &ReleaseRef, depth: Depth) -> Result<Diagnosis> {
+pub async fn examine_to(
+    api: &impl Api,
+    place: &ReleaseRef,
+    depth: DiagnosisDepth,
+) -> Result<Diagnosis> {
     diagnose(api, place, depth, &[]).await
 }
 
@@ -104,28 +111,28 @@ pub async fn examine_probed(
     place: &ReleaseRef,
     failures: &[String],
 ) -> Result<Diagnosis> {
-    diagnose(api, place, Depth::Everything, failures).await
+    diagnose(api, place, DiagnosisDepth::Everything, failures).await
 }
 
 /// The servers and their roles. The report has problems only if the diagnosis has findings about the servers.
 ///
 /// # Errors
 /// When the release cannot be read, or its servers cannot be queried.
-pub async fn topology(api: &impl Api, place: &ReleaseRef) -> Result<Report> {
+pub async fn topology(api: &impl Api, place: &ReleaseRef) -> Result<QueryReport> {
     diagnosed_topology(api, place).await
 }
 
 fn diagnosed_topology<'a>(
     api: &'a dyn DynApi,
     place: &'a ReleaseRef,
-) -> LocalBoxFuture<'a, Result<Report>> {
+) -> LocalBoxFuture<'a, Result<QueryReport>> {
     Box::pin(async move {
         let report = async {
             let (family, access) = families::read(api, place).await?;
             (family.topology)(&access).await
         };
         let (report, found) =
-            futures::try_join!(report, diagnose(api, place, Depth::Servers, &[]))?;
+            futures::try_join!(report, diagnose(api, place, DiagnosisDepth::Servers, &[]))?;
         let findings = found
             .findings
             .iter()
@@ -135,8 +142,9 @@ fn diagnosed_topology<'a>(
             .collect();
         // The diagnosis omits the disruption that a running operation causes on purpose. Keep the
         // topology query's own problems in that case too, so that the disruption stays visible.
-        let keeps_details =
-            !problems.is_empty() || !found.has_queried_servers || found.has(Kind::OperationRunning);
+        let keeps_details = !problems.is_empty()
+            || !found.has_queried_servers
+            || found.has(FindingKind::OperationRunning);
         Ok(report.with_findings(problems, keeps_details))
     })
 }
@@ -144,17 +152,17 @@ fn diagnosed_topology<'a>(
 pub(crate) fn diagnose<'a>(
     api: &'a dyn DynApi,
     place: &'a ReleaseRef,
-    depth: Depth,
+    depth: DiagnosisDepth,
     probe_failures: &'a [String],
 ) -> LocalBoxFuture<'a, Result<Diagnosis>> {
     Box::pin(async move {
         let mut found = Diagnosis::default();
         let mut seen = Box::pin(Observation::read(api, place, &mut found)).await?;
-        if depth > Depth::Objects && seen.family().is_some() {
+        if depth > DiagnosisDepth::Objects && seen.family().is_some() {
             Box::pin(seen.read_rendered(api, place, &mut found)).await;
         }
         examine_objects(&seen, &mut found);
-        if depth == Depth::Everything {
+        if depth == DiagnosisDepth::Everything {
             production::examine(&seen, &mut found);
         }
         for failure in probe_failures {
@@ -162,12 +170,12 @@ pub(crate) fn diagnose<'a>(
                 "Fix the other findings first. If there are none, check DNS and the network between the pods.",
                 seen.cli("topology", ""),
             );
-            found.add(Kind::ProbeFailed, failure, remedy);
+            found.add(FindingKind::ProbeFailed, failure, remedy);
         }
-        if depth > Depth::Objects && !seen.is_stopped && seen.family().is_some() {
+        if depth > DiagnosisDepth::Objects && !seen.is_stopped && seen.family().is_some() {
             let client = api
                 .client(&place.namespace)
-                .filter(|_| depth == Depth::Everything);
+                .filter(|_| depth == DiagnosisDepth::Everything);
             let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
             let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
             found.has_queried_servers = found.value_or_record(SERVERS, servers).is_some();
@@ -188,14 +196,14 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
             seen.cli("reconcile", "--accept-data-loss"),
         );
         found.add(
-            Kind::LostInStop,
+            FindingKind::LostInStop,
             format!("a start found {shortfall}"),
             remedy,
         );
     }
     if seen.is_stopped {
         found.add(
-            Kind::Stopped,
+            FindingKind::Stopped,
             "the value stopped is true",
             seen.set_value("Start the release.", "stopped", "false"),
         );
@@ -207,7 +215,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
             let advice =
                 "Tell the producers, so that they can send these messages again after the start.";
             found.add(
-                Kind::LongStop,
+                FindingKind::LongStop,
                 loss,
                 Remedy::inspect(advice, seen.cli("status", "")),
             );
@@ -217,7 +225,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
     workloads::examine(seen, is_operating, found);
     // Skip the drift checks during an upgrade, because the live objects are then a mix of two Helm
     // revisions.
-    if !is_operating && !found.has(Kind::HelmPending) {
+    if !is_operating && !found.has(FindingKind::HelmPending) {
         drift::examine(seen, found);
         disks::examine_claims(seen, found);
         mutations::examine_limits(seen, found);
@@ -230,14 +238,14 @@ async fn examine_servers(
     api: &dyn DynApi,
     place: &ReleaseRef,
     seen: &Observation,
-    depth: Depth,
+    depth: DiagnosisDepth,
     found: &mut Diagnosis,
 ) -> Result<()> {
     let access = seen.reach(api, place).await?;
     let Some(examiner) = examiners::of_chart(&seen.desired.chart) else {
         return Ok(());
     };
-    let is_thorough = depth == Depth::Everything;
+    let is_thorough = depth == DiagnosisDepth::Everything;
     (examiner.servers)(
         ServerQueryContext {
             api,

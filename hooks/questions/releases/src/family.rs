@@ -10,7 +10,7 @@ use crate::access::Access;
 use crate::api::{Refusal, ReleaseRef, Result};
 
 /// Queries a release's servers.
-pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
+pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<QueryReport>>;
 
 /// Each component, its number of StatefulSets, and the number of pods in each.
 pub(crate) type WorkloadSizes = Vec<(&'static str, u64, u64)>;
@@ -74,7 +74,7 @@ pub use self::QueryEndpoint as Listing;
 
 /// The result of a query in every output format.
 #[derive(Debug)]
-pub struct Report {
+pub struct QueryReport {
     /// The result as JSON.
     pub json: Value,
     /// The result in the Graphviz language, if the query supports it.
@@ -83,7 +83,10 @@ pub struct Report {
     problems: Vec<Problem>,
 }
 
-impl Report {
+/// The former name of [`QueryReport`].
+pub use self::QueryReport as Report;
+
+impl QueryReport {
     pub(crate) fn of(result: &(impl QueryResult + Serialize)) -> Result<Self> {
         Ok(Self {
             json: serde_json::to_value(result)
@@ -111,13 +114,13 @@ impl Report {
     }
 }
 
-impl Serialize for Report {
+impl Serialize for QueryReport {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.json.serialize(serializer)
     }
 }
 
-impl QueryResult for Report {
+impl QueryResult for QueryReport {
     fn text(&self) -> String {
         self.text.clone()
     }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::doctor::catalog::{Kind, Severity};
+use crate::doctor::catalog::{FindingKind, Severity};
 
 /// Release health, derived from its pods and hook Jobs.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -28,7 +28,7 @@ pub enum Health {
 
 impl Health {
     /// The health of a release with servers that has these findings.
-    pub(crate) fn of(findings: impl IntoIterator<Item = (Kind, Severity)>) -> Self {
+    pub(crate) fn of(findings: impl IntoIterator<Item = (FindingKind, Severity)>) -> Self {
         let effects: Vec<_> = findings.into_iter().map(Self::effect).collect();
         [Self::Operating, Self::Failed, Self::Degraded]
             .into_iter()
@@ -37,19 +37,19 @@ impl Health {
     }
 
     /// The health that one finding leads to.
-    pub(crate) fn effect(finding: (Kind, Severity)) -> Self {
+    pub(crate) fn effect(finding: (FindingKind, Severity)) -> Self {
         match finding {
-            (Kind::OperationRunning, _) => Self::Operating,
-            (Kind::OperationFailed, _) => Self::Failed,
+            (FindingKind::OperationRunning, _) => Self::Operating,
+            (FindingKind::OperationFailed, _) => Self::Failed,
             (
-                Kind::NodeDown
-                | Kind::VolumeStranded
-                | Kind::WorkloadMissing
-                | Kind::WorkloadScaled
-                | Kind::DataDamaged
-                | Kind::PodNotStarting
-                | Kind::VolumeLost
-                | Kind::PodNotReady,
+                FindingKind::NodeDown
+                | FindingKind::VolumeStranded
+                | FindingKind::WorkloadMissing
+                | FindingKind::WorkloadScaled
+                | FindingKind::DataDamaged
+                | FindingKind::PodNotStarting
+                | FindingKind::VolumeLost
+                | FindingKind::PodNotReady,
                 _,
             )
             | (_, Severity::Critical) => Self::Degraded,

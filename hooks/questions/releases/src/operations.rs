@@ -42,7 +42,7 @@ pub struct Plan {
     /// The most recent action or wait.
     pub last: Option<LastActivity>,
     /// A problem that needs manual action.
-    pub problem: Option<Obstacle>,
+    pub problem: Option<PlanProblem>,
 }
 
 /// A step of a plan.
@@ -91,7 +91,8 @@ pub use self::ProgressCounter as Counted;
 
 /// A problem that needs manual action.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Obstacle {
+#[schemars(rename = "Obstacle")]
+pub struct PlanProblem {
     /// The affected object or field.
     pub object: String,
     /// Description of the problem.
@@ -99,6 +100,9 @@ pub struct Obstacle {
     /// How to fix the problem.
     pub remedy: String,
 }
+
+/// The former name of [`PlanProblem`].
+pub use self::PlanProblem as Obstacle;
 
 /// A finished plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
@@ -117,7 +121,7 @@ pub struct PastPlan {
     /// Time when the plan finished.
     pub ended: String,
     /// The cause, if the plan failed.
-    pub problem: Option<Obstacle>,
+    pub problem: Option<PlanProblem>,
 }
 
 /// The former name of [`PastPlan`].
@@ -212,13 +216,13 @@ fn past(finished: &FinishedPlan) -> PastPlan {
     }
 }
 
-fn obstacle(trouble: &Trouble) -> Obstacle {
+fn obstacle(trouble: &Trouble) -> PlanProblem {
     let Trouble {
         object,
         why,
         remedy,
     } = trouble.clone();
-    Obstacle {
+    PlanProblem {
         object,
         why,
         remedy,

@@ -21,7 +21,7 @@ pub use crate::details::PodCounts;
 /// The former name of [`PodCounts`].
 pub use crate::details::PodCounts as Ready;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
-use crate::doctor::catalog::Kind;
+use crate::doctor::catalog::FindingKind;
 use crate::families::is_operation_chart;
 pub use crate::health::Health;
 use crate::operations::{self, Operations};
@@ -178,7 +178,9 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
                 job,
                 pods.and_then(pod_finding)
                     .filter(|_| !is_operation_chart(&chart)),
-                degraded.contains(&key).then_some(Kind::StandbyDisconnected),
+                degraded
+                    .contains(&key)
+                    .then_some(FindingKind::StandbyDisconnected),
             ];
             Some(Release {
                 namespace,
@@ -287,7 +289,7 @@ fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, Pod
 
 /// Returns the finding that each release's Jobs imply. A running Job takes precedence over a failed
 /// one.
-fn job_findings(jobs: &[Job]) -> BTreeMap<ReleaseKey, Kind> {
+fn job_findings(jobs: &[Job]) -> BTreeMap<ReleaseKey, FindingKind> {
     let mut by_release: BTreeMap<ReleaseKey, Vec<&Job>> = BTreeMap::new();
     for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
         let full_name = labelled(&job.metadata, CLUSTER).map(str::to_owned);
@@ -307,7 +309,7 @@ fn job_findings(jobs: &[Job]) -> BTreeMap<ReleaseKey, Kind> {
 ///
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
-pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
+pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<FindingKind> {
     let action = |job: &Job| {
         let containers = job
             .spec
@@ -332,7 +334,7 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
         })
     };
     if unscheduled(JobState::Running).next().is_some() {
-        return Some(Kind::OperationRunning);
+        return Some(FindingKind::OperationRunning);
     }
     let latest_failed = jobs
         .iter()
@@ -346,7 +348,7 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<Kind> {
         action(job).is_none() && !job_name(job).starts_with(&format!("{full_name}-replay-"))
     };
     (latest_failed || unscheduled(JobState::Failed).any(|job| is_hook(job)))
-        .then_some(Kind::OperationFailed)
+        .then_some(FindingKind::OperationFailed)
 }
 
 fn job_name(job: &Job) -> &str {
@@ -354,16 +356,16 @@ fn job_name(job: &Job) -> &str {
 }
 
 /// The finding that the pod counts of a release show.
-pub(crate) fn pod_finding(pods: PodCounts) -> Option<Kind> {
+pub(crate) fn pod_finding(pods: PodCounts) -> Option<FindingKind> {
     match pods {
-        PodCounts { wanted: 0, .. } => Some(Kind::WorkloadMissing),
-        PodCounts { ready, wanted } => (ready < wanted).then_some(Kind::PodNotReady),
+        PodCounts { wanted: 0, .. } => Some(FindingKind::WorkloadMissing),
+        PodCounts { ready, wanted } => (ready < wanted).then_some(FindingKind::PodNotReady),
     }
 }
 
 /// Derives a release's health from the problems found in its listed Kubernetes objects. `pods` is
 /// `None` if a list could not be read.
-fn health(pods: Option<PodCounts>, found: [Option<Kind>; 3]) -> Health {
+fn health(pods: Option<PodCounts>, found: [Option<FindingKind>; 3]) -> Health {
     let found = found.into_iter().flatten();
     match Health::of(found.map(|kind| (kind, kind.definition().severity))) {
         Health::Serving | Health::Degraded if pods.is_none() => Health::Unknown,
@@ -388,7 +390,10 @@ mod tests {
         };
         for action in ["reconcile", "restart"] {
             let failed = job(1, action, "Failed");
-            assert_eq!(job_finding("r", &[&failed]), Some(Kind::OperationFailed));
+            assert_eq!(
+                job_finding("r", &[&failed]),
+                Some(FindingKind::OperationFailed)
+            );
             assert_eq!(
                 job_finding("r", &[&failed, &job(2, "reconcile", "Complete")]),
                 None
@@ -437,7 +442,7 @@ mod tests {
                 steps: 1,
                 made: String::new(),
                 ended: String::new(),
-                problem: has_failed.then(|| operations::Obstacle {
+                problem: has_failed.then(|| operations::PlanProblem {
                     object: "target".to_owned(),
                     why: "is down".to_owned(),
                     remedy: String::new(),
@@ -467,8 +472,18 @@ mod tests {
         for (pods, are_jobs_known, job, expected) in [
             (all, true, None, Health::Serving),
             (some, true, None, Health::Degraded),
-            (some, true, Some(Kind::OperationRunning), Health::Operating),
-            (all, true, Some(Kind::OperationFailed), Health::Failed),
+            (
+                some,
+                true,
+                Some(FindingKind::OperationRunning),
+                Health::Operating,
+            ),
+            (
+                all,
+                true,
+                Some(FindingKind::OperationFailed),
+                Health::Failed,
+            ),
             (all, false, None, Health::Unknown),
             (None, true, None, Health::Unknown),
         ] {
@@ -496,12 +511,18 @@ mod tests {
         };
         assert_eq!(health(&[("after-29974070", "Running")]), None);
         for (next, expected) in [
-            (("after-29974075", "Running"), Some(Kind::OperationFailed)),
+            (
+                ("after-29974075", "Running"),
+                Some(FindingKind::OperationFailed),
+            ),
             (("after-29974075", "Complete"), None),
             (("after", "Complete"), None),
-            (("after", "Running"), Some(Kind::OperationRunning)),
-            (("after-plan", "Complete"), Some(Kind::OperationFailed)),
-            (("transfer", "Complete"), Some(Kind::OperationFailed)),
+            (("after", "Running"), Some(FindingKind::OperationRunning)),
+            (
+                ("after-plan", "Complete"),
+                Some(FindingKind::OperationFailed),
+            ),
+            (("transfer", "Complete"), Some(FindingKind::OperationFailed)),
         ] {
             assert_eq!(
                 health(&[("after-29974070", "Failed"), next]),
@@ -515,7 +536,7 @@ mod tests {
         );
         // A repair does not finish a failed upgrade.
         let jobs = [("after", "Failed"), ("after-29974070", "Complete")];
-        assert_eq!(health(&jobs), Some(Kind::OperationFailed));
+        assert_eq!(health(&jobs), Some(FindingKind::OperationFailed));
     }
 
     #[test]
@@ -531,10 +552,16 @@ mod tests {
             [job("a", failed.clone()), job("b", json!({"active": 1}))],
             [job("b", json!({"active": 1})), job("a", failed.clone())],
         ] {
-            assert_eq!(job_findings(&jobs).get(&key), Some(&Kind::OperationRunning));
+            assert_eq!(
+                job_findings(&jobs).get(&key),
+                Some(&FindingKind::OperationRunning)
+            );
         }
         let one = [job("a", failed.clone())];
-        assert_eq!(job_findings(&one).get(&key), Some(&Kind::OperationFailed));
+        assert_eq!(
+            job_findings(&one).get(&key),
+            Some(&FindingKind::OperationFailed)
+        );
         // Nothing would have been done.
         assert!(job_findings(&[job("a-plan", failed)]).is_empty());
         let complete = json!({"conditions": [{"type": "Complete", "status": "True"}]});

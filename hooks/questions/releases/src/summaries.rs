@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::{Api, DynApi, ReleaseRef};
-use crate::doctor::catalog::Kind;
-use crate::doctor::{Depth, Diagnosis, Finding, diagnose};
+use crate::doctor::catalog::FindingKind;
+use crate::doctor::{Diagnosis, DiagnosisDepth, Finding, diagnose};
 use crate::families;
 use crate::releases::{Health, PodCounts, Release, Releases, UnreadablePart, pod_finding};
 
@@ -50,7 +50,8 @@ pub use self::HealthSource as Source;
 /// [`Health`] with the states that it lacks.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
-pub enum State {
+#[schemars(rename = "State")]
+pub enum ReleaseState {
     /// The value `stopped` is true, and no pod is wanted.
     Stopped,
     /// The health of a release that is meant to run.
@@ -58,7 +59,10 @@ pub enum State {
     Started(Health),
 }
 
-impl std::fmt::Display for State {
+/// The former name of [`ReleaseState`].
+pub use self::ReleaseState as State;
+
+impl std::fmt::Display for ReleaseState {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Stopped => formatter.write_str("Stopped"),
@@ -83,7 +87,7 @@ pub struct Summary {
     /// The built-in chart that it is based on.
     pub chart: String,
     /// Its health.
-    pub health: State,
+    pub health: ReleaseState,
     /// How many pods are ready; null if the workloads could not be read.
     pub pods: Option<PodCounts>,
     /// What the health is based on.
@@ -119,9 +123,13 @@ impl Summary {
                 .map(|finding| finding.title),
             Health::Degraded => {
                 let kind = release.pods.and_then(pod_finding);
-                Some(kind.unwrap_or(Kind::StandbyDisconnected).definition().title)
+                Some(
+                    kind.unwrap_or(FindingKind::StandbyDisconnected)
+                        .definition()
+                        .title,
+                )
             }
-            Health::Failed => Some(Kind::OperationFailed.definition().title),
+            Health::Failed => Some(FindingKind::OperationFailed.definition().title),
             _ => None,
         };
         Self {
@@ -129,7 +137,7 @@ impl Summary {
             name: release.name,
             full_name: release.full_name,
             chart: release.chart,
-            health: State::Started(release.health),
+            health: ReleaseState::Started(release.health),
             pods: release.pods,
             source: if diagnosis.is_some_and(|diagnosis| diagnosis.has_queried_servers) {
                 HealthSource::Servers
@@ -174,7 +182,7 @@ fn complete(
                     .is_ok_and(|it| it.rendering.is_stopped())
             {
                 return Summary {
-                    health: State::Stopped,
+                    health: ReleaseState::Stopped,
                     cause: None,
                     ..Summary::of(release, None)
                 };
@@ -186,8 +194,11 @@ fn complete(
                 } else {
                     Duration::from_mins(1)
                 };
-                let examined =
-                    tokio::time::timeout(limit, diagnose(api, &place, Depth::Servers, &[])).await;
+                let examined = tokio::time::timeout(
+                    limit,
+                    diagnose(api, &place, DiagnosisDepth::Servers, &[]),
+                )
+                .await;
                 diagnosis = examined.ok().and_then(Result::ok);
             }
             Summary::of(release, diagnosis.as_ref())

@@ -14,7 +14,7 @@ use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::masters::{Brokers, Master, masters};
+use crate::masters::{BrokerTransport, Master, masters};
 use crate::message::{COLUMNS, Message, contents};
 
 /// The permission bit for reading a topic.
@@ -116,7 +116,7 @@ pub struct DeadLetters {
 impl DeadLetters {
     /// Counts the dead letters of a group, and reads at most `limit` of those that have not been resent.
     pub fn ask<'a>(
-        brokers: &'a dyn Brokers,
+        brokers: &'a dyn BrokerTransport,
         scope: &'a Scope,
         group: &'a str,
         limit: u64,

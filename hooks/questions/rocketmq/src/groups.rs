@@ -28,7 +28,7 @@ pub struct Group {
     /// The consumer group's name.
     pub group: String,
     /// The connected clients, sorted by client ID.
-    pub members: Vec<Member>,
+    pub members: Vec<ConsumerClient>,
     /// How the members receive messages: `push`, `pull` or `pop`. `None` if no client is connected.
     pub r#type: Option<String>,
     /// `clustering` if each message goes to one member, `broadcasting` if it goes to all. `None` if no client is connected.
@@ -44,7 +44,7 @@ pub struct Group {
 /// A client of a group.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Ord, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Member {
+pub struct ConsumerClient {
     /// The client's id.
     pub id: String,
     /// The address that the client connects from, as `host:port`.
@@ -54,6 +54,9 @@ pub struct Member {
     /// The version of its library.
     pub version: String,
 }
+
+/// The former name of [`ConsumerClient`].
+pub use self::ConsumerClient as Member;
 
 /// The state of a consumer group on one broker.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
@@ -137,13 +140,13 @@ impl Groups {
 }
 
 /// Merges the members that the brokers report. Most clients are connected to several brokers, so duplicates are removed by ID.
-fn members(connections: &[ConsumerConnections]) -> Vec<Member> {
+fn members(connections: &[ConsumerConnections]) -> Vec<ConsumerClient> {
     let clients: BTreeMap<&str, &ClientConnection> = connections
         .iter()
         .flat_map(|connections| &connections.clients)
         .map(|client| (client.id.as_str(), client))
         .collect();
-    let member = |client: &ClientConnection| Member {
+    let member = |client: &ClientConnection| ConsumerClient {
         id: client.id.clone(),
         address: client.address.clone(),
         language: client.language.clone(),

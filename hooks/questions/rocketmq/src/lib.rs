@@ -1,8 +1,8 @@
 //! Read-only queries of RocketMQ clusters, through their name servers and brokers.
 //!
-//! Each query has its own module: [`Clusters`], [`Topics`], [`Groups`], [`Progress`], [`Offsets`], [`search::Messages`] and
+//! Each query has its own module: [`Clusters`], [`Topics`], [`Groups`], [`ConsumerLag`], [`Offsets`], [`search::Messages`] and
 //! [`dead_letters::DeadLetters`]. Its `ask` function sends requests within a [`Scope`], through [`Servers`] or
-//! [`masters::Brokers`], and builds a result from the responses. The result prints as text through [`QueryResult`], or as JSON through
+//! [`masters::BrokerTransport`], and builds a result from the responses. The result prints as text through [`QueryResult`], or as JSON through
 //! serde.
 //!
 //! A query never fails as a whole. Failed requests are listed in the result's `problems`. Start reading at [`Clusters::ask`].
@@ -31,7 +31,9 @@ pub use groups::Groups;
 pub use landscape::NameServer;
 pub use midships_answers::{Problem, QueryResult, Told};
 pub use offsets::Offsets;
-pub use progress::Progress;
+pub use progress::ConsumerLag;
+/// The former name of [`ConsumerLag`].
+pub use progress::ConsumerLag as Progress;
 pub use topics::Topics;
 
 /// Selects the clusters, topics and consumer groups that a query covers.

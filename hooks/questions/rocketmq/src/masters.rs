@@ -16,7 +16,7 @@ use crate::ask::{QuerySession, Servers, mismatched_response};
 use crate::landscape::Topology;
 
 /// The transport to name servers and brokers, for queries that also read messages.
-pub trait Brokers {
+pub trait BrokerTransport {
     /// Sends a request once.
     fn request<'a>(
         &'a self,
@@ -37,7 +37,10 @@ pub trait Brokers {
     ) -> LocalBoxFuture<'a, Result<MessageReply, CallError>>;
 }
 
-impl Brokers for Client {
+/// The former name of [`BrokerTransport`].
+pub use self::BrokerTransport as Brokers;
+
+impl BrokerTransport for Client {
     fn request<'a>(
         &'a self,
         address: &'a str,
@@ -55,7 +58,7 @@ impl Brokers for Client {
     }
 }
 
-impl Servers for &dyn Brokers {
+impl Servers for &dyn BrokerTransport {
     async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
         self.request(address, request).await
     }
@@ -64,7 +67,7 @@ impl Servers for &dyn Brokers {
 /// The master of a broker group, with its topics and consumer offsets as of its discovery.
 #[non_exhaustive]
 pub struct Master<'a> {
-    brokers: &'a dyn Brokers,
+    brokers: &'a dyn BrokerTransport,
     version: ProductVersion,
     /// The broker name.
     pub name: String,
@@ -79,7 +82,7 @@ pub struct Master<'a> {
 /// Finds the masters of the brokers that `scope` selects. Each broker group without a responding
 /// master is reported as a problem.
 pub fn masters<'a>(
-    brokers: &'a dyn Brokers,
+    brokers: &'a dyn BrokerTransport,
     scope: &'a Scope,
 ) -> LocalBoxFuture<'a, (Vec<Master<'a>>, Vec<Problem>)> {
     Box::pin(async move {

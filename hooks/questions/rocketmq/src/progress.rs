@@ -16,7 +16,7 @@ use crate::{QueryResult, Scope};
 /// The result of the consumer lag query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Progress {
+pub struct ConsumerLag {
     /// The total lag of all groups, in messages.
     pub lag: i64,
     /// The groups, sorted by name.
@@ -28,6 +28,9 @@ pub struct Progress {
     /// Failed requests and inconsistencies.
     pub problems: Vec<Problem>,
 }
+
+/// The former name of [`ConsumerLag`].
+pub use self::ConsumerLag as Progress;
 
 /// The lag of one consumer group.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -80,7 +83,7 @@ pub(crate) struct ConsumptionData {
     pub(crate) groups: Vec<GroupProgress>,
 }
 
-impl Progress {
+impl ConsumerLag {
     /// Reads topics, groups and offsets from one broker of each broker group, and then the offset ranges of the consumed queues.
     pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
         let asking = QuerySession::new(servers);
@@ -276,7 +279,7 @@ fn lags<'a>(
     })
 }
 
-impl QueryResult for Progress {
+impl QueryResult for ConsumerLag {
     fn text(&self) -> String {
         let mut of_topics = Vec::new();
         let mut of_queues = Vec::new();

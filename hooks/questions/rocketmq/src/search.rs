@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use crate::Scope;
 use crate::dead_letters;
-use crate::masters::{Brokers, Master, masters};
+use crate::masters::{BrokerTransport, Master, masters};
 use crate::message::{COLUMNS, ID, Message, contents};
 
 /// The maximum number of concurrent requests to one broker.
@@ -42,7 +42,7 @@ pub struct Search {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Consumption {
+pub enum ConsumptionState {
     /// The group's offset is past the message. The group may also have filtered the message out, or be retrying it.
     Consumed,
     /// The group's offset has not reached the message.
@@ -53,6 +53,9 @@ pub enum Consumption {
     Resent,
 }
 
+/// The former name of [`ConsumptionState`].
+pub use self::ConsumptionState as Consumption;
+
 /// A message that was found.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
@@ -61,7 +64,7 @@ pub struct FoundMessage {
     #[serde(flatten)]
     pub message: Message,
     /// The consumption state for each group that has an offset in the message's topic.
-    pub groups: BTreeMap<String, Consumption>,
+    pub groups: BTreeMap<String, ConsumptionState>,
 }
 
 // Keeps the released name available.
@@ -83,7 +86,7 @@ pub struct Messages {
 impl Messages {
     /// Searches the topic that `scope` names, or all application topics if it names none.
     pub fn ask<'a>(
-        brokers: &'a dyn Brokers,
+        brokers: &'a dyn BrokerTransport,
         scope: &'a Scope,
         search: &'a Search,
     ) -> LocalBoxFuture<'a, Self> {
@@ -266,15 +269,15 @@ async fn consumption(
     masters: &[Master<'_>],
     master: &Master<'_>,
     message: &Message,
-) -> Result<BTreeMap<String, Consumption>, Problem> {
+) -> Result<BTreeMap<String, ConsumptionState>, Problem> {
     let mut groups = BTreeMap::new();
     for (group, topics) in &master.offsets.groups {
         if is_system_group(group) || !topics.contains_key(&message.topic) {
             continue;
         }
         let by_offset = match master.offset(group, &message.topic, message.queue) {
-            Some(offset) if offset > message.offset => Consumption::Consumed,
-            _ => Consumption::Waiting,
+            Some(offset) if offset > message.offset => ConsumptionState::Consumed,
+            _ => ConsumptionState::Waiting,
         };
         let state = as_dead_letter(masters, group, &message.id).await?;
         groups.insert(printable(group), state.unwrap_or(by_offset));
@@ -289,7 +292,7 @@ async fn as_dead_letter(
     masters: &[Master<'_>],
     group: &str,
     id: &str,
-) -> Result<Option<Consumption>, Problem> {
+) -> Result<Option<ConsumptionState>, Problem> {
     let (topic, mut state) = (dead_letters::topic_of(group), None);
     for master in masters.iter().filter(|it| it.topics.contains_key(&topic)) {
         let (mut letters, _) = master.lookup(&topic, id, &(0..i64::MAX)).await?;
@@ -304,9 +307,9 @@ async fn as_dead_letter(
                 .any(|it| it.queue == letter.queue && letter.offset < it.waiting.start)
         };
         if !letters.iter().all(is_resent) {
-            return Ok(Some(Consumption::DeadLetter));
+            return Ok(Some(ConsumptionState::DeadLetter));
         }
-        state = Some(Consumption::Resent);
+        state = Some(ConsumptionState::Resent);
     }
     Ok(state)
 }
@@ -315,10 +318,10 @@ impl QueryResult for Messages {
     fn text(&self) -> String {
         let row = |FoundMessage { message, groups }: &FoundMessage| {
             let states = groups.iter().map(|(group, state)| match state {
-                Consumption::Consumed => format!("{group}: consumed"),
-                Consumption::Waiting => format!("{group}: waiting"),
-                Consumption::DeadLetter => format!("{group}: dead letter"),
-                Consumption::Resent => format!("{group}: resent"),
+                ConsumptionState::Consumed => format!("{group}: consumed"),
+                ConsumptionState::Waiting => format!("{group}: waiting"),
+                ConsumptionState::DeadLetter => format!("{group}: dead letter"),
+                ConsumptionState::Resent => format!("{group}: resent"),
             });
             let states = states
                 .reduce(|all, state| format!("{all}, {state}"))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use insta::{assert_json_snapshot, assert_snapshot};
 
 use crate::simulation::{Simulation, scope, shop};
-use crate::{Clusters, Groups, Offsets, Progress, QueryResult, Scope, Topics};
+use crate::{Clusters, ConsumerLag, Groups, Offsets, QueryResult, Scope, Topics};
 
 fn block_on<T>(answer: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
@@ -52,10 +52,10 @@ fn groups_are_told_with_their_members() {
 
 #[test]
 fn progress_is_told_by_group_topic_and_queue() {
-    let progress = block_on(Progress::ask(&shop(), &scope()));
+    let progress = block_on(ConsumerLag::ask(&shop(), &scope()));
     assert_snapshot!("progress-text", progress.text());
     assert_json_snapshot!("progress-json", progress);
-    let billing = block_on(Progress::ask(&shop(), &of_group("billing")));
+    let billing = block_on(ConsumerLag::ask(&shop(), &of_group("billing")));
     assert_snapshot!("progress-one-text", billing.text());
     assert_eq!(billing.lag, 2 + 3 + 3, "queue 0, the other broker, retry");
 }
@@ -69,7 +69,7 @@ fn offsets_are_told_with_times() {
 
 #[test]
 fn queues_that_an_old_broker_reads_and_does_not_write_count() {
-    let reports = block_on(Progress::ask(&shop(), &of_group("reports")));
+    let reports = block_on(ConsumerLag::ask(&shop(), &of_group("reports")));
     let [group] = reports.groups.as_slice() else {
         panic!("{reports:?}")
     };
@@ -90,7 +90,7 @@ fn a_topic_of_the_same_name_in_another_cluster_is_not_waited_for() {
     other.topics.insert("orders".to_owned(), orders);
     let queues = BTreeMap::from([(0, (0, 1_000))]);
     other.queues.insert("orders".to_owned(), queues);
-    let billing = block_on(Progress::ask(&shop, &of_group("billing")));
+    let billing = block_on(ConsumerLag::ask(&shop, &of_group("billing")));
     assert_eq!(billing.lag, 8);
 }
 
@@ -106,7 +106,7 @@ fn a_cluster_a_topic_and_a_group_can_be_chosen() {
         panic!("{topics:?}")
     };
     assert_eq!(topic.topic, "elsewhere");
-    let progress = block_on(Progress::ask(&shop(), &of_topic("ledger")));
+    let progress = block_on(ConsumerLag::ask(&shop(), &of_topic("ledger")));
     let groups: Vec<&str> = progress.groups.iter().map(|group| &*group.group).collect();
     assert_eq!(groups, ["reports"]);
     let nowhere = Scope {
@@ -161,7 +161,7 @@ fn a_broker_that_does_not_answer_is_told_once_and_left_alone() {
     let clusters = block_on(Clusters::ask(&shop, &scope()));
     assert_eq!(problems(&clusters), expected);
     assert_eq!(clusters.brokers.len(), 4);
-    let progress = block_on(Progress::ask(&shop, &scope()));
+    let progress = block_on(ConsumerLag::ask(&shop, &scope()));
     let expected = ["b1:10911 cannot be reached (topic configurations): connection refused"];
     assert_eq!(problems(&progress), expected);
     assert!(
@@ -196,7 +196,7 @@ fn a_replica_is_asked_where_no_master_is_registered() {
         let group = info.brokers.get_mut("shop-broker-0").unwrap();
         group.addresses.remove(&0);
     }
-    let progress = block_on(Progress::ask(&shop, &of_group("billing")));
+    let progress = block_on(ConsumerLag::ask(&shop, &of_group("billing")));
     assert_eq!(progress.lag, 8);
     let [problem] = progress.problems() else {
         panic!("{progress:?}")

@@ -18,7 +18,7 @@ use crate::snapshot::Snapshot;
 /// A pod or PVC that a StatefulSet will create after its predecessor is deleted.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Successor<K> {
+pub struct ReplacementObject<K> {
     /// The object to submit in a dry run. It is named `FULLNAME-probe`, because the Job's Role is
     /// limited to that name.
     pub object: K,
@@ -27,6 +27,9 @@ pub struct Successor<K> {
     /// The quota usage that deleting the old object releases.
     freed: ResourceAmounts,
 }
+
+/// The former name of [`ReplacementObject`].
+pub use self::ReplacementObject as Successor;
 
 fn owner<'a>(live: &'a Snapshot, pod: &str) -> Option<&'a StatefulSet> {
     let (set, ordinal) = pod.rsplit_once('-')?;
@@ -39,7 +42,7 @@ fn rename(metadata: &mut ObjectMeta, set: &StatefulSet) {
     metadata.name = Some(format!("{}-probe", set.label(CLUSTER_LABEL)));
 }
 
-impl Successor<Pod> {
+impl ReplacementObject<Pod> {
     /// Returns the pod that its StatefulSet would create in place of the pod `name`, or `None` if
     /// no StatefulSet would recreate it.
     #[must_use]
@@ -64,7 +67,7 @@ impl Successor<Pod> {
     }
 }
 
-impl Successor<PersistentVolumeClaim> {
+impl ReplacementObject<PersistentVolumeClaim> {
     /// Returns the replacement of the PVC of the pod `name`, or `None` if the pod has no PVC.
     #[must_use]
     pub fn of_claim(live: &Snapshot, name: &str) -> Option<Self> {
@@ -103,7 +106,7 @@ pub fn is_dry_run_unavailable(message: &str) -> bool {
     .any(|phrase| message.contains(phrase))
 }
 
-impl<K> Successor<K> {
+impl<K> ReplacementObject<K> {
     /// Interprets the `error` of the dry run, and returns why the old object must not be deleted.
     /// Returns `None` if the new object would be admitted once the old one is gone, or if this
     /// cluster allows no dry run.
@@ -168,7 +171,7 @@ mod tests {
         }
     }
 
-    fn verdict<K>(successor: &Successor<K>, code: u16, message: &str) -> &'static str {
+    fn verdict<K>(successor: &ReplacementObject<K>, code: u16, message: &str) -> &'static str {
         let (object, message, causes) = (String::new(), message.to_owned(), Vec::new());
         match successor.refusal(Error::Refused {
             object,
@@ -184,15 +187,15 @@ mod tests {
 
     #[test]
     fn only_a_ready_pod_that_its_stateful_set_recreates_is_checked() {
-        let successor = Successor::of_server(&live("True"), "r-server-0").unwrap();
+        let successor = ReplacementObject::of_server(&live("True"), "r-server-0").unwrap();
         assert_eq!(successor.object.name(), "r-probe");
-        assert!(Successor::of_server(&live("False"), "r-server-0").is_none());
-        assert!(Successor::of_pod(&live("True"), "r-server-1").is_none());
+        assert!(ReplacementObject::of_server(&live("False"), "r-server-0").is_none());
+        assert!(ReplacementObject::of_pod(&live("True"), "r-server-1").is_none());
     }
 
     #[test]
     fn every_denial_counts_but_a_full_quota_allows_a_pod_of_the_same_size() {
-        let successor = Successor::of_pod(&live("True"), "r-server-0").unwrap();
+        let successor = ReplacementObject::of_pod(&live("True"), "r-server-0").unwrap();
         for (code, message, expected) in [
             (
                 403,
@@ -232,7 +235,7 @@ mod tests {
 
     #[test]
     fn a_claim_releases_only_the_quota_of_its_own_class() {
-        let successor = Successor::of_claim(&live("True"), "r-server-0").unwrap();
+        let successor = ReplacementObject::of_claim(&live("True"), "r-server-0").unwrap();
         for (resource, expected) in [
             ("requests.storage", "allowed"),
             (

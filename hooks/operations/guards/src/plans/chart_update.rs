@@ -10,7 +10,7 @@ use super::revisions::SKIPPED_TEMPLATE;
 use crate::objects::{DIGEST, Object, spec};
 use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 impl Rollout {
     /// Whether a restart would lose the only copy of the data.
@@ -47,7 +47,7 @@ impl Rollout {
 
 /// Annotates the running pods that hold the only copy of their data, so that the post-upgrade Job
 /// labels them as up to date instead of restarting them.
-pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let is_chart_update = rollout.updated_chart().is_some();
     let marks = live.members().filter_map(|(set, pod)| {
         let workload = rollout
@@ -55,7 +55,7 @@ pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
             .filter(|workload| is_chart_update && rollout.is_volatile(workload))?;
         let new = rollout.desired.templates.get(workload.component)?;
         (pod.status.as_ref()?.phase.as_deref()? == "Running" && new != set.annotation(DIGEST))
-            .then(|| Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(new)))
+            .then(|| TargetObject::new(ObjectKind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(new)))
     });
     marks.collect()
 }
@@ -63,7 +63,7 @@ pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 /// Annotates pods with the digest of their current template, before an upgrade from a chart version
 /// with different startup probes. That version's hook cannot detect that the pods need no restart,
 /// so only this annotation keeps them running after a revert.
-pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let old = rollout
         .applied
         .as_ref()
@@ -86,18 +86,20 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         let has_probe = main_container(spec(pod))?.startup_probe.is_some();
         let is_current = !outdated.contains(pod.uid());
         (has_probe && is_current && rollout.desired.templates.get(workload.component)? != digest)
-            .then(|| Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(digest)))
+            .then(|| {
+                TargetObject::new(ObjectKind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(digest))
+            })
     });
     marks.collect()
 }
 
 /// Selects the StatefulSets to delete while orphaning their pods, because their volume claim
 /// template is immutable and gains a StorageClass. Existing PVCs keep their StorageClass.
-pub fn replace_claim_templates(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn replace_claim_templates(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let sets = live
         .sets
         .iter()
         .filter(|set| rollout.new_class_field(set).is_some());
-    sets.map(|set| Target::new(Kind::StatefulSet, set))
+    sets.map(|set| TargetObject::new(ObjectKind::StatefulSet, set))
         .collect()
 }

@@ -9,7 +9,7 @@ use super::claims::of_members;
 use crate::objects::Object;
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 /// The annotations that list the keys which the hook has set, so that it removes only those.
 const OWN_LABELS: &str = "midships/labels";
@@ -34,7 +34,7 @@ fn keys(declared: &PassThroughObject) -> Option<String> {
 
 /// Returns the PVCs with their desired labels and annotations. In the post-upgrade Job, skips PVCs
 /// for which the values declare none, because the Role then allows no patch.
-pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let targets = of_members(rollout, live).filter_map(|(workload, claim, _)| {
         let declared = rollout.claims(workload);
         if rollout.applied.is_none()
@@ -43,7 +43,7 @@ pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         {
             return None;
         }
-        let mut target = Target::new(Kind::Claim, claim);
+        let mut target = TargetObject::new(ObjectKind::Claim, claim);
         for (key, value) in entries(&declared.labels, claim.annotation(OWN_LABELS)) {
             match value {
                 Some(value) => drop(target.labels.insert(key, value)),

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use crate::objects::Object;
 use crate::rollout::{Rollout, Workload};
 use crate::snapshot::Snapshot;
-use crate::steps::{DRAINED, Kind, Target};
+use crate::steps::{DRAINED, ObjectKind, TargetObject};
 
 /// Returns the PVCs of the desired StatefulSets, as tuples of StatefulSet, PVC and pod ordinal.
 pub fn of_members<'a>(
@@ -41,31 +41,31 @@ fn claims_with_removal_flag<'a>(
 /// Annotates the PVCs of drained pods for deletion, and removes the annotation from PVCs that are
 /// no longer being removed. A pod that is not in `present` has not been drained, so its PVC may
 /// hold the only copy of some data and is not annotated.
-pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> Vec<Target> {
+pub fn mark(rollout: &Rollout, live: &Snapshot, present: &BTreeSet<String>) -> Vec<TargetObject> {
     let marks = claims_with_removal_flag(rollout, live).map(|(claim, is_removed)| {
         let was_present = claim
             .name()
             .strip_prefix("data-")
             .is_some_and(|pod| present.contains(pod));
         let is_drained = is_removed && (was_present || claim.annotation(DRAINED) == "true");
-        Target::new(Kind::Claim, claim).annotated(DRAINED, is_drained.then_some("true"))
+        TargetObject::new(ObjectKind::Claim, claim).annotated(DRAINED, is_drained.then_some("true"))
     });
     marks.collect()
 }
 
 /// Returns the PVCs of the pods that a scale-in with `onScaleIn: Delete` removes. The deletion step
 /// deletes only those with the `midships/drained` annotation.
-pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn removed(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     claims_with_removal_flag(rollout, live)
         .filter(|(_, is_removed)| *is_removed)
-        .map(|(claim, _)| Target::new(Kind::Claim, claim))
+        .map(|(claim, _)| TargetObject::new(ObjectKind::Claim, claim))
         .collect()
 }
 
 /// Returns the PVCs that a first install would reuse. The step deletes only those that were never
 /// bound: they hold no data, and may name a StorageClass that does not exist.
-pub fn of_workloads(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn of_workloads(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     claims_with_removal_flag(rollout, live)
-        .map(|(claim, _)| Target::new(Kind::Claim, claim))
+        .map(|(claim, _)| TargetObject::new(ObjectKind::Claim, claim))
         .collect()
 }

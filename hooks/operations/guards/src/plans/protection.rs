@@ -12,7 +12,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use crate::objects::Object;
 use crate::rollout::{Rollout, served_pod};
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const NO_PRUNE: &str = "Prune=false";
@@ -20,15 +20,15 @@ const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 /// The annotation that shows that the hook, and not the user, set Helm's resource policy.
 const KEPT: &str = "midships/kept-until-drained";
 
-fn objects(live: &Snapshot) -> impl Iterator<Item = (Kind, &dyn Object)> {
+fn objects(live: &Snapshot) -> impl Iterator<Item = (ObjectKind, &dyn Object)> {
     let sets = live
         .sets
         .iter()
-        .map(|set| (Kind::StatefulSet, set as &dyn Object));
+        .map(|set| (ObjectKind::StatefulSet, set as &dyn Object));
     sets.chain(
         live.services
             .iter()
-            .map(|service| (Kind::Service, service as _)),
+            .map(|service| (ObjectKind::Service, service as _)),
     )
     .filter(|(_, object)| !object.is_terminating())
 }
@@ -99,12 +99,12 @@ pub fn is_guarded(service: &Service) -> bool {
 /// Removing a subchart runs none of its hooks, so owner references let garbage collection delete
 /// the objects that Helm keeps. There are two owners, the headless Service and the server
 /// ConfigMap, so that deleting all objects of one kind does not delete the servers.
-pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let due = objects(live).filter(|(_, object)| {
         is_member(*object) && (rollout.applied.is_some() || rollout.renders(*object))
     });
     let targets = due.map(|(kind, object)| {
-        let mut target = Target::new(kind, object);
+        let mut target = TargetObject::new(kind, object);
         let is_owned = is_from_helm(object) && !is_kept_by_user(object);
         target.owners = Some(owners(
             object,
@@ -133,7 +133,7 @@ pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 
 /// Removes the deletion protection from the objects that the revision removes, so that the
 /// deployment tool can delete them.
-pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let user_keeps = rollout.desired.values["commonAnnotations"][SYNC_OPTIONS]
         .as_str()
         .is_some_and(|options| options.contains(NO_PRUNE));
@@ -145,7 +145,7 @@ pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
         // Under Helm, remove the sync options instead of editing them. A changed value would
         // conflict with server-side apply if the shard or broker were added again.
         let options = sync_options(object, user_keeps).filter(|_| !is_from_helm(object));
-        Target::new(kind, object)
+        TargetObject::new(kind, object)
             .annotated(RESOURCE_POLICY, is_kept_by_user(object).then_some("keep"))
             .annotated(KEPT, None)
             .annotated(SYNC_OPTIONS, options.as_deref())
@@ -156,7 +156,7 @@ pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 fn surplus<'a>(
     rollout: &'a Rollout,
     live: &'a Snapshot,
-    wanted: Kind,
+    wanted: ObjectKind,
 ) -> impl Iterator<Item = &'a dyn Object> {
     objects(live)
         .filter(move |(kind, object)| {
@@ -168,14 +168,14 @@ fn surplus<'a>(
 /// Returns the Services of removed brokers and servers, which Helm no longer tracks. The Services
 /// of an undrained shard are left out, because they still serve its keys. The deletion step also
 /// keeps a broker's Service while the broker's StatefulSet exists.
-pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let undrained = undrained(rollout, live);
-    let services = surplus(rollout, live, Kind::Service).filter(|service| {
+    let services = surplus(rollout, live, ObjectKind::Service).filter(|service| {
         is_from_helm(*service)
             && served_pod(*service).is_none_or(|(set, _)| !undrained.contains(&set))
     });
     services
-        .map(|service| Target::new(Kind::Service, service))
+        .map(|service| TargetObject::new(ObjectKind::Service, service))
         .collect()
 }
 
@@ -183,7 +183,7 @@ pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 /// exist because they have not been drained.
 #[must_use]
 pub fn undrained<'a>(rollout: &'a Rollout, live: &'a Snapshot) -> Vec<&'a str> {
-    surplus(rollout, live, Kind::StatefulSet)
+    surplus(rollout, live, ObjectKind::StatefulSet)
         .map(Object::name)
         .collect()
 }

@@ -9,7 +9,7 @@ use crate::objects::{Object, REVISION, is_ready};
 use crate::resources::{ResourcesByContainer, amounts};
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 /// Returns the new resources of each container, or `None` unless the templates differ only by more
 /// CPU or memory.
@@ -43,7 +43,7 @@ fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByCon
 
 /// Returns the ready pods that only need more CPU or memory, each with the revision label that it
 /// gets after the resize.
-pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let due = live.outdated().filter(|(set, pod, _)| {
         rollout.rendering.resizes_pods && rollout.workload(*set).is_some() && is_ready(pod)
     });
@@ -52,12 +52,12 @@ pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
             live.templates.get(pod.label(REVISION))?,
             live.templates.get(next)?,
         )?;
-        Some(Target {
+        Some(TargetObject {
             labels: [(REVISION.to_owned(), next.to_owned())].into(),
             resources,
             // Remove the skipped-template annotation, because the resized pod no longer matches
             // that template.
-            ..Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, None)
+            ..TargetObject::new(ObjectKind::Pod, pod).annotated(SKIPPED_TEMPLATE, None)
         })
     });
     targets.collect()

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::objects::{DIGEST, Object, REVISION, is_ready, template};
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
-use crate::steps::{Kind, Target};
+use crate::steps::{ObjectKind, TargetObject};
 
 /// The pod annotation with the digest of a pod template for which the pod must not be restarted.
 pub const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
@@ -136,7 +136,7 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool
 }
 
 /// Returns the outdated pods that need no restart, each with its new revision label.
-pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let kept = live.outdated().filter(|(set, pod, next)| {
         let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
             && pod.annotation(SKIPPED_TEMPLATE) == set.annotation(DIGEST);
@@ -153,7 +153,7 @@ pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
                     .is_some_and(|(old, new)| is_equivalent([old.clone(), new.clone()], rollout)))
     });
     let targets = kept.map(|(set, pod, next)| {
-        let mut target = Target::new(Kind::Pod, pod);
+        let mut target = TargetObject::new(ObjectKind::Pod, pod);
         target.labels.insert(REVISION.to_owned(), next.to_owned());
         let wanted = template(set);
         match wanted.annotation(SCALE_DOWN) {

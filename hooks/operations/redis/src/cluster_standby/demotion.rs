@@ -11,7 +11,7 @@ use midships_model::redis::cluster_standby::{
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
-use super::site::{Assessment, Member, Site};
+use super::site::{Assessment, RespondingServer, Site};
 use crate::query::Observation;
 use crate::view::View;
 
@@ -23,7 +23,9 @@ pub(super) fn writes_stopped(site: &Site, fence: u64, seen: &Observation) -> Ass
 }
 
 pub(super) fn withdrawals(site: &Site, seen: &Observation) -> Vec<SiteCommand> {
-    site.members(seen).filter_map(Member::withdrawal).collect()
+    site.members(seen)
+        .filter_map(RespondingServer::withdrawal)
+        .collect()
 }
 
 /// Cancels each server's pending role change, and only then lets it accept writes again. Otherwise
@@ -47,7 +49,7 @@ pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
 /// Detects a master that has restarted during the demotion and accepts writes again. A restart
 /// resets `min-replicas-to-write`, which was raised to `fence` to block writes.
 fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
-    let may_take_writes = |one: &Member| {
+    let may_take_writes = |one: &RespondingServer| {
         !one.is_standby() && one.info.text("role") == Some("master") && one.fence() != Some(fence)
     };
     let one = site.members(seen).find(may_take_writes)?;
@@ -84,7 +86,7 @@ pub(super) fn handover_recorded(
                 (master.server.pod.clone(), master.myself().slots.to_string());
             holder.keys = site
                 .member(&holder.pod, seen)
-                .map_or(0, Member::permanent_keys);
+                .map_or(0, RespondingServer::permanent_keys);
             handover.holders.push(holder);
         }
     }

@@ -5,7 +5,7 @@ use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::site::{Assessment, Member, Site};
+use super::site::{Assessment, RespondingServer, Site};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{ServerClusterView, View};
@@ -34,7 +34,7 @@ pub(super) fn stray_slots_dropped(
 
 /// Whether a server is left outside the cluster after a promotion: it is still a standby replica,
 /// or it has keys but knows no other cluster node.
-pub(super) fn is_left_over(one: Member, seen: &Observation) -> bool {
+pub(super) fn is_left_over(one: RespondingServer, seen: &Observation) -> bool {
     let is_alone = |nodes| {
         ServerClusterView {
             server: one.server,

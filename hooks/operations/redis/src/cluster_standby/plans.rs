@@ -13,7 +13,7 @@ use super::following::{USED, standby_following};
 use super::joining::{is_left_over, others_serve};
 use super::promotion::{describe, masters_restarted, newest_copy};
 use super::saving::baselines;
-use super::site::{BACK_OFF_SECONDS, Member, Site};
+use super::site::{BACK_OFF_SECONDS, RespondingServer, Site};
 use super::step::{SiteStep, StepGoal};
 use crate::desired::Desired;
 use crate::layout;
@@ -28,7 +28,7 @@ const ROLE: &str = "replication.role";
 const PATIENCE_SECONDS: u64 = 60 + BACK_OFF_SECONDS;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Plan {
+pub(super) enum SiteOperationKind {
     RefuseStandby,
     Demote,
     Follow,
@@ -37,7 +37,7 @@ pub(super) enum Plan {
 }
 
 pub(super) struct SiteOperation {
-    pub plan: Plan,
+    pub plan: SiteOperationKind,
     pub desired: Desired,
     pub site: Site,
     pub phase: Phase,
@@ -128,7 +128,7 @@ impl SiteOperation {
     }
 
     fn refuse_standby(&self, seen: &Observation) -> Steps {
-        if self.site.members(seen).any(Member::is_standby) {
+        if self.site.members(seen).any(RespondingServer::is_standby) {
             return refuse(
                 ROLE,
                 "it is None, but servers of this release are a standby",
@@ -177,7 +177,7 @@ impl SiteOperation {
             site.all_respond(seen)?;
         }
         let (site, id) = (site.responding(seen), attempt(seen));
-        let has_standby = site.members(seen).any(Member::is_standby);
+        let has_standby = site.members(seen).any(RespondingServer::is_standby);
         let owned = View::new(seen).answering(&site.shards).owned();
         let records = site.recorder("recoverable", seen)?.is_some();
         let goals = match record
@@ -263,7 +263,7 @@ impl SiteOperation {
                 .any(|one| one.has_keys() || one.stream().is_some());
         let newest = removed
             .members(seen)
-            .filter_map(Member::stream)
+            .filter_map(RespondingServer::stream)
             .map(|it| it.chain)
             .max();
         let is_covered =
@@ -335,7 +335,7 @@ impl SiteOperation {
     /// Cleans up after a demotion that was abandoned before it restarted a master.
     fn cancel_demotion(&self, record: &Record, seen: &Observation) -> Steps {
         let site = &self.site;
-        let is_affected = |one: Member| {
+        let is_affected = |one: RespondingServer| {
             one.fence().is_some() || one.withdrawal().is_some() || record.handover.is_some()
         };
         let mut steps = Vec::new();
@@ -447,9 +447,11 @@ impl Operation for SiteOperation {
 
     fn name(&self) -> &'static str {
         match self.plan {
-            Plan::RefuseStandby | Plan::Demote | Plan::Promote => "change_site_role",
-            Plan::Follow => "await_standby",
-            Plan::Join => "form_promoted_cluster",
+            SiteOperationKind::RefuseStandby
+            | SiteOperationKind::Demote
+            | SiteOperationKind::Promote => "change_site_role",
+            SiteOperationKind::Follow => "await_standby",
+            SiteOperationKind::Join => "form_promoted_cluster",
         }
     }
 
@@ -470,7 +472,7 @@ impl Operation for SiteOperation {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let mut queries = self.site.queries(seen);
-        if self.phase == Phase::Before && self.plan != Plan::RefuseStandby {
+        if self.phase == Phase::Before && self.plan != SiteOperationKind::RefuseStandby {
             queries.extend([
                 ask_stateful_sets(&self.site.cluster),
                 ask_config_map(&self.desired.after_config_map()),
@@ -482,11 +484,11 @@ impl Operation for SiteOperation {
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<SiteStep> {
         let steps = match self.plan {
-            Plan::RefuseStandby => self.refuse_standby(seen),
-            Plan::Demote => self.demote(seen),
-            Plan::Follow => Ok(self.follow(seen)),
-            Plan::Promote => self.promote(seen),
-            Plan::Join => self.join(seen),
+            SiteOperationKind::RefuseStandby => self.refuse_standby(seen),
+            SiteOperationKind::Demote => self.demote(seen),
+            SiteOperationKind::Follow => Ok(self.follow(seen)),
+            SiteOperationKind::Promote => self.promote(seen),
+            SiteOperationKind::Join => self.join(seen),
         };
         match steps {
             Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {

@@ -10,7 +10,7 @@ use midships_model::redis::cluster_standby::{
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
-use super::site::{Assessment, BACK_OFF_SECONDS, Member, Site, failure, now, wait_up_to};
+use super::site::{Assessment, BACK_OFF_SECONDS, RespondingServer, Site, failure, now, wait_up_to};
 use crate::query::Observation;
 use crate::steps::condition::PendingReason;
 use crate::view::{ServerClusterView, View};
@@ -26,7 +26,7 @@ const LAST_SERVER_SECONDS: i64 = SERVER_SECONDS + BACK_OFF_SECONDS.cast_signed()
 /// promotion there, in seconds.
 const RECORDER_SECONDS: i64 = 30;
 
-fn holder(one: Member, slots: String) -> ShardServer {
+fn holder(one: RespondingServer, slots: String) -> ShardServer {
     let mut holder = ShardServer::default();
     (holder.pod, holder.slots) = (one.server.pod.clone(), slots);
     holder.keys = one.permanent_keys();
@@ -49,9 +49,11 @@ fn of_chain(
         site.members(seen)
             .filter(|one| one.stream().is_some_and(|it| it.chain == chain))
     };
-    let shards = members().find_map(Member::stream).map_or(1, |it| it.shards);
+    let shards = members()
+        .find_map(RespondingServer::stream)
+        .map_or(1, |it| it.shards);
     let best = |shard: usize| {
-        let fits = |one: &Member| {
+        let fits = |one: &RespondingServer| {
             one.shard as usize == shard && offsets.get(shard).is_none_or(|it| *it == one.offset())
         };
         let best = members()
@@ -75,7 +77,7 @@ fn slots(record: &Record, chain: &str, shard: usize) -> String {
 
 /// Whether a standby server has all the data of the server that `holder` describes. It compares
 /// their offsets in the primary's write log `chain`, or else their key counts.
-fn has_data(one: Member, chain: &str, holder: &ShardServer) -> bool {
+fn has_data(one: RespondingServer, chain: &str, holder: &ShardServer) -> bool {
     match one.stream() {
         Some(stream) => stream.chain == chain && one.offset() >= holder.offset,
         None => {
@@ -92,7 +94,7 @@ fn peers<'a>(
     site: &'a Site,
     pod: &'a str,
     seen: &'a Observation,
-) -> impl Iterator<Item = Member<'a>> {
+) -> impl Iterator<Item = RespondingServer<'a>> {
     let set = |pod: &'a str| pod.rsplit_once('-').map(|(set, _)| set);
     site.members(seen)
         .filter(move |one| one.server.pod != pod && set(&one.server.pod) == set(pod))
@@ -104,7 +106,7 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
     let mut copy = Dataset::default();
     let chains: BTreeSet<_> = site
         .members(seen)
-        .filter_map(Member::stream)
+        .filter_map(RespondingServer::stream)
         .map(|it| it.chain)
         .collect();
     for chain in chains.into_iter().rev() {
@@ -148,7 +150,7 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
 /// `discardLostSlots`.
 fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
     let mut copy = Dataset::default();
-    let streams = site.members(seen).filter_map(Member::stream);
+    let streams = site.members(seen).filter_map(RespondingServer::stream);
     let found = match streams.map(|it| it.chain).max() {
         Some(chain) => {
             copy.chain = chain;
@@ -156,7 +158,7 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
         }
         None => vec![None; site.shards.len()],
     };
-    let is_usable = |one: &Member| {
+    let is_usable = |one: &RespondingServer| {
         if one.has_keys() {
             // After a demotion, keys that were not replicated from the primary's write log may be
             // much older than those of the other shards.
@@ -290,7 +292,10 @@ fn choose(
     let exact = of_chain(site, record, &stopped.chain, &stopped.offsets, seen)
         .into_iter()
         .collect::<Option<Vec<_>>>();
-    let (is_exact, is_loading) = (exact.is_some(), site.members(seen).any(Member::is_loading));
+    let (is_exact, is_loading) = (
+        exact.is_some(),
+        site.members(seen).any(RespondingServer::is_loading),
+    );
     let copy = if let Some(holders) = exact {
         let mut copy = Dataset::default();
         (copy.chain, copy.time, copy.is_exact, copy.holders) =
@@ -360,7 +365,7 @@ pub(super) fn copy_released(site: &Site, id: u64, seen: &Observation) -> Assessm
 
 /// Returns the next command that prepares a server to restart with its data but without its cluster
 /// configuration. With an AOF, this needs no RDB save and therefore no free disk space.
-fn promote(one: Member) -> Option<SiteCommand> {
+fn promote(one: RespondingServer) -> Option<SiteCommand> {
     let has_aof = one.info.truth("aof_enabled") == Some(true)
         && one.info.text("aof_last_write_status") != Some("err");
     // Finish the RDB save before sending the promotion command, because the server could crash
@@ -377,7 +382,7 @@ fn promote(one: Member) -> Option<SiteCommand> {
 /// After a reversed demotion, takes the remaining nodes out of the old cluster, before any server of the new one starts.
 fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Assessment {
     let holders = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
-    if !copy.chain.is_empty() || !holders.members(seen).any(Member::is_standby) {
+    if !copy.chain.is_empty() || !holders.members(seen).any(RespondingServer::is_standby) {
         return Ok(Verdict::Done);
     }
     let mut orders = Vec::new();
@@ -452,8 +457,9 @@ pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
         return Ok(busy.map_or(Verdict::Done, wait));
     };
     let old = copy.holders[index].clone();
-    let is_behind =
-        |one: &Member| site.is_confirmed && one.stream().is_some_and(|it| it.chain == copy.chain);
+    let is_behind = |one: &RespondingServer| {
+        site.is_confirmed && one.stream().is_some_and(|it| it.chain == copy.chain)
+    };
     let next = peers(site, &old.pod, seen)
         .chain(site.member(&old.pod, seen))
         .filter(|one| has_data(*one, &copy.chain, &old) || is_behind(one))

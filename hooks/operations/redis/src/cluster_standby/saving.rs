@@ -8,7 +8,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
 use super::command::SiteCommand;
-use super::site::{Member, Site};
+use super::site::{RespondingServer, Site};
 use crate::query::Observation;
 
 /// The number of RDB saves that a server had started when the demotion was planned. Only later
@@ -22,20 +22,22 @@ pub(super) struct SaveBaseline {
 /// Each server's count of RDB saves at planning time, keyed by pod name.
 pub(super) type SaveBaselines = BTreeMap<String, SaveBaseline>;
 
-fn baseline(one: Member) -> SaveBaseline {
+fn baseline(one: RespondingServer) -> SaveBaseline {
     SaveBaseline {
         run_id: one.info.text("run_id").unwrap_or_default().to_owned(),
         saves: one.info.value("rdb_saves").unwrap_or(0),
     }
 }
 
-pub(super) fn baselines<'a>(members: impl IntoIterator<Item = Member<'a>>) -> SaveBaselines {
-    let entry = |one: Member| (one.server.pod.clone(), baseline(one));
+pub(super) fn baselines<'a>(
+    members: impl IntoIterator<Item = RespondingServer<'a>>,
+) -> SaveBaselines {
+    let entry = |one: RespondingServer| (one.server.pod.clone(), baseline(one));
     members.into_iter().map(entry).collect()
 }
 
 /// The error that blocks a demotion because a server's last RDB save has failed.
-fn no_room(one: Member) -> Problem {
+fn no_room(one: RespondingServer) -> Problem {
     Problem::new(
         format!("pod {}", one.server.pod),
         "it cannot save an RDB file, which the role change needs; its volume is probably full",

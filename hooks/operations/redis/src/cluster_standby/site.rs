@@ -59,13 +59,13 @@ pub struct Site {
 
 /// A Redis server of this site, with the status that it reported.
 #[derive(Clone, Copy)]
-pub(super) struct Member<'a> {
+pub(super) struct RespondingServer<'a> {
     pub server: &'a Server,
     pub shard: u32,
     pub info: &'a Information,
 }
 
-impl Member<'_> {
+impl RespondingServer<'_> {
     pub fn is_standby(self) -> bool {
         self.info.truth("cluster_enabled") != Some(true)
     }
@@ -181,7 +181,7 @@ impl Site {
     }
 
     /// The servers that respond and are cluster nodes.
-    pub(super) fn nodes<'a>(&'a self, seen: &'a Observation) -> Vec<Member<'a>> {
+    pub(super) fn nodes<'a>(&'a self, seen: &'a Observation) -> Vec<RespondingServer<'a>> {
         self.members(seen).filter(|one| !one.is_standby()).collect()
     }
 
@@ -211,24 +211,33 @@ impl Site {
         seen.unasked(queries)
     }
 
-    pub(super) fn members<'a>(&'a self, seen: &'a Observation) -> impl Iterator<Item = Member<'a>> {
+    pub(super) fn members<'a>(
+        &'a self,
+        seen: &'a Observation,
+    ) -> impl Iterator<Item = RespondingServer<'a>> {
         let servers = self
             .shards
             .iter()
             .flat_map(|shard| shard.servers.iter().map(|server| (shard.number, server)));
         servers.filter_map(|(shard, server)| {
             match seen.answer(&Query::redis(&server.address, Request::RoleStatus)) {
-                Some(Ok(Answer::Redis(redis::Answer::Information(info)))) => Some(Member {
-                    server,
-                    shard,
-                    info,
-                }),
+                Some(Ok(Answer::Redis(redis::Answer::Information(info)))) => {
+                    Some(RespondingServer {
+                        server,
+                        shard,
+                        info,
+                    })
+                }
                 _ => None,
             }
         })
     }
 
-    pub(super) fn member<'a>(&'a self, pod: &str, seen: &'a Observation) -> Option<Member<'a>> {
+    pub(super) fn member<'a>(
+        &'a self,
+        pod: &str,
+        seen: &'a Observation,
+    ) -> Option<RespondingServer<'a>> {
         self.members(seen).find(|one| one.server.pod == pod)
     }
 
@@ -318,7 +327,7 @@ impl Site {
     }
 
     pub(super) fn is_being_promoted(&self, seen: &Observation) -> bool {
-        self.members(seen).any(Member::is_standby)
+        self.members(seen).any(RespondingServer::is_standby)
             || self
                 .record(seen)
                 .is_ok_and(|record| record.promotion.is_some())

@@ -13,7 +13,7 @@ use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::condition::Condition;
 use crate::steps::dead_pods::ReleasePods;
-use crate::survey::Trigger;
+use crate::survey::OperationTrigger;
 use crate::vocabulary::{Answer, Query};
 
 type Response = Result<Answer, Unanswered>;
@@ -61,7 +61,10 @@ fn sets(response: &mut Response) -> &mut [StatefulSet] {
 
 #[test]
 fn a_new_master_name_is_refused() {
-    let operation = CHECK_ACCESS.bind(Values::of(Topology::Sentinel).desired(), Trigger::Before);
+    let operation = CHECK_ACCESS.bind(
+        Values::of(Topology::Sentinel).desired(),
+        OperationTrigger::Before,
+    );
     let field = refused_field(Topology::Sentinel, &operation, |_, response| {
         for pod in pods(response) {
             pod.environment
@@ -73,7 +76,10 @@ fn a_new_master_name_is_refused() {
 
 #[test]
 fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
-    let operation = CHECK_ACCESS.bind(Values::of(Topology::Cluster).desired(), Trigger::Before);
+    let operation = CHECK_ACCESS.bind(
+        Values::of(Topology::Cluster).desired(),
+        OperationTrigger::Before,
+    );
     for (applied, expected) in [("certificates", Some("tls.secretName")), ("", None)] {
         let field = refused_field(
             Topology::Cluster,
@@ -107,7 +113,7 @@ fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
         (Topology::Sentinel, "no", None),
         (Topology::Standalone, "yes", None),
     ] {
-        let operation = CHECK_ACCESS.bind(Values::of(mode).desired(), Trigger::Before);
+        let operation = CHECK_ACCESS.bind(Values::of(mode).desired(), OperationTrigger::Before);
         let field = refused_field(mode, &operation, |_, response| {
             if let Ok(Answer::Redis(midships_client_redis::Answer::Configuration(settings))) =
                 response
@@ -121,7 +127,10 @@ fn tls_that_is_not_enforced_is_not_turned_off_in_a_rolling_restart() {
 
 #[test]
 fn a_server_that_does_not_report_its_tls_setting_is_no_proof_of_plaintext() {
-    let operation = CHECK_ACCESS.bind(Values::of(Topology::Cluster).desired(), Trigger::Before);
+    let operation = CHECK_ACCESS.bind(
+        Values::of(Topology::Cluster).desired(),
+        OperationTrigger::Before,
+    );
     for (silent, applied, expected) in [
         ("-0.", "", Some("tls.secretName")),
         ("", "certificates", Some("tls.secretName")),
@@ -158,7 +167,7 @@ fn the_only_copy_keeps_its_host_path() {
         let mut desired = Values::of(Topology::Standalone).desired();
         let storage = desired.requirements.storage.as_mut().unwrap();
         (storage.mode, storage.host_path) = (StorageMode::HostPath, path.to_owned());
-        let operation = CHECK_DATA.bind(desired, Trigger::Before);
+        let operation = CHECK_DATA.bind(desired, OperationTrigger::Before);
         let field = refused_field(Topology::Standalone, &operation, |_, response| {
             for set in sets(response) {
                 set.data = DataVolume::HostPath {
@@ -203,7 +212,7 @@ fn a_change_of_a_pvc_template_is_refused_before_the_apply() {
                 access_modes: vec!["ReadWriteOnce".to_owned()],
             };
             change(storage);
-            let operation = CHECK_DATA.bind(desired, Trigger::Before);
+            let operation = CHECK_DATA.bind(desired, OperationTrigger::Before);
             let refused = refused_field(mode, &operation, |_, response| {
                 for set in sets(response) {
                     (set.ready_replicas, set.data) = (ready, data.clone());

@@ -70,7 +70,7 @@ impl Values {
             Topology::Sentinel => watched(self.replicas),
             Topology::Cluster => desired(self.shards, self.replicas),
         };
-        if let Kind::Watched(watch) = &mut wanted.kind {
+        if let TopologyKind::Watched(watch) = &mut wanted.kind {
             let pods = (0..self.sentinels).map(|number| format!("{}-{number}", watch.stateful_set));
             watch.sentinels = pods
                 .map(|pod| Server {

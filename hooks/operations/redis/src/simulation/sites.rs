@@ -17,7 +17,7 @@ use midships_model::redis::replication::Role::{self, Primary, Standby};
 
 use super::*;
 use crate::change_role::CHANGE_ROLE;
-use crate::survey::Trigger;
+use crate::survey::OperationTrigger;
 use crate::vocabulary::{Answer, Command, Query};
 
 const REMOTE: &str = "remote:6379";
@@ -110,7 +110,7 @@ impl Sites {
         writable.map(|(address, _)| address.clone()).collect()
     }
 
-    fn run(self, desired: Desired, run: Trigger) -> (Outcome, Self) {
+    fn run(self, desired: Desired, run: OperationTrigger) -> (Outcome, Self) {
         let ground = Arc::new(Mutex::new(SharedState::new(self)));
         let mut world = SimulatedWorld::new(&ground, "job");
         let outcome = runner::run(&mut world, &CHANGE_ROLE.bind(desired, run), "job").unwrap();
@@ -119,7 +119,7 @@ impl Sites {
 
     /// Both hook Jobs must refuse, with this text.
     fn assert_refuses(&self, desired: &Desired, text: &str) {
-        for run in [Trigger::Before, Trigger::After] {
+        for run in [OperationTrigger::Before, OperationTrigger::After] {
             let (outcome, end) = self.clone().run(desired.clone(), run);
             assert!(
                 matches!(outcome, Outcome::Refused(_)) && outcome.to_string().contains(text),
@@ -289,13 +289,15 @@ fn both_halves_of_a_switchover_survive_crashes_without_loss() {
         ("demote", Sites::new(Primary), Standby, vec![]),
         ("promote", lagging, Primary, vec![local(1)]),
     ] {
-        let (outcome, end) = start.clone().run(wanted(role, false), Trigger::After);
+        let (outcome, end) = start
+            .clone()
+            .run(wanted(role, false), OperationTrigger::After);
         assert_eq!(
             (outcome, end.writable()),
             (Outcome::Done { changed: true }, writable)
         );
         assert_eq!(end.monitoring.is_empty(), role == Standby);
-        let operation = &CHANGE_ROLE.bind(wanted(role, false), Trigger::After);
+        let operation = &CHANGE_ROLE.bind(wanted(role, false), OperationTrigger::After);
         let scenario = Scenario {
             name,
             start,
@@ -330,27 +332,29 @@ fn a_lost_primary_needs_a_confirmation_that_a_rollback_does_not_give() {
     let mut sites = Sites::new(Standby);
     sites.members.remove(REMOTE);
     sites.assert_refuses(&wanted(Primary, false), "cannot be reached");
-    let (unchanged, _) = sites.clone().run(wanted(Standby, false), Trigger::After);
+    let (unchanged, _) = sites
+        .clone()
+        .run(wanted(Standby, false), OperationTrigger::After);
     assert_eq!(unchanged, Outcome::Done { changed: false });
     let rollback = Desired {
         revision: Some(2),
         ..wanted(Primary, true)
     };
     assert!(matches!(
-        sites.clone().run(rollback, Trigger::Before).0,
+        sites.clone().run(rollback, OperationTrigger::Before).0,
         Outcome::Refused(_)
     ));
     assert!(
         sites
             .clone()
-            .run(wanted(Primary, true), Trigger::Scheduled)
+            .run(wanted(Primary, true), OperationTrigger::Scheduled)
             .1
             .writable()
             .is_empty()
     );
     assert_eq!(
         sites
-            .run(wanted(Primary, true), Trigger::After)
+            .run(wanted(Primary, true), OperationTrigger::After)
             .1
             .writable(),
         [local(0)]
@@ -364,7 +368,7 @@ fn diverged_data_is_replaced_only_when_confirmed() {
     sites.assert_refuses(&wanted(Standby, false), "replication.discardLocalData");
     assert_eq!(
         sites
-            .run(wanted(Standby, true), Trigger::After)
+            .run(wanted(Standby, true), OperationTrigger::After)
             .1
             .writable(),
         [REMOTE]
@@ -385,7 +389,7 @@ fn writes_resume_when_the_standby_does_not_catch_up() {
         is_stalled: true,
         ..Sites::new(Primary)
     };
-    let (outcome, end) = sites.run(wanted(Standby, false), Trigger::After);
+    let (outcome, end) = sites.run(wanted(Standby, false), OperationTrigger::After);
     assert!(outcome.to_string().contains("bytes behind"), "{outcome}");
     assert_eq!(end.writable(), [local(0)]);
 }
@@ -394,7 +398,7 @@ fn writes_resume_when_the_standby_does_not_catch_up() {
 fn a_switchover_to_a_standby_that_would_evict_keys_is_refused() {
     let sites = |bytes| Sites::new(Primary).with(REMOTE, |one| one.max_memory = bytes);
     sites(1_999_999).assert_refuses(&wanted(Standby, false), "maxmemory");
-    let (outcome, end) = sites(2_000_000).run(wanted(Standby, false), Trigger::After);
+    let (outcome, end) = sites(2_000_000).run(wanted(Standby, false), OperationTrigger::After);
     assert!(end.writable().is_empty(), "{outcome}");
 }
 
@@ -413,7 +417,7 @@ fn neither_a_restart_nor_a_rollback_destroys_the_last_copy() {
     assert!(
         sites
             .clone()
-            .run(restart.clone(), Trigger::Before)
+            .run(restart.clone(), OperationTrigger::Before)
             .0
             .problem()
             .is_none()
@@ -426,7 +430,7 @@ fn neither_a_restart_nor_a_rollback_destroys_the_last_copy() {
     };
     assert!(
         sites
-            .run(rollback, Trigger::Before)
+            .run(rollback, OperationTrigger::Before)
             .0
             .to_string()
             .contains("this rollback")

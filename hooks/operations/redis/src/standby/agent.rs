@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use midships_client_redis::Information;
 use midships_client_redis::size::Size;
 
-use super::status::Status;
+use super::status::ReplicationStatus;
 use crate::fitting::number;
 
 const DECLINED: &str = "declined";
@@ -36,18 +36,21 @@ pub struct State {
 /// status.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Decision {
+pub struct SyncDecision {
     /// Why the standby is not a current copy of its primary.
     pub problem: Option<String>,
     /// The address of the primary, if disconnected servers may sync from it.
     approved: Option<String>,
 }
 
-impl Decision {
+/// The former name of [`SyncDecision`].
+pub use self::SyncDecision as Decision;
+
+impl SyncDecision {
     /// Whether a standby server must be prevented from connecting to the primary.
     #[must_use]
     pub fn locks(&self, server: &Information) -> bool {
-        let server = Status(server);
+        let server = ReplicationStatus(server);
         let is_approved = self.approved.is_some() && server.upstream() == self.approved;
         server.is_standby() && !(is_approved && is_waiting(server))
     }
@@ -56,11 +59,11 @@ impl Decision {
 /// Whether a server's reported replication status shows that it belongs to a standby release.
 #[must_use]
 pub fn is_standby(server: &Information) -> bool {
-    Status(server).is_standby()
+    ReplicationStatus(server).is_standby()
 }
 
 /// Whether a server is disconnected from the primary, and is neither loading nor receiving data.
-fn is_waiting(server: Status<'_>) -> bool {
+fn is_waiting(server: ReplicationStatus<'_>) -> bool {
     !server.is_linked()
         && !server.is_loading()
         && server.0.truth("master_sync_in_progress") != Some(true)
@@ -72,9 +75,9 @@ fn is_waiting(server: Status<'_>) -> bool {
 pub fn primary_to_query(servers: &[Information]) -> Option<String> {
     servers
         .iter()
-        .map(Status)
+        .map(ReplicationStatus)
         .filter(|one| one.is_standby() && !one.is_linked())
-        .find_map(Status::upstream)
+        .find_map(ReplicationStatus::upstream)
 }
 
 impl State {
@@ -114,10 +117,15 @@ impl State {
         expected: usize,
         primary: Result<&Information, &str>,
         discards: bool,
-    ) -> Decision {
+    ) -> SyncDecision {
         self.is_confirmation_used &= discards;
-        let standbys = || servers.iter().map(Status).filter(|one| one.is_standby());
-        let locked = |problem| Decision {
+        let standbys = || {
+            servers
+                .iter()
+                .map(ReplicationStatus)
+                .filter(|one| one.is_standby())
+        };
+        let locked = |problem| SyncDecision {
             problem,
             approved: None,
         };
@@ -131,7 +139,7 @@ impl State {
                 Some("the standby's agent cannot reach any server".to_owned())
             } else {
                 standbys()
-                    .any(Status::has_diverged)
+                    .any(ReplicationStatus::has_diverged)
                     .then(|| DIVERGED.to_owned())
             });
         };
@@ -140,7 +148,7 @@ impl State {
                 "the standby is not replicating: the primary at {address} {why}"
             )))
         };
-        let peer = match primary.map(Status) {
+        let peer = match primary.map(ReplicationStatus) {
             Err(why) => return stopped(why),
             Ok(peer) if peer.is_loading() => return stopped("is loading its data"),
             Ok(peer) if !peer.is_master() && !peer.is_linked() => {
@@ -157,7 +165,7 @@ impl State {
         if self.declined.is_none() {
             self.declined = endangered.iter().find_map(|one| loss(*one, peer));
         }
-        let is_unknown = servers.len() < expected || standbys().any(Status::is_loading);
+        let is_unknown = servers.len() < expected || standbys().any(ReplicationStatus::is_loading);
         match &self.declined {
             Some(why) if self.holds(discards) && (is_unknown || !endangered.is_empty()) => {
                 let again = if discards {
@@ -170,7 +178,7 @@ impl State {
                      replication.forcePromotion to true. To discard it, set replication.discardLocalData to {again}true"
                 ))
             }
-            _ => Decision {
+            _ => SyncDecision {
                 problem: Some(format!(
                     "the standby has not finished syncing from {address}"
                 )),
@@ -187,7 +195,7 @@ const DIVERGED: &str = "the standby has rejected replicated commands, so its dat
 /// that it has the standby's.
 ///
 /// A restart from an AOF also starts a new history, so that alone is no evidence.
-fn loss(own: Status<'_>, peer: Status<'_>) -> Option<String> {
+fn loss(own: ReplicationStatus<'_>, peer: ReplicationStatus<'_>) -> Option<String> {
     if let Some(evidence) = Size::of(own.0).loss_in(Size::of(peer.0)) {
         return Some(evidence);
     }

@@ -5,7 +5,7 @@ use midships_engine::step::{Memory, Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 
 use super::site::{Member, Site, fence, is_monitoring};
-use super::status::Status;
+use super::status::ReplicationStatus;
 use crate::fitting::{self, MEBIBYTE};
 use crate::formats::ReleaseLine;
 use crate::query::Observation;
@@ -49,7 +49,7 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
         }
         return synced(site, &members, seen);
     };
-    let peer = Status::at(&primary, seen).map_err(|why| unreachable(&primary, why))?;
+    let peer = ReplicationStatus::at(&primary, seen).map_err(|why| unreachable(&primary, why))?;
     check_peer(site, peer, &members)?;
     let is_switchover = last.is_master() && !peer.is_master() && peer.has_same_history(last);
     if !is_switchover {
@@ -147,7 +147,7 @@ fn synced(
     let is_new = members
         .iter()
         .all(|(_, one)| one.keys() == 0 && one.offset() == 0);
-    match Status::at(&primary, seen) {
+    match ReplicationStatus::at(&primary, seen) {
         Err(why) if is_new => return Err(unreachable(&primary, why)),
         Ok(peer) if is_new || !peer.is_standby() => check_peer(site, peer, members)?,
         _ => return Ok(Verdict::Done),
@@ -163,7 +163,11 @@ fn synced(
 }
 
 /// Checks that this release can replicate from `peer`, the server at the other site.
-fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(), Problem> {
+fn check_peer(
+    site: &Site,
+    peer: ReplicationStatus<'_>,
+    members: &[Member<'_>],
+) -> Result<(), Problem> {
     let primary = site.primary();
     let other = "use the address of the other site's server, or of its HAProxy Service";
     if members
@@ -218,8 +222,12 @@ fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(
 
 /// Checks that this release has enough memory for the other site's data. A replica ignores
 /// `maxmemory`, so a smaller standby would evict keys or reject writes only after its promotion.
-fn check_capacity(site: &Site, peer: Status<'_>, master: Status<'_>) -> Result<(), Problem> {
-    let limit = |server: Status<'_>| match fitting::number(server.0, "maxmemory") {
+fn check_capacity(
+    site: &Site,
+    peer: ReplicationStatus<'_>,
+    master: ReplicationStatus<'_>,
+) -> Result<(), Problem> {
+    let limit = |server: ReplicationStatus<'_>| match fitting::number(server.0, "maxmemory") {
         0 => u64::MAX,
         bytes => bytes,
     };
@@ -243,7 +251,7 @@ fn check_capacity(site: &Site, peer: Status<'_>, master: Status<'_>) -> Result<(
 /// Refuses to replace data that the new primary does not have.
 fn check_overwrite(
     site: &Site,
-    peer: Status<'_>,
+    peer: ReplicationStatus<'_>,
     changing: &[Member<'_>],
     seen: &Observation,
 ) -> Result<(), Problem> {

@@ -4,7 +4,7 @@ use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::site::{Site, is_monitoring};
-use super::status::Status;
+use super::status::ReplicationStatus;
 use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::Command;
@@ -74,11 +74,11 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
 }
 
 /// Checks that promoting a server neither loses writes nor leaves two primaries.
-fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
+fn verify(status: ReplicationStatus<'_>, seen: &Observation) -> Result<(), String> {
     let primary = status
         .upstream()
         .ok_or("it has not synced with a primary")?;
-    let peer = Status::at(&primary, seen).map_err(|why| {
+    let peer = ReplicationStatus::at(&primary, seen).map_err(|why| {
         let down: Option<u64> = status.0.value("master_link_down_since_seconds");
         let down = down.map(|seconds| format!("; replication stopped {seconds} s ago"));
         format!("the primary at {primary} {why}{}", down.unwrap_or_default())
@@ -87,7 +87,7 @@ fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
         return Err(format!("{primary} is still a primary"));
     }
     if let Some(third) = peer.upstream() {
-        match Status::at(&third, seen) {
+        match ReplicationStatus::at(&third, seen) {
             Ok(other) if other.is_master() => return Err(format!("{third} is already a primary")),
             // An unreachable third site is a risk only if the former primary is disconnected from
             // it. Otherwise its writes reach the former primary, and the data comparison below

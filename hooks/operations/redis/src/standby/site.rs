@@ -11,7 +11,7 @@ use midships_model::redis::version::Version;
 use serde::{Deserialize, Serialize};
 
 use super::agent;
-use super::status::{FENCE, NOWHERE, Status, address};
+use super::status::{FENCE, NOWHERE, ReplicationStatus, address};
 use crate::desired::{Desired, Server, Watch};
 use crate::query::Observation;
 use crate::view::{View, ask_config_map, ask_pods, ask_stateful_sets};
@@ -36,7 +36,7 @@ pub struct Site {
 }
 
 /// A local server that responded.
-pub(super) type Member<'a> = (&'a Server, Status<'a>);
+pub(super) type Member<'a> = (&'a Server, ReplicationStatus<'a>);
 
 impl Site {
     pub(crate) fn of(desired: &Desired) -> Self {
@@ -84,7 +84,7 @@ impl Site {
     pub(crate) fn local_queries(&self) -> Vec<Query> {
         self.servers
             .iter()
-            .map(|server| Status::query(&server.address))
+            .map(|server| ReplicationStatus::query(&server.address))
             .collect()
     }
 
@@ -102,7 +102,7 @@ impl Site {
         );
         if self.is_standby() {
             queries.extend([
-                Status::query(&self.primary()),
+                ReplicationStatus::query(&self.primary()),
                 ask_config_map(&agent::config_map(&self.cluster)),
             ]);
         } else if !self.replication.force_promotion && !self.has_master(seen) {
@@ -111,9 +111,11 @@ impl Site {
                 .iter()
                 .filter_map(|(_, one)| one.upstream())
             {
-                queries.push(Status::query(&upstream));
-                let next = Status::at(&upstream, seen).ok().and_then(Status::upstream);
-                queries.extend(next.as_deref().map(Status::query));
+                queries.push(ReplicationStatus::query(&upstream));
+                let next = ReplicationStatus::at(&upstream, seen)
+                    .ok()
+                    .and_then(ReplicationStatus::upstream);
+                queries.extend(next.as_deref().map(ReplicationStatus::query));
             }
         }
         queries
@@ -161,7 +163,7 @@ impl Site {
     pub(super) fn members<'a>(&'a self, seen: &'a Observation) -> Vec<Member<'a>> {
         let servers = self.servers.iter();
         servers
-            .filter_map(|server| Some((server, Status::at(&server.address, seen).ok()?)))
+            .filter_map(|server| Some((server, ReplicationStatus::at(&server.address, seen).ok()?)))
             .collect()
     }
 
@@ -172,15 +174,15 @@ impl Site {
         seen: &Observation,
         is_excused: impl Fn(&Server) -> bool,
     ) -> Option<String> {
-        self.servers
-            .iter()
-            .find_map(|server| match Status::at(&server.address, seen) {
+        self.servers.iter().find_map(
+            |server| match ReplicationStatus::at(&server.address, seen) {
                 Ok(status) if status.is_loading() => {
                     Some(format!("pod {} is loading its data", server.pod))
                 }
                 Err(why) if !is_excused(server) => Some(format!("pod {}: {why}", server.pod)),
                 _ => None,
-            })
+            },
+        )
     }
 
     /// Whether the rolling restart is going to replace a server's pod.

@@ -6,7 +6,7 @@ use midships_client_redis::role::{MAX_LAG, MIN_REPLICAS};
 use midships_engine::step::Problem;
 
 use super::site::Site;
-use super::status::Status;
+use super::status::ReplicationStatus;
 use crate::fitting::number;
 use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
@@ -28,7 +28,7 @@ fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
     for _ in 0..2 {
         let known = found
             .iter()
-            .filter_map(|address| Status::at(address, seen).ok());
+            .filter_map(|address| ReplicationStatus::at(address, seen).ok());
         let peers: Vec<_> = known.flat_map(|one| one.0.replication_peers()).collect();
         found.extend(peers);
     }
@@ -39,7 +39,7 @@ fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
 pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
     discovered(site, seen)
         .iter()
-        .map(|address| Status::query(address))
+        .map(|address| ReplicationStatus::query(address))
         .collect()
 }
 
@@ -48,10 +48,10 @@ pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
 pub(super) fn master<'a>(
     site: &Site,
     seen: &'a Observation,
-) -> Result<(String, Status<'a>), Problem> {
+) -> Result<(String, ReplicationStatus<'a>), Problem> {
     let mut why = "no master was found".to_owned();
     for address in discovered(site, seen).into_iter().rev() {
-        match Status::at(&address, seen) {
+        match ReplicationStatus::at(&address, seen) {
             Ok(status) if status.is_master() => return Ok((address, status)),
             Ok(_) => {}
             Err(error) => why = format!("{address} {error}"),
@@ -66,11 +66,15 @@ pub(super) fn master<'a>(
 
 /// Fails if raising `min-replicas-to-write` would not stop this server's writes.
 pub(super) fn check_fenceable(address: &str, seen: &Observation) -> Result<(), Problem> {
-    let why = match Status::at(address, seen) {
+    let why = match ReplicationStatus::at(address, seen) {
         Err(why) => format!("{why}, and it would accept writes after a failover"),
-        Ok(Status(info)) if info.text(MIN_REPLICAS).is_none() => "does not allow CONFIG".to_owned(),
-        Ok(Status(info)) if info.text(MAX_LAG) == Some("0") => format!("has {MAX_LAG} 0"),
-        Ok(Status(info))
+        Ok(ReplicationStatus(info)) if info.text(MIN_REPLICAS).is_none() => {
+            "does not allow CONFIG".to_owned()
+        }
+        Ok(ReplicationStatus(info)) if info.text(MAX_LAG) == Some("0") => {
+            format!("has {MAX_LAG} 0")
+        }
+        Ok(ReplicationStatus(info))
             if number(info, "number_of_cached_scripts") > 0
                 && info
                     .text("redis_version")
@@ -93,7 +97,7 @@ pub(super) fn set_fence(
     is_fenced: bool,
     seen: &Observation,
 ) -> Result<Option<Command>, String> {
-    let status = Status::at(address, seen).map_err(|why| format!("{address} {why}"))?;
+    let status = ReplicationStatus::at(address, seen).map_err(|why| format!("{address} {why}"))?;
     let current = number(status.0, MIN_REPLICAS);
     let wanted = current % CUTOVER_FENCE + if is_fenced { CUTOVER_FENCE } else { 0 };
     let request = Request::Configure {

@@ -16,9 +16,9 @@ pub(super) const FENCE: &str = "999999";
 
 /// A server's role and replication state, as returned for [`Request::RoleStatus`].
 #[derive(Clone, Copy)]
-pub(super) struct Status<'a>(pub &'a Information);
+pub(super) struct ReplicationStatus<'a>(pub &'a Information);
 
-impl<'a> Status<'a> {
+impl<'a> ReplicationStatus<'a> {
     pub fn query(address: &str) -> Query {
         Query::redis(address, Request::RoleStatus)
     }
@@ -108,7 +108,7 @@ impl<'a> Status<'a> {
 /// `holder`, according to the `INFO replication` of both.
 #[must_use]
 pub fn lineage(server: &Information, holder: &Information) -> Lineage {
-    let (server, holder) = (Status(server), Status(holder));
+    let (server, holder) = (ReplicationStatus(server), ReplicationStatus(holder));
     if holder.has_same_history(server) {
         return Lineage::Shared;
     }

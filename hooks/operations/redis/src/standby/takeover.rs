@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::site::{Member, Site};
 use super::source;
-use super::status::Status;
+use super::status::ReplicationStatus;
 use crate::fitting::{self, MEBIBYTE};
 use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
@@ -73,7 +73,7 @@ impl Takeover {
             self.fenced
                 .iter()
                 .chain([&self.master])
-                .map(|address| Status::query(address)),
+                .map(|address| ReplicationStatus::query(address)),
         );
         if source.is_empty() {
             self.site.local_queries()
@@ -103,14 +103,15 @@ impl Takeover {
     /// their volumes, so that it survives a restart.
     pub(crate) fn records_fence(&self, seen: &Observation) -> bool {
         self.fenced.iter().any(|address| {
-            Status::at(address, seen).is_ok_and(|it| it.0.text("config_file") == Some(CONFIG_FILE))
+            ReplicationStatus::at(address, seen)
+                .is_ok_and(|it| it.0.text("config_file") == Some(CONFIG_FILE))
         })
     }
 
     /// A counter that changes with every write to the external master. The replication offset is
     /// unsuitable, because pings and Sentinel messages advance it too.
     pub(crate) fn changes(&self, seen: &Observation) -> Option<i64> {
-        Status::at(&self.master, seen)
+        ReplicationStatus::at(&self.master, seen)
             .ok()?
             .0
             .value("rdb_changes_since_last_save")
@@ -127,17 +128,17 @@ impl Takeover {
 
     /// Whether every local server is known to reject writes.
     pub(crate) fn is_unpromoted(&self, seen: &Observation) -> bool {
-        self.site
-            .servers
-            .iter()
-            .all(|server| Status::at(&server.address, seen).is_ok_and(Status::is_standby))
+        self.site.servers.iter().all(|server| {
+            ReplicationStatus::at(&server.address, seen).is_ok_and(ReplicationStatus::is_standby)
+        })
     }
 
     /// Checks that the external master's writes are blocked and that every local server has all its
     /// keys. Returns the number of keys.
     pub(crate) fn verify(&self, seen: &Observation) -> Result<u64, String> {
         let master = &self.master;
-        let source = Status::at(master, seen).map_err(|why| format!("{master} {why}"))?;
+        let source =
+            ReplicationStatus::at(master, seen).map_err(|why| format!("{master} {why}"))?;
         if !source.is_master() || source.0.text("master_replid") != Some(&self.history) {
             return Err(format!("{master} has restarted or failed over"));
         }
@@ -161,7 +162,7 @@ impl Takeover {
     }
 }
 
-fn check_member((server, own): Member<'_>, source: Status<'_>) -> Result<(), Problem> {
+fn check_member((server, own): Member<'_>, source: ReplicationStatus<'_>) -> Result<(), Problem> {
     let pod = &server.pod;
     if !own.is_linked() || !own.has_same_history(source) {
         return Err(Problem::new(
@@ -197,7 +198,7 @@ fn check_member((server, own): Member<'_>, source: Status<'_>) -> Result<(), Pro
 }
 
 /// Equal offsets do not prove equal data, because a replica skips commands that it cannot run.
-fn compare(own: Status<'_>, source: Status<'_>) -> Result<(), String> {
+fn compare(own: ReplicationStatus<'_>, source: ReplicationStatus<'_>) -> Result<(), String> {
     if own.offset() < source.offset() {
         return Err(format!(
             "is {} bytes behind the source",

@@ -6,7 +6,7 @@ use midships_operations_workloads::verdict::act;
 use super::condition::{Assessment, Condition};
 use crate::desired::Shard;
 use crate::flushing::{self, FsyncPolicies};
-use crate::imports::Imports;
+use crate::imports::MasterSlotImports;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{
@@ -97,7 +97,7 @@ impl Condition for Migration<'_> {
         let view = View::new(seen);
         let restored = self.flushing.map(|one| one.taken_back(self.shards, seen));
         let mut commands = restored.unwrap_or_default();
-        if let Some(imports) = Imports::seen(&view.answering(self.shards), view) {
+        if let Some(imports) = MasterSlotImports::seen(&view.answering(self.shards), view) {
             commands.extend(imports.cancellations());
         }
         commands

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use midships_client_kubernetes::fields::data_mount;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -30,7 +30,7 @@ pub(super) fn report(absence: &PeerWait, seen: &Observation, pod: &Pod, found: &
     );
     let container = data_mount(pod).map_or("", |(container, _)| container);
     found.add(
-        Kind::PeerAwaited,
+        FindingKind::PeerAwaited,
         format!("pod {name} waits for {pods}: {}", absence.reason),
         Remedy::inspect(
             ADVICE,
@@ -68,7 +68,7 @@ pub(super) fn examine_shards(
             let evidence = format!("pod {replica} waits for {absent}: its shard has no master");
             let command = seen.cli("rebuild", &format!("{absent} {CONSENT}"));
             found.add(
-                Kind::PeerAwaited,
+                FindingKind::PeerAwaited,
                 evidence,
                 Remedy::inspect(ADVICE, command),
             );

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use midships_model::monitoring::catalog_of;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 
 /// Alerts without their product's prefix, and the finding that reports the same fault.
-const FINDINGS: &[(&[&str], Kind)] = &[
+const FINDINGS: &[(&[&str], FindingKind)] = &[
     (
         &["Down", "NameServersDown", "ProxiesDown"],
-        Kind::ComponentDown,
+        FindingKind::ComponentDown,
     ),
     (
         &[
@@ -22,15 +22,15 @@ const FINDINGS: &[(&[&str], Kind)] = &[
             "ControllersMissing",
             "ProxiesMissing",
         ],
-        Kind::PodNotReady,
+        FindingKind::PodNotReady,
     ),
     (
         &["QuorumLost", "SentinelQuorumLost", "ControllerQuorumLost"],
-        Kind::QuorumLost,
+        FindingKind::QuorumLost,
     ),
     (
         &["NoMaster", "MasterDown", "ClusterSlotsUnavailable"],
-        Kind::NoMaster,
+        FindingKind::NoMaster,
     ),
     (
         &[
@@ -38,58 +38,64 @@ const FINDINGS: &[(&[&str], Kind)] = &[
             "NetworkPartition",
             "RabbitMQClusterSplit",
         ],
-        Kind::Partition,
+        FindingKind::Partition,
     ),
     (
         &["SentinelsDisagree", "RedisClusterSplit"],
-        Kind::TopologyProblem,
+        FindingKind::TopologyProblem,
     ),
     (
         &["ReplicationBroken", "ReplicasMissing"],
-        Kind::ReplicationBroken,
+        FindingKind::ReplicationBroken,
     ),
-    (&["ReplicationLag"], Kind::ReplicationLag),
+    (&["ReplicationLag"], FindingKind::ReplicationLag),
     (
         &["StandbyDisconnected", "ClusterStandbyInterrupted"],
-        Kind::StandbyDisconnected,
+        FindingKind::StandbyDisconnected,
     ),
     (
         &["WritesRejected", "NoWritableBroker", "ReplicationFailing"],
-        Kind::WritesRejected,
+        FindingKind::WritesRejected,
     ),
-    (&["BrokerReadOnly"], Kind::BrokerReadOnly),
-    (&["PersistenceFailing"], Kind::PersistenceFailing),
-    (&["FlushBehind"], Kind::FlushBehind),
-    (&["MemoryAlarm"], Kind::MemoryFull),
-    (&["MemoryHigh"], Kind::MemoryHigh),
-    (&["DiskAlarm"], Kind::DiskFull),
-    (&["VolumeFullSoon"], Kind::DiskFullSoon),
-    (&["VolumeFillingUp"], Kind::DiskFilling),
+    (&["BrokerReadOnly"], FindingKind::BrokerReadOnly),
+    (&["PersistenceFailing"], FindingKind::PersistenceFailing),
+    (&["FlushBehind"], FindingKind::FlushBehind),
+    (&["MemoryAlarm"], FindingKind::MemoryFull),
+    (&["MemoryHigh"], FindingKind::MemoryHigh),
+    (&["DiskAlarm"], FindingKind::DiskFull),
+    (&["VolumeFullSoon"], FindingKind::DiskFullSoon),
+    (&["VolumeFillingUp"], FindingKind::DiskFilling),
     (
         &["ConnectionsHigh", "FileDescriptorsHigh"],
-        Kind::ConnectionsHigh,
+        FindingKind::ConnectionsHigh,
     ),
-    (&["PodRestarting"], Kind::PodCrashed),
-    (&["Backlog", "ConsumerLag"], Kind::Backlog),
+    (&["PodRestarting"], FindingKind::PodCrashed),
+    (&["Backlog", "ConsumerLag"], FindingKind::Backlog),
     (
         &["NoConsumers", "ConsumerGroupOffline"],
-        Kind::ConsumersMissing,
+        FindingKind::ConsumersMissing,
     ),
-    (&["ConsumersStuck", "ConsumerDelay"], Kind::ConsumersStuck),
-    (&["RedeliveryLoop"], Kind::RedeliveryLoop),
-    (&["QueueFull"], Kind::QueueFull),
-    (&["ShovelStopped"], Kind::ShovelStopped),
-    (&["UnroutableMessages"], Kind::MessagesUnroutable),
-    (&["DeadLetters"], Kind::DeadLetters),
-    (&["HooksSkipped"], Kind::HooksSkipped),
-    (&["OperationFailed"], Kind::OperationFailed),
-    (&["BackupTooOld", "BackupNeverSucceeded"], Kind::BackupOld),
-    (&["ClusterStandbyBehind"], Kind::ReplicationLag),
-    (&["RecordingBehind"], Kind::RecordingBehind),
-    (&["RecordingGap"], Kind::RecordingGap),
+    (
+        &["ConsumersStuck", "ConsumerDelay"],
+        FindingKind::ConsumersStuck,
+    ),
+    (&["RedeliveryLoop"], FindingKind::RedeliveryLoop),
+    (&["QueueFull"], FindingKind::QueueFull),
+    (&["ShovelStopped"], FindingKind::ShovelStopped),
+    (&["UnroutableMessages"], FindingKind::MessagesUnroutable),
+    (&["DeadLetters"], FindingKind::DeadLetters),
+    (&["HooksSkipped"], FindingKind::HooksSkipped),
+    (&["OperationFailed"], FindingKind::OperationFailed),
+    (
+        &["BackupTooOld", "BackupNeverSucceeded"],
+        FindingKind::BackupOld,
+    ),
+    (&["ClusterStandbyBehind"], FindingKind::ReplicationLag),
+    (&["RecordingBehind"], FindingKind::RecordingBehind),
+    (&["RecordingGap"], FindingKind::RecordingGap),
     (
         &["CertificateExpiring", "CertificateExpiryImminent"],
-        Kind::CertificateExpiring,
+        FindingKind::CertificateExpiring,
     ),
 ];
 

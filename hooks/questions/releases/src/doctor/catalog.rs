@@ -46,9 +46,9 @@ macro_rules! kinds {
     ($($kind:ident, $id:literal, $severity:ident, $nature:ident, $title:literal, $zh:literal;)*) => {
         /// The kinds of findings. At equal severity, an earlier one ranks first, so causes precede their symptoms.
         #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-        pub(crate) enum Kind { $($kind),* }
+        pub(crate) enum FindingKind { $($kind),* }
 
-        impl Kind {
+        impl FindingKind {
             #[cfg(test)]
             pub const ALL: &[Self] = &[$(Self::$kind),*];
 

@@ -6,7 +6,7 @@ use midships_model::redis::cluster_standby::{Record, SUFFIX, Status};
 use midships_model::redis::replication::Role;
 use midships_model::redis_cluster;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 
@@ -52,7 +52,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     {
         let advice = "When the old site is a standby again, set replication.forcePromotion to false and clear replication.promoteAt.";
         found.add(
-            Kind::SiteRole,
+            FindingKind::SiteRole,
             format!("this site was {report}"),
             Remedy::inspect(advice, seen.cli("status", "")),
         );
@@ -67,7 +67,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
             format_time(last)
         );
         found.add(
-            Kind::StandbyDisconnected,
+            FindingKind::StandbyDisconnected,
             evidence,
             log("Get the feeder running. The servers keep their data."),
         );
@@ -97,9 +97,9 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         age > delay + MAX_LAG_SECONDS
     });
     let kind = if is_late && status.trouble.is_none() {
-        Kind::ReplicationLag
+        FindingKind::ReplicationLag
     } else {
-        Kind::SiteRole
+        FindingKind::SiteRole
     };
     found.add(kind, evidence, log("The feeder's log shows its progress."));
 }
@@ -124,14 +124,14 @@ pub(super) fn examine_roles<'a>(
         servers.partition(|(_, info)| info.truth("cluster_enabled") == Some(false));
     let (kind, wrong, state) = match (is_standby(seen), nodes.is_empty()) {
         (true, _) => (
-            Kind::ReplicationBroken,
+            FindingKind::ReplicationBroken,
             &nodes,
             "still cluster nodes that may accept writes",
         ),
-        (false, true) => (Kind::NoMaster, &standbys, "still a standby"),
-        (false, false) => (Kind::ReplicationBroken, &standbys, "still a standby"),
+        (false, true) => (FindingKind::NoMaster, &standbys, "still a standby"),
+        (false, false) => (FindingKind::ReplicationBroken, &standbys, "still a standby"),
     };
-    if !wrong.is_empty() && !found.has(Kind::OperationRunning) {
+    if !wrong.is_empty() && !found.has(FindingKind::OperationRunning) {
         let pods: Vec<_> = wrong.iter().map(|(pod, _)| *pod).collect();
         let evidence = format!(
             "replication.role is {:?}, but these servers are {state}: {}",

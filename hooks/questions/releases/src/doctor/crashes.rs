@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::fields::data_mount;
 
 use super::absence;
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::start_failure::{Cause, SALVAGE};
@@ -79,11 +79,11 @@ fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
             "container {container} of pod {name} exited with code {} ({reason}) at {time}; restarts: {}",
             end.exit_code, status.restart_count
         );
-        found.add(Kind::PodCrashed, evidence, remedy);
+        found.add(FindingKind::PodCrashed, evidence, remedy);
     }
 }
 
-fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Remedy) {
+fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (FindingKind, Remedy) {
     let name = pod.name_any();
     let remains = data_mount(pod)
         .filter(|_| line.ends_with(SALVAGE))
@@ -101,26 +101,26 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (Kind, Rem
     let rebuild_or_accept =
         |advice: &str| rebuild().or_else(|| Some(Remedy::fix(advice, remains.clone()?)));
     match cause {
-        Cause::Full => (Kind::DiskFull, seen.expand(&name)),
+        Cause::Full => (FindingKind::DiskFull, seen.expand(&name)),
         Cause::ReadOnly => (
-            Kind::VolumeReadOnly,
+            FindingKind::VolumeReadOnly,
             Remedy::fix(
                 "Keep the volume. A file system becomes read-only after I/O errors, so check the storage, then mount it again.",
                 seen.kubectl(&format!("delete pod {name}")),
             ),
         ),
-        Cause::Permissions => (Kind::VolumePermissions, permissions(seen, pod)),
+        Cause::Permissions => (FindingKind::VolumePermissions, permissions(seen, pod)),
         Cause::Metadata => {
             let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume. RabbitMQ creates an empty meta.dets again once it is deleted.";
             (
-                Kind::MetadataDamaged,
+                FindingKind::MetadataDamaged,
                 rebuild_or_accept(
                     "The data may be intact, but nothing proves that. Restore a backup, or run this to start from the remaining files, and then check the data.",
                 ).unwrap_or_else(|| seen.read_log(advice, &name)),
             )
         }
         Cause::Data => (
-            Kind::DataDamaged,
+            FindingKind::DataDamaged,
             rebuild_or_accept(
                 "No other pod has the data. Restore a backup, or run this to start WITHOUT the writes that only the lost file had.",
             ).unwrap_or_else(|| salvage(seen, &name, line)),

@@ -25,7 +25,7 @@ const MAX_SHOWN: usize = 80;
 
 /// A field whose live value differs from the rendered manifest.
 #[derive(Debug)]
-pub(super) struct Difference {
+pub(super) struct FieldDifference {
     /// The field as a JSON pointer into the live object.
     pub pointer: String,
     /// The field's path for display, with list items identified by name.
@@ -37,7 +37,7 @@ pub(super) struct Difference {
     manager: Option<String>,
 }
 
-impl Difference {
+impl FieldDifference {
     /// Returns the JSON Patch operation that restores the rendered value.
     pub fn undo(&self) -> Value {
         match (&self.wanted, &self.live) {
@@ -82,7 +82,7 @@ impl Difference {
     }
 }
 
-impl fmt::Display for Difference {
+impl fmt::Display for FieldDifference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = &self.path;
         match (self.shown(&self.live), self.shown(&self.wanted)) {
@@ -190,7 +190,7 @@ impl<'a> FieldCursor<'a> {
                 .is_some_and(|manager| is_exact || manager.starts_with("kubectl"))
     }
 
-    fn compare(&self, wanted: &Value, live: &Value, found: &mut Vec<Difference>) {
+    fn compare(&self, wanted: &Value, live: &Value, found: &mut Vec<FieldDifference>) {
         if wanted.is_null() && !self.counts_additions() {
             return;
         }
@@ -221,7 +221,7 @@ impl<'a> FieldCursor<'a> {
                 }
             }
             _ if is_same(wanted, live) || self.is_trusted() => {}
-            _ => found.push(Difference {
+            _ => found.push(FieldDifference {
                 pointer: self.pointer.clone(),
                 path: self.path.clone(),
                 wanted: wanted.clone(),
@@ -231,7 +231,7 @@ impl<'a> FieldCursor<'a> {
         }
     }
 
-    fn compare_named(&self, wanted: &[Value], live: &[Value], found: &mut Vec<Difference>) {
+    fn compare_named(&self, wanted: &[Value], live: &[Value], found: &mut Vec<FieldDifference>) {
         // A volume can be mounted several times, so repeated names are paired in order.
         let mut unpaired: Vec<_> = wanted.iter().collect();
         for (index, item) in live.iter().enumerate() {
@@ -273,7 +273,11 @@ fn is_same(wanted: &Value, live: &Value) -> bool {
 ///
 /// With `is_from_helm`, kubectl does not count as the deployment tool, even if it created the
 /// object.
-pub(super) fn differences(wanted: &Value, live: &Value, is_from_helm: bool) -> Vec<Difference> {
+pub(super) fn differences(
+    wanted: &Value,
+    live: &Value,
+    is_from_helm: bool,
+) -> Vec<FieldDifference> {
     let entries = live["metadata"]["managedFields"].as_array();
     let claims = entries.into_iter().flatten().filter_map(|entry| {
         let (manager, fields) = (entry["manager"].as_str()?, &entry["fieldsV1"]);

@@ -16,7 +16,7 @@ use midships_model::fields::Bytes;
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::monitoring::forecast::Forecast;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::forecast;
 use super::observation::Observation;
@@ -35,7 +35,7 @@ const HISTORIES: &str =
 
 /// A pod's data volume. Sizes are in KiB.
 #[derive(Debug, Default)]
-pub(super) struct Disk {
+pub(super) struct DiskUsage {
     pub used: u64,
     pub available: u64,
     /// Samples of Unix time in seconds and used KiB, ending with the current usage.
@@ -45,7 +45,7 @@ pub(super) struct Disk {
 }
 
 /// A pod's name, and the result of measuring its data volume.
-pub(super) type PodDiskUsage = (String, Result<Disk>);
+pub(super) type PodDiskUsage = (String, Result<DiskUsage>);
 
 /// Reads the volume of each running server and Sentinel.
 pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<PodDiskUsage> {
@@ -69,7 +69,7 @@ pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<P
     stream::iter(measures).buffered(AT_ONCE).collect().await
 }
 
-async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result<Disk> {
+async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result<DiskUsage> {
     let script = format!(
         "df -Pk {path} | tail -n 1; date +%s; cat {HISTORIES} 2>/dev/null; {}",
         deleted_files::LIST
@@ -86,7 +86,7 @@ async fn read(client: &Client, pod: &Pod, container: &str, path: &str) -> Result
 
 /// Parses the output of the measuring script. The file system name in `df` may contain spaces, so
 /// the columns are counted from the end.
-fn parse(output: &str, path: &str) -> Option<Disk> {
+fn parse(output: &str, path: &str) -> Option<DiskUsage> {
     let mut lines = output.lines();
     let mut columns = lines.next()?.split_whitespace().rev().skip(2);
     let (available, used) = (columns.next()?.parse().ok()?, columns.next()?.parse().ok()?);
@@ -95,7 +95,7 @@ fn parse(output: &str, path: &str) -> Option<Disk> {
         let (time, used) = line.split_once(' ')?;
         time.parse().ok().zip(used.parse().ok())
     });
-    Some(Disk {
+    Some(DiskUsage {
         used,
         available,
         history: samples.chain(now.map(|now| (now, used))).collect(),
@@ -131,12 +131,12 @@ pub(super) fn examine(seen: &Observation, usages: Vec<PodDiskUsage>, found: &mut
     found.value_or_record("disk space", failure.map_or(Ok(()), Err));
 }
 
-fn usage_now(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+fn usage_now(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     let limit = seen.threshold("volumePercent", CommonThresholds::default().volume_percent);
     let (used, available) = (disk.used, disk.available);
     let kind = match available {
-        ..FULL => Kind::DiskFull,
-        _ if used * 100 > limit * (used + available) => Kind::DiskFilling,
+        ..FULL => FindingKind::DiskFull,
+        _ if used * 100 > limit * (used + available) => FindingKind::DiskFilling,
         _ => return,
     };
     let percent = used * 100 / (used + available).max(1);
@@ -147,7 +147,7 @@ fn usage_now(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) 
     found.add(kind, evidence, seen.expand(pod));
 }
 
-fn usage_soon(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+fn usage_soon(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     let capacity = disk.used + disk.available;
     let limit = if seen.section(pod) == "brokers" {
         capacity * u64::from(broker_limit(seen)) / 100
@@ -168,11 +168,11 @@ fn usage_soon(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis)
             disk.used >> 10,
             limit >> 10
         );
-        found.add(Kind::DiskFullSoon, evidence, seen.expand(pod));
+        found.add(FindingKind::DiskFullSoon, evidence, seen.expand(pod));
     }
 }
 
-fn deleted(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
+fn deleted(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     for file in &disk.deleted {
         let remedy = if seen.family().is_some_and(|family| family.is_in_memory) {
             seen.reconcile(
@@ -190,7 +190,11 @@ fn deleted(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
             )
         };
         let evidence = StopRisk::DeletedFile(file.clone()).evidence();
-        found.add(Kind::FilesDeleted, format!("pod {pod} {evidence}"), remedy);
+        found.add(
+            FindingKind::FilesDeleted,
+            format!("pod {pod} {evidence}"),
+            remedy,
+        );
     }
 }
 
@@ -224,7 +228,7 @@ pub(super) fn examine_claims(seen: &Observation, found: &mut Diagnosis) {
             continue;
         };
         let remedy = seen.set_value(advice, &format!("{section}.storage.replaceVolumes"), "true");
-        found.add(Kind::VolumeOutdated, evidence, remedy);
+        found.add(FindingKind::VolumeOutdated, evidence, remedy);
     }
 }
 

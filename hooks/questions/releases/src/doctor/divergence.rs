@@ -8,7 +8,7 @@ use midships_client_rocketmq::{Reply, Request};
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::{Clusters, Servers};
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::access::Access;
@@ -149,7 +149,7 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<ReplicaComparison>, found: 
         let (evidence, remedy) = match difference {
             CommitLogDifference::Partial(bytes) => {
                 found.add(
-                    Kind::ReplicaPartial,
+                    FindingKind::ReplicaPartial,
                     format!("pod {replica} lacks the oldest {} MiB of messages, which only its master {master} may have", bytes >> 20),
                     seen.reconcile("Copy them to the replica, which then restarts once."),
                 );
@@ -175,6 +175,6 @@ pub(super) fn examine(seen: &Observation, pairs: Vec<ReplicaComparison>, found: 
                 replace,
             ),
         };
-        found.add(Kind::ReplicaDiverged, evidence, remedy);
+        found.add(FindingKind::ReplicaDiverged, evidence, remedy);
     }
 }

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::commands::quote;
-use super::difference::{Difference, differences};
+use super::difference::{FieldDifference, differences};
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
 use super::rendered::RenderedObject;
@@ -18,13 +18,13 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     for object in &seen.objects {
         if !object.live.is_null() {
             changed.push((object, changes(seen, object, is_from_helm)));
-        } else if object.kind != "StatefulSet" || !found.has(Kind::WorkloadMissing) {
+        } else if object.kind != "StatefulSet" || !found.has(FindingKind::WorkloadMissing) {
             let remedy = seen.reapply("Apply the release again.", false);
             let evidence = format!("{} {} does not exist", object.kind, object.name);
             if services::is_for_clients(object) {
-                found.add(Kind::ServiceUnreachable, &evidence, remedy.clone());
+                found.add(FindingKind::ServiceUnreachable, &evidence, remedy.clone());
             }
-            found.add(Kind::ObjectMissing, evidence, remedy);
+            found.add(FindingKind::ObjectMissing, evidence, remedy);
         }
     }
     changed.retain(|(_, changes)| !changes.is_empty());
@@ -32,14 +32,14 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     for (object, changes) in &changed {
         for change in changes {
             let evidence = format!("{} {}: {change}", object.kind, object.name);
-            found.add(Kind::ObjectChanged, evidence, remedy.clone());
+            found.add(FindingKind::ObjectChanged, evidence, remedy.clone());
             // A pending restart would roll out the manual change, so do not recommend it.
             if change.pointer.starts_with("/spec/template") {
-                found.remove(Kind::RestartPending);
+                found.remove(FindingKind::RestartPending);
             }
         }
         if let Some(evidence) = services::obstacle(object, changes) {
-            found.add(Kind::ServiceUnreachable, evidence, remedy.clone());
+            found.add(FindingKind::ServiceUnreachable, evidence, remedy.clone());
         }
     }
     services::examine(seen, (!changed.is_empty()).then_some(&remedy), found);
@@ -47,7 +47,11 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
 
 /// The differences between a rendered object and the live one, except those that another check
 /// reports.
-fn changes(seen: &Observation, object: &RenderedObject, is_from_helm: bool) -> Vec<Difference> {
+fn changes(
+    seen: &Observation,
+    object: &RenderedObject,
+    is_from_helm: bool,
+) -> Vec<FieldDifference> {
     let mut changes = differences(&object.wanted, &object.live, is_from_helm);
     changes.retain(
         |change| match (object.kind.as_str(), change.pointer.as_str()) {
@@ -63,7 +67,7 @@ fn changes(seen: &Observation, object: &RenderedObject, is_from_helm: bool) -> V
     changes
 }
 
-fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<Difference>)]) -> Remedy {
+fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<FieldDifference>)]) -> Remedy {
     let all = || changed.iter().flat_map(|(_, changes)| changes);
     // If a StatefulSet was scaled by hand, the fix must run the Helm hooks, because only they can
     // remove a server safely.
@@ -84,7 +88,7 @@ fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<Difference>)]) -> R
         return patches(seen, changed, |_| true)
             .fold(seen.reconcile(UNDO), |remedy, patch| remedy.after(&patch));
     }
-    let before = patches(seen, changed, Difference::survives_apply);
+    let before = patches(seen, changed, FieldDifference::survives_apply);
     before.fold(seen.reapply(UNDO, needs_hooks), |remedy, patch| {
         remedy.after(&patch)
     })
@@ -93,8 +97,8 @@ fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<Difference>)]) -> R
 /// One `kubectl patch` for each object that has selected changes and a known manifest.
 fn patches(
     seen: &Observation,
-    changed: &[(&RenderedObject, Vec<Difference>)],
-    select: fn(&Difference) -> bool,
+    changed: &[(&RenderedObject, Vec<FieldDifference>)],
+    select: fn(&FieldDifference) -> bool,
 ) -> impl Iterator<Item = String> {
     let known = changed
         .iter()
@@ -109,7 +113,7 @@ fn patches(
         let operations: Vec<_> = others
             .into_iter()
             .chain(added.into_iter().rev())
-            .map(Difference::undo)
+            .map(FieldDifference::undo)
             .collect();
         (!operations.is_empty()).then(|| {
             let (kind, name) = (quote(&object.kind.to_lowercase()), quote(&object.name));

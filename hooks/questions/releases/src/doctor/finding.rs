@@ -6,7 +6,7 @@ use midships_answers::{Problem, QueryResult};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::catalog::{FindingRelation, Kind, Severity};
+use super::catalog::{FindingKind, FindingRelation, Severity};
 use crate::api::Result;
 use crate::partial::{UnreadablePart, value_or_record};
 
@@ -35,12 +35,12 @@ pub struct Finding {
     /// Whether the command fixes the fault. Otherwise it only shows more.
     pub is_fix: bool,
     #[serde(skip)]
-    pub(super) kind: Kind,
+    pub(super) kind: FindingKind,
 }
 
 impl Finding {
     /// Returns the kind and severity, which determine the finding's effect on release health.
-    pub(crate) fn classified(&self) -> (Kind, Severity) {
+    pub(crate) fn classified(&self) -> (FindingKind, Severity) {
         (self.kind, self.severity)
     }
 
@@ -50,18 +50,18 @@ impl Finding {
             || self.kind.definition().nature == FindingRelation::Cause
             || matches!(
                 self.kind,
-                Kind::TopologyProblem
-                    | Kind::MemoryHigh
-                    | Kind::PersistenceFailing
-                    | Kind::ReplicaDiverged
-                    | Kind::CredentialsRejected
+                FindingKind::TopologyProblem
+                    | FindingKind::MemoryHigh
+                    | FindingKind::PersistenceFailing
+                    | FindingKind::ReplicaDiverged
+                    | FindingKind::CredentialsRejected
             )
     }
 
     /// Whether the finding describes the release's role as one of two sites.
     #[must_use]
     pub fn is_about_site(&self) -> bool {
-        self.kind == Kind::SiteRole
+        self.kind == FindingKind::SiteRole
     }
 
     /// Whether the finding describes pending work, such as a restart.
@@ -140,7 +140,7 @@ impl Diagnosis {
     /// finding keeps its advice and command.
     pub(super) fn add(
         &mut self,
-        kind: Kind,
+        kind: FindingKind,
         evidence: impl Display,
         remedy: Remedy,
     ) -> &mut Finding {
@@ -174,7 +174,7 @@ impl Diagnosis {
     }
 
     /// Adds evidence that has a fix of its own, such as a command in one pod. The finding's command then runs each fix.
-    pub(super) fn add_fix(&mut self, kind: Kind, evidence: impl Display, remedy: Remedy) {
+    pub(super) fn add_fix(&mut self, kind: FindingKind, evidence: impl Display, remedy: Remedy) {
         let (command, is_fix) = (remedy.command.clone(), remedy.is_fix);
         let finding = self.add(kind, evidence, remedy);
         if is_fix
@@ -190,7 +190,7 @@ impl Diagnosis {
     /// its most severe evidence.
     pub(super) fn add_as(
         &mut self,
-        (kind, severity): (Kind, Severity),
+        (kind, severity): (FindingKind, Severity),
         evidence: impl Display,
         remedy: Remedy,
     ) {
@@ -207,13 +207,13 @@ impl Diagnosis {
     }
 
     /// Overrides the severity that the catalog gives a finding.
-    pub(super) fn set_severity(&mut self, kind: Kind, severity: Severity) {
+    pub(super) fn set_severity(&mut self, kind: FindingKind, severity: Severity) {
         let own = self.findings.iter_mut().filter(|it| it.kind == kind);
         own.for_each(|finding| finding.severity = severity);
     }
 
     /// Drops a finding that another one explains better.
-    pub(super) fn remove(&mut self, kind: Kind) {
+    pub(super) fn remove(&mut self, kind: FindingKind) {
         self.findings.retain(|finding| finding.kind != kind);
     }
 
@@ -223,7 +223,7 @@ impl Diagnosis {
     }
 
     /// Whether there is a finding of this kind.
-    pub(super) fn has(&self, kind: Kind) -> bool {
+    pub(super) fn has(&self, kind: FindingKind) -> bool {
         self.findings.iter().any(|finding| finding.kind == kind)
     }
 

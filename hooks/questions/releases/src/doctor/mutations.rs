@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::memory_limits::LoweredLimit;
@@ -37,7 +37,7 @@ pub(super) fn examine_jobs(seen: &Observation, found: &mut Diagnosis) {
         if let Some((job, names)) = pod.labels().get("job-name").zip(lingering(seen, pod)) {
             let advice = "Exclude the hook Jobs from the injection with hook.labels or hook.annotations, or inject a native sidecar. Then delete the Job, and retry.";
             found.add(
-                Kind::JobNotEnding,
+                FindingKind::JobNotEnding,
                 format!(
                     "the hook of Job {job} has ended, but container {} keeps running",
                     names.join(", ")
@@ -61,7 +61,7 @@ pub(super) fn examine_limits(seen: &Observation, found: &mut Diagnosis) {
                 Set the real limit, or raise the request if the webhook copies that.";
             let field = format!("{}.resources.limits.memory", limit.section);
             found.add(
-                Kind::MemoryLimitLowered,
+                FindingKind::MemoryLimitLowered,
                 format!(
                     "pod {name} has a memory limit of {real} instead of {}Mi",
                     limit.declared
@@ -91,7 +91,11 @@ mod tests {
             );
             let mut found = Diagnosis::default();
             examine_limits(&seen, &mut found);
-            assert_eq!(found.has(Kind::MemoryLimitLowered), expected, "{limit}");
+            assert_eq!(
+                found.has(FindingKind::MemoryLimitLowered),
+                expected,
+                "{limit}"
+            );
         }
     }
 
@@ -108,7 +112,7 @@ mod tests {
             )];
             let mut found = Diagnosis::default();
             examine_jobs(&seen, &mut found);
-            assert_eq!(found.has(Kind::JobNotEnding), expected, "{ended}");
+            assert_eq!(found.has(FindingKind::JobNotEnding), expected, "{ended}");
         }
     }
 }

@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::nodes::{self, OUT_OF_SERVICE, StrandedPod};
 use midships_client_kubernetes::pinning;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::details::{component_of, has_condition};
@@ -23,7 +23,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
             .map(|one| one.node.as_str()))
         {
             found.add(
-                Kind::NodeDown,
+                FindingKind::NodeDown,
                 format!("node {node} is not ready; it has pod {name}"),
                 fence(seen, node),
             );
@@ -31,18 +31,22 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
             let evidence = format!(
                 "pod {name} cannot be scheduled: its volume is on node {node}, which is gone or out of service"
             );
-            found.add(Kind::VolumeStranded, evidence, rebuild_stranded(seen));
+            found.add(
+                FindingKind::VolumeStranded,
+                evidence,
+                rebuild_stranded(seen),
+            );
         } else if let Some((node, remedy)) = give_up_host_path(seen, pod) {
             let evidence = format!(
                 "pod {name} cannot be scheduled: its HostPath data is on node {node}, which is gone or out of service"
             );
-            found.add(Kind::VolumeStranded, evidence, remedy);
+            found.add(FindingKind::VolumeStranded, evidence, remedy);
         } else {
             let is_deleted = nodes::data_claim(&name, &seen.claims)
                 .is_some_and(|claim| claim.metadata.deletion_timestamp.is_some());
             if is_deleted && pod.metadata.deletion_timestamp.is_none() {
                 found.add(
-                    Kind::VolumeTerminating,
+                    FindingKind::VolumeTerminating,
                     format!(
                         "the PVC of pod {name} is being deleted, and goes when the pod is replaced"
                     ),

@@ -5,7 +5,7 @@ use midships_model::redis_cluster;
 use midships_operations_redis::Desired;
 use midships_questions_rabbitmq::Queues;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -21,12 +21,12 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         return;
     };
     if let Some(why) = (family.lacks_failover)(&seen.desired.chart, values) {
-        found.add(Kind::NoFailover, why, remedy(seen, "topology"));
+        found.add(FindingKind::NoFailover, why, remedy(seen, "topology"));
     }
     let has_data = values["brokers"]["enabled"] != false && !cluster_standby::is_standby(seen);
     if has_data && values["backup"]["enabled"] != true {
         found.add(
-            Kind::NoBackup,
+            FindingKind::NoBackup,
             "backup.enabled is false",
             remedy(seen, "topology"),
         );
@@ -34,7 +34,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     if redirects_to_pod_ips(seen) {
         let advice = "If all clients resolve cluster DNS names, announce names. No pod restarts.";
         found.add(
-            Kind::PodIpRedirects,
+            FindingKind::PodIpRedirects,
             "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6.5, cannot connect",
             seen.set_value(advice, "shards.announceHostnames", "true"),
         );
@@ -64,7 +64,7 @@ pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Di
             queue.name, queue.vhost
         );
         found.add(
-            Kind::QueuesUnreplicated,
+            FindingKind::QueuesUnreplicated,
             evidence,
             remedy(seen, "rabbitmq queues"),
         );

@@ -9,7 +9,7 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::status::Member;
 use midships_questions_rabbitmq::{Queues, Status};
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -38,31 +38,31 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
                 let remedy = seen.reconcile("Restore the internal user of the hook.");
                 // This is only a warning, because applications log in with their own users.
                 found
-                    .add(Kind::CredentialsRejected, problem, remedy)
+                    .add(FindingKind::CredentialsRejected, problem, remedy)
                     .severity = Severity::Warning;
             }
             Some(pod) => {
                 found.add(
-                    Kind::ServerUnresponsive,
+                    FindingKind::ServerUnresponsive,
                     problem,
                     seen.read_log("Read its log.", pod),
                 );
             }
-            None if found.has(Kind::OperationRunning) => {}
+            None if found.has(FindingKind::OperationRunning) => {}
             None if matches!(
                 problem.kind(),
                 Some(ProblemKind::Split | ProblemKind::Partitioned)
             ) =>
             {
                 found.add(
-                    Kind::Partition,
+                    FindingKind::Partition,
                     problem,
                     inspect("Check DNS and ports 4369 and 25672 between the pods."),
                 );
             }
             None if problem.object == "cluster" => {
                 found.add(
-                    Kind::TopologyProblem,
+                    FindingKind::TopologyProblem,
                     problem,
                     seen.reconcile("Let the post-upgrade Job correct the members."),
                 );
@@ -78,7 +78,7 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
     if !status.nodes.is_empty() && running * 2 <= status.nodes.len() {
         let remedy = inspect("Bring the missing nodes back. Do not delete their PVCs.");
         found.add(
-            Kind::QuorumLost,
+            FindingKind::QuorumLost,
             format!("{running} of {} members are running", status.nodes.len()),
             remedy,
         );
@@ -100,7 +100,7 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
     };
     if node.alarms.contains(&"memory") {
         found.add(
-            Kind::MemoryFull,
+            FindingKind::MemoryFull,
             format!("pod {pod} uses {used} of {limit} MiB; its memory alarm blocks all publishers"),
             more_memory(),
         );
@@ -109,7 +109,7 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
             > limit * seen.threshold("memoryPercent", Thresholds::default().common.memory_percent)
     {
         found.add(
-            Kind::MemoryHigh,
+            FindingKind::MemoryHigh,
             format!("pod {pod} uses {used} of {limit} MiB"),
             more_memory(),
         );
@@ -119,10 +119,10 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
             "pod {pod} has {} MiB free; its disk alarm blocks all publishers",
             mebibytes(node.free_disk_bytes)
         );
-        found.add(Kind::DiskFull, evidence, seen.expand(pod));
+        found.add(FindingKind::DiskFull, evidence, seen.expand(pod));
     }
     if node.state == "maintenance"
-        && !found.has(Kind::OperationRunning)
+        && !found.has(FindingKind::OperationRunning)
         && seen
             .pods
             .iter()
@@ -133,7 +133,7 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
             quote(pod)
         ));
         found.add(
-            Kind::Maintenance,
+            FindingKind::Maintenance,
             format!("pod {pod} accepts no clients"),
             Remedy::fix("If the maintenance is over, revive it.", command),
         );
@@ -170,7 +170,7 @@ pub(super) fn pod_of(node: &str) -> &str {
 
 pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
-    let is_explained = found.has_cause() || found.has(Kind::OperationRunning);
+    let is_explained = found.has_cause() || found.has(FindingKind::OperationRunning);
     for problem in queues
         .problems
         .iter()
@@ -178,13 +178,13 @@ pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Di
     {
         if problem.kind() != Some(ProblemKind::OfflineReplicas) {
             found.add(
-                Kind::QueueUnavailable,
+                FindingKind::QueueUnavailable,
                 problem,
                 inspect("Bring back the nodes that hold them."),
             );
         } else if !is_explained {
             found.add(
-                Kind::ReplicationBroken,
+                FindingKind::ReplicationBroken,
                 problem,
                 inspect("Read the logs of the named nodes."),
             );

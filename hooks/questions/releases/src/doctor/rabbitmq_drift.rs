@@ -8,7 +8,7 @@ use midships_model::rabbitmq::{Values, small_node};
 use midships_operations_rabbitmq::topology::{self, MATCHES_SECRET};
 use serde_json::Value;
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
@@ -88,7 +88,7 @@ pub(super) fn examine(seen: &Observation, survey: &DefinitionsSnapshot, found: &
             "If that is not intended, remove it.",
             seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command}")),
         );
-        found.add_fix(Kind::ServerDrift, evidence, remedy);
+        found.add_fix(FindingKind::ServerDrift, evidence, remedy);
     }
     for (limit, pod) in survey
         .limits
@@ -118,7 +118,7 @@ pub(super) fn examine(seen: &Observation, survey: &DefinitionsSnapshot, found: &
             seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command}")),
         );
         found.add_fix(
-            Kind::ConnectionsFull,
+            FindingKind::ConnectionsFull,
             format!("{owner} has max-connections 0"),
             remedy,
         );
@@ -175,7 +175,7 @@ fn definition(
     found: &mut Diagnosis,
 ) {
     let mut add = |evidence: String, remedy: Remedy| {
-        found.add_fix(Kind::ServerDrift, evidence, remedy);
+        found.add_fix(FindingKind::ServerDrift, evidence, remedy);
         // These differences break applications immediately, so they are critical.
         let is_vital = match id {
             Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..) | Id::Binding(_) => live.is_none(),
@@ -183,7 +183,7 @@ fn definition(
             _ => false,
         };
         if is_vital {
-            found.set_severity(Kind::ServerDrift, Severity::Critical);
+            found.set_severity(FindingKind::ServerDrift, Severity::Critical);
         }
     };
     let Some(live) = live else {
@@ -264,7 +264,7 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
                 seen.exec(pod, "rabbitmq", &format!("rabbitmqctl {command} {wanted}")),
             );
             found.add_fix(
-                Kind::ServerDrift,
+                FindingKind::ServerDrift,
                 format!("pod {pod} has a {key} of {live} bytes instead of {wanted}"),
                 remedy,
             );
@@ -279,7 +279,7 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
     {
         let command = seen.cli("rabbitmq connections", "");
         found.add(
-            Kind::ConnectionsHigh,
+            FindingKind::ConnectionsHigh,
             format!("pod {pod} uses {used} of {limit} file descriptors"),
             Remedy::inspect("Close leaked connections.", command),
         );

@@ -8,7 +8,7 @@ use midships_client_rabbitmq::export::without_uris;
 use midships_model::monitoring::rabbitmq::Thresholds;
 use serde_json::Value;
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rabbitmq::{pod_of, ready_nodes};
@@ -207,7 +207,7 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
                 "the consumers of {place} hold {held} messages and have acknowledged none for a minute; {ready} more wait"
             );
             found.add(
-                Kind::ConsumersStuck,
+                FindingKind::ConsumersStuck,
                 evidence,
                 Remedy::inspect(
                     "Find the blocked consumer. Restart it, or run `rabbitmq close-connection`.",
@@ -221,18 +221,18 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
                 "{place} redelivers {redelivered:.0} messages a second, and {acknowledged:.0} are acknowledged"
             );
             let advice = "Correct the consumer that requeues them, and set a delivery limit with a dead-letter exchange.";
-            found.add(Kind::RedeliveryLoop, evidence, inspect(advice));
+            found.add(FindingKind::RedeliveryLoop, evidence, inspect(advice));
         }
         if let Some((severity, effect)) = overflow(queue) {
             let remedy = inspect("Add consumers, or raise its length limit.");
             found.add_as(
-                (Kind::QueueFull, severity),
+                (FindingKind::QueueFull, severity),
                 format!("{place} is at its length limit, so {effect}"),
                 remedy,
             );
         }
         if ready > limit {
-            found.add(Kind::Backlog, &waiting, inspect("Add consumers."));
+            found.add(FindingKind::Backlog, &waiting, inspect("Add consumers."));
         }
         if !is_unattended(queue) || is_delay(queue) {
             continue;
@@ -241,7 +241,11 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
             let remedy = inspect(
                 "Find out why they failed. Then move them back with `rabbitmq redrive`, or run `rabbitmq purge`.",
             );
-            found.add_as((Kind::DeadLetters, Severity::Notice), waiting, remedy);
+            found.add_as(
+                (FindingKind::DeadLetters, Severity::Notice),
+                waiting,
+                remedy,
+            );
         } else {
             // If other queues have consumers, this queue may be polled or parked on purpose.
             let severity = if has_consumers {
@@ -250,7 +254,7 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
                 Severity::Warning
             };
             found.add_as(
-                (Kind::ConsumersMissing, severity),
+                (FindingKind::ConsumersMissing, severity),
                 waiting,
                 inspect("Start the consumers."),
             );
@@ -304,7 +308,7 @@ fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) 
         .map_or(0, |(newest, oldest)| newest.saturating_sub(*oldest));
     if dropped > 0 {
         found.add(
-            Kind::MessagesUnroutable,
+            FindingKind::MessagesUnroutable,
             format!("{dropped} messages matched no binding in the last minute"),
             Remedy::inspect(
                 "Correct the routing key or the bindings, or configure an alternate exchange.",
@@ -338,7 +342,7 @@ fn shovels(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
         let command = seen.cli("rabbitmq shovels", "");
         let advice = "Correct its URIs or credentials, or restore the other cluster. It reconnects by itself.";
         found.add(
-            Kind::ShovelStopped,
+            FindingKind::ShovelStopped,
             evidence.trim_end(),
             Remedy::inspect(advice, command),
         );

@@ -10,7 +10,7 @@ use midships_model::monitoring::redis::Thresholds;
 use midships_questions_redis::topology::{ReplicationRole, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::redis_inspection::{self, ServerInspection, WriteOutcome};
@@ -110,22 +110,22 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
     if let Some(why) = &reports.without_quorum {
         let remedy = seen.list_pods("A failed master would not be replaced. Restore the Sentinels and the network between them.");
         found.add(
-            Kind::QuorumLost,
+            FindingKind::QuorumLost,
             format!("no Sentinel can authorize a failover: {why}"),
             remedy,
         );
     }
     let hides_masters = [
-        Kind::CredentialsRejected,
-        Kind::ConnectionsFull,
-        Kind::ScriptBusy,
+        FindingKind::CredentialsRejected,
+        FindingKind::ConnectionsFull,
+        FindingKind::ScriptBusy,
     ];
     if !hides_masters.into_iter().any(|kind| found.has(kind)) {
         masters(seen, reports, found);
     }
     // Do not report rejected writes during an operation or on a standby, where writes are blocked
     // on purpose.
-    if !found.has(Kind::OperationRunning) && !is_standby(seen) {
+    if !found.has(FindingKind::OperationRunning) && !is_standby(seen) {
         for (pod, inspection) in &reports.servers {
             if let Some(inspection) = inspection.as_ref().ok().filter(|_| seen.is_ready(pod)) {
                 write(seen, pod, &inspection.write, found);
@@ -133,14 +133,14 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
         }
     }
     if !found.has_cause()
-        && !found.has(Kind::OperationRunning)
-        && !found.has(Kind::PersistenceFailing)
+        && !found.has(FindingKind::OperationRunning)
+        && !found.has(FindingKind::PersistenceFailing)
     {
         // Memory was already evaluated above, together with the eviction policy.
         let is_other = |problem: &&Problem| problem.kind() != Some(ProblemKind::MemoryFull);
         for problem in reports.topology.problems.iter().filter(is_other) {
             found.add(
-                Kind::TopologyProblem,
+                FindingKind::TopologyProblem,
                 problem,
                 seen.reconcile("Let the post-upgrade Job repair it."),
             );
@@ -152,7 +152,7 @@ fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagno
     match write {
         WriteOutcome::Fine => {}
         WriteOutcome::Paused => found.add_fix(
-            Kind::WritesPaused,
+            FindingKind::WritesPaused,
             format!("a write to master {pod} waits, as after CLIENT PAUSE"),
             Remedy::fix(
                 "If nobody is performing a failover, end the pause.",
@@ -161,15 +161,15 @@ fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagno
         ),
         WriteOutcome::Refused(refusal) => {
             let causes: &[_] = match refusal.code.as_str() {
-                "OOM" => &[Kind::MemoryFull],
-                "MISCONF" => &[Kind::PersistenceFailing],
-                "CLUSTERDOWN" => &[Kind::NoMaster, Kind::QuorumLost],
+                "OOM" => &[FindingKind::MemoryFull],
+                "MISCONF" => &[FindingKind::PersistenceFailing],
+                "CLUSTERDOWN" => &[FindingKind::NoMaster, FindingKind::QuorumLost],
                 _ => &[],
             };
             if !causes.iter().any(|kind| found.has(*kind)) {
                 let evidence = format!("master {pod} answers a write with {refusal}");
                 found.add(
-                    Kind::WritesRejected,
+                    FindingKind::WritesRejected,
                     evidence,
                     seen.read_log("Read its log.", pod),
                 );
@@ -190,7 +190,7 @@ fn connections(seen: &Observation, pod: &str, information: &Information, found: 
         && used * 100 > limit * percent
     {
         found.add(
-            Kind::ConnectionsHigh,
+            FindingKind::ConnectionsHigh,
             format!("pod {pod} has {used} of {limit} connections"),
             Remedy::inspect(
                 "Close leaked connections, or raise tuning.maxClients.",
@@ -209,14 +209,14 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
             seen.cli("redis kill-script", "--yes"),
         );
         found.add_fix(
-            Kind::ScriptBusy,
+            FindingKind::ScriptBusy,
             format!("pod {pod} answers every command with {refusal}"),
             remedy,
         );
     } else if error.is_connection_limit() {
         let limit = seen.number("/tuning/maxClients").unwrap_or_default();
         found.add(
-            Kind::ConnectionsFull,
+            FindingKind::ConnectionsFull,
             error,
             seen.set_value(
                 "No Job can connect, so first stop some clients or close leaked connections. Then raise the limit. If maxclients was lowered by hand, delete the pod instead.",
@@ -226,10 +226,14 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
         );
     } else if matches!(error, CallError::NotLetIn { .. }) {
         let advice = "New clients cannot log in. Put the old password in the Secret's key previous-password, then apply the new one. Until a server restarts, its file /run/redis/password has the password that it started with.";
-        found.add(Kind::CredentialsRejected, error, seen.reconcile(advice));
+        found.add(
+            FindingKind::CredentialsRejected,
+            error,
+            seen.reconcile(advice),
+        );
     } else if seen.is_ready(pod) {
         found.add(
-            Kind::ServerUnresponsive,
+            FindingKind::ServerUnresponsive,
             error,
             seen.read_log("Read its log.", pod),
         );
@@ -258,9 +262,9 @@ fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut 
         && (policy == "noeviction" || !has_expiring_keys)
         && information.text("role") == Some("master");
     let (kind, effect) = if is_full {
-        (Kind::MemoryFull, ", so writes fail with OOM")
+        (FindingKind::MemoryFull, ", so writes fail with OOM")
     } else {
-        (Kind::MemoryHigh, "")
+        (FindingKind::MemoryHigh, "")
     };
     let evidence = format!(
         "pod {pod} uses {} of {} MiB with the policy {policy}{effect}",
@@ -297,9 +301,9 @@ fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut 
         "aof_last_bgrewrite_status",
     ] {
         if has_failed(field) {
-            let is_first = !found.has(Kind::PersistenceFailing);
+            let is_first = !found.has(FindingKind::PersistenceFailing);
             let finding = found.add(
-                Kind::PersistenceFailing,
+                FindingKind::PersistenceFailing,
                 format!("pod {pod} {}", StopRisk::Unsaved(field).evidence()),
                 seen.read_log(advice, pod),
             );
@@ -324,7 +328,7 @@ fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut 
             "master {pod} has {good} of {needed} required replicas, so writes fail with NOREPLICAS"
         );
         found.add(
-            Kind::WritesRejected,
+            FindingKind::WritesRejected,
             evidence,
             seen.list_pods("Restore a replica."),
         );
@@ -342,9 +346,9 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
     );
     if server.is_linked == Some(false) && server.is_synchronizing != Some(true) {
         let kind = if is_standby(seen) {
-            Kind::StandbyDisconnected
+            FindingKind::StandbyDisconnected
         } else {
-            Kind::ReplicationBroken
+            FindingKind::ReplicationBroken
         };
         found.add(
             kind,
@@ -357,7 +361,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
             server.behind_bytes.unwrap_or(0)
         );
         found.add(
-            Kind::ReplicationLag,
+            FindingKind::ReplicationLag,
             evidence,
             Remedy::inspect(
                 "Check its CPU, its network and slow commands.",
@@ -389,7 +393,7 @@ fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
                     inspect(restore)
                 };
             found.add(
-                Kind::NoMaster,
+                FindingKind::NoMaster,
                 format!("{served} of {SLOTS} slots are served"),
                 remedy,
             );
@@ -399,7 +403,7 @@ fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
                 problem.kind() == Some(ProblemKind::NotServing) && seen.is_ready(&problem.object)
             }) {
                 found.add(
-                    Kind::QuorumLost,
+                    FindingKind::QuorumLost,
                     problem,
                     inspect("Restore a majority of the masters, and the cluster bus between them."),
                 );
@@ -408,7 +412,7 @@ fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
         None if is_standby(seen) || seen.desired.values["takeover"]["enabled"] == true => {}
         None if masters.is_empty() => {
             found.add(
-                Kind::NoMaster,
+                FindingKind::NoMaster,
                 "no server responds as a master",
                 inspect(restore),
             );
@@ -416,7 +420,7 @@ fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
         None if masters.len() > 1 => {
             let advice = "All but one will lose their recent writes. Save what you need from them, and restore the network.";
             found.add(
-                Kind::Partition,
+                FindingKind::Partition,
                 format!("several servers are masters: {}", masters.join(", ")),
                 inspect(advice),
             );

@@ -13,7 +13,7 @@ use midships_operations_redis::standby::CUTOVER_FENCE;
 use midships_operations_redis::{Desired, readiness, spelling};
 use serde_json::Value;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
@@ -111,7 +111,7 @@ fn unready(
                 let evidence = format!(
                     "pod {pod} is not ready, because it has {name} {live:?} instead of {value:?}"
                 );
-                found.add_fix(Kind::ServerDrift, evidence, seen.reconcile(UNDO));
+                found.add_fix(FindingKind::ServerDrift, evidence, seen.reconcile(UNDO));
             }
         }
     }
@@ -151,7 +151,7 @@ pub(super) fn examine(
                 )
             };
             let evidence = format!("pod {pod} has {name} {live:?} instead of {value:?}{source}");
-            found.add_fix(Kind::ServerDrift, evidence, remedy);
+            found.add_fix(FindingKind::ServerDrift, evidence, remedy);
         }
     }
     unready(seen, wanted, reports, found);
@@ -183,7 +183,7 @@ fn fence(
     let advice = "Move the clients to the release that took over. Run this command only to go back, without the writes since the cutover.";
     let remedy = Remedy::fix(advice, seen.client(pod, "server", &words));
     let evidence = format!("pod {pod} rejects writes, because a takeover has stopped them");
-    found.add_fix(Kind::ServerDrift, evidence, remedy);
+    found.add_fix(FindingKind::ServerDrift, evidence, remedy);
     true
 }
 
@@ -198,7 +198,7 @@ fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mu
         let evidence =
             format!("pod {pod} is a replica of {master}, but the values make it a master");
         found.add_fix(
-            Kind::ServerDrift,
+            FindingKind::ServerDrift,
             evidence,
             command(seen, pod, &["REPLICAOF", "NO", "ONE"]),
         );
@@ -214,7 +214,7 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
         .is_some_and(|rules| rules.split(' ').any(|rule| rule == "nopass"));
     if is_open && ["Generated", "Secret"].contains(&seen.text("/authentication/source")) {
         found.add_fix(
-            Kind::ServerDrift,
+            FindingKind::ServerDrift,
             format!("pod {pod} requires no password"),
             seen.reconcile(UNDO),
         );
@@ -233,7 +233,7 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
                 seen.cli("restart", pod),
             );
             found.add_fix(
-                Kind::ServerDrift,
+                FindingKind::ServerDrift,
                 format!("pod {pod} has no ACL user {name}"),
                 remedy,
             );
@@ -244,7 +244,7 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
             let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
             let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
             found.add_fix(
-                Kind::ServerDrift,
+                FindingKind::ServerDrift,
                 format!("ACL user {name} on pod {pod} {lack}"),
                 command(seen, pod, &words),
             );
@@ -264,14 +264,14 @@ fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut
     match seen.secret(secret, key) {
         None => {
             found.add(
-            Kind::SecretMissing,
+            FindingKind::SecretMissing,
             format!("Secret {secret} has no key {key}, which ACL user {name} needs to log in"),
             seen.list_pods("Create it again with the application's password, and restart no pod until then."),
         );
         }
         Some(password) if !has(live, &format!("#{}", hash(password))) => {
             found.add_fix(
-            Kind::ServerDrift,
+            FindingKind::ServerDrift,
             format!("ACL user {name} on pod {pod} rejects the password in Secret {secret}"),
             Remedy::fix("A changed Secret reaches the pod within about a minute. Otherwise, restart the pod.", seen.cli("restart", pod)),
         );
@@ -343,7 +343,11 @@ fn quorum(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
             );
             let evidence =
                 format!("Sentinel {pod} has quorum {live} instead of {wanted} (sentinels.quorum)");
-            found.add_fix(Kind::ServerDrift, evidence, Remedy::fix(UNDO, command));
+            found.add_fix(
+                FindingKind::ServerDrift,
+                evidence,
+                Remedy::fix(UNDO, command),
+            );
         }
     }
 }

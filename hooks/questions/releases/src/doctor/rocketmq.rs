@@ -13,7 +13,7 @@ use midships_questions_rocketmq::groups::Group;
 use midships_questions_rocketmq::offsets::QueueOffset;
 use midships_questions_rocketmq::{Clusters, Groups, Offsets, Scope};
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::commands::quote;
 use super::disks;
 use super::finding::{Diagnosis, Remedy};
@@ -47,7 +47,7 @@ pub(super) fn name_pods(mut clusters: Clusters, access: &Access) -> Clusters {
 }
 
 pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagnosis) {
-    let is_operating = found.has(Kind::OperationRunning);
+    let is_operating = found.has(FindingKind::OperationRunning);
     for problem in clusters
         .problems
         .iter()
@@ -55,15 +55,15 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
     {
         if is_about_credentials(&problem.why) {
             found.add(
-                Kind::CredentialsRejected,
+                FindingKind::CredentialsRejected,
                 problem,
                 seen.reconcile("Restore the keys in the Secret, then run the post-upgrade Job."),
             );
         } else {
             let kind = if problem.kind() == Some(ProblemKind::BrokerUnlisted) {
-                Kind::TopologyProblem
+                FindingKind::TopologyProblem
             } else {
-                Kind::ServerUnresponsive
+                FindingKind::ServerUnresponsive
             };
             found.add(
                 kind,
@@ -81,7 +81,7 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
                 bytes >> 20
             );
             found.add(
-                Kind::ReplicationLag,
+                FindingKind::ReplicationLag,
                 evidence,
                 seen.read_log(
                     "Check its disk, and its connection to the master.",
@@ -107,7 +107,7 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
         .peekable();
     if permissions.peek().is_some() && permissions.all(|permission| !permission.contains('w')) {
         found.add(
-            Kind::WritesRejected,
+            FindingKind::WritesRejected,
             "no master is writable",
             seen.reconcile("Make the masters writable."),
         );
@@ -124,10 +124,10 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
             .unwrap_or(100);
     let (pod, remedy) = (&broker.address, seen.expand(&broker.address));
     if percent > full + 0.5 {
-        found.add(Kind::DiskFull, format!("the disk of pod {pod} is {percent:.0}% full, and it rejects messages above {full:.0}%"), remedy);
+        found.add(FindingKind::DiskFull, format!("the disk of pod {pod} is {percent:.0}% full, and it rejects messages above {full:.0}%"), remedy);
     } else if percent > f64::from(filling) {
         found.add(
-            Kind::DiskFilling,
+            FindingKind::DiskFilling,
             format!("the disk of pod {pod} is {percent:.0}% full"),
             remedy,
         );
@@ -137,7 +137,7 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
 /// Adds evidence that a broker group has no master.
 pub(super) fn no_master(seen: &Observation, evidence: &str, found: &mut Diagnosis) {
     let remedy = seen.list_pods("Get its brokers running with their volumes.");
-    found.add(Kind::NoMaster, evidence, remedy);
+    found.add(FindingKind::NoMaster, evidence, remedy);
 }
 
 fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mut Diagnosis) {
@@ -155,7 +155,7 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
         .filter(|pod| seen.is_ready(pod) && brokers.iter().all(|broker| broker.address != **pod))
     {
         found.add(
-            Kind::ServerUnresponsive,
+            FindingKind::ServerUnresponsive,
             format!("no name server lists pod {pod}"),
             seen.read_log("Read its log.", pod),
         );
@@ -173,7 +173,7 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
         .is_some_and(|permission| !permission.contains('w'))
     {
         found.add(
-            Kind::BrokerReadOnly,
+            FindingKind::BrokerReadOnly,
             format!("master {pod} rejects messages because of its brokerPermission"),
             seen.reconcile("Make it writable again."),
         );
@@ -186,7 +186,7 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
         let evidence =
             format!("synchronous master {pod} has no replica in sync, so no send is confirmed");
         found.add(
-            Kind::WritesRejected,
+            FindingKind::WritesRejected,
             evidence,
             seen.list_pods("Restore a replica."),
         );
@@ -279,7 +279,7 @@ pub(super) fn examine_consumers(
             queue.queue, queue.broker, queue.lag
         );
         found.add(
-            Kind::ConsumersStuck,
+            FindingKind::ConsumersStuck,
             evidence,
             inspect(
                 "Look for a blocked consumer or a failing ordered message.",
@@ -304,13 +304,13 @@ pub(super) fn examine_consumers(
                 group,
             );
             found.add(
-                Kind::ConsumersMissing,
+                FindingKind::ConsumersMissing,
                 format!("{lag} messages wait for group {group}, which has no consumer"),
                 remedy,
             );
         } else if lag.unsigned_abs() > limit {
             found.add(
-                Kind::Backlog,
+                FindingKind::Backlog,
                 format!("{lag} messages wait for group {group}"),
                 inspect("Add consumers, up to the number of queues.", group),
             );

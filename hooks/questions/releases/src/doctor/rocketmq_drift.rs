@@ -8,7 +8,7 @@ use midships_operations_rocketmq::view::{
     BrokerSettings, NAME_SERVER_SETTING, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
 };
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
 use super::rocketmq_survey::ClusterSnapshot;
@@ -45,7 +45,7 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
         .differences(&survey.answers)
         .unwrap_or_default()
     {
-        found.add_fix(Kind::ServerDrift, difference, seen.reconcile(UNDO));
+        found.add_fix(FindingKind::ServerDrift, difference, seen.reconcile(UNDO));
     }
     stale_certificates(seen, survey, found);
 }
@@ -90,7 +90,7 @@ fn settings(
             update(key, value)
         };
         found.add_fix(
-            Kind::ServerDrift,
+            FindingKind::ServerDrift,
             format!("broker {pod} has {key}={own} instead of {value}"),
             remedy,
         );
@@ -102,7 +102,7 @@ fn settings(
         .find(|server| !live.name_servers().contains(*server));
     if let Some(server) = unknown {
         let evidence = format!("broker {pod} lacks {server} in {NAME_SERVER_SETTING}");
-        found.add_fix(Kind::ServerDrift, evidence, seen.reconcile(UNDO));
+        found.add_fix(FindingKind::ServerDrift, evidence, seen.reconcile(UNDO));
     }
     if live.id() != Some(0) {
         return;
@@ -113,12 +113,12 @@ fn settings(
             "master {pod} has {PERMISSION_SETTING}={}",
             live.permission()
         );
-        found.add_fix(Kind::ServerDrift, evidence, seen.reconcile(UNDO));
+        found.add_fix(FindingKind::ServerDrift, evidence, seen.reconcile(UNDO));
     }
     if i64::try_from(live.refuses_until()).is_ok_and(|until| until > seen.now.as_millisecond()) {
         let evidence = format!("master {pod} refuses sends because of its {REFUSE_UNTIL_SETTING}");
         found.add_fix(
-            Kind::WritesRejected,
+            FindingKind::WritesRejected,
             evidence,
             update(REFUSE_UNTIL_SETTING, "0"),
         );
@@ -162,7 +162,7 @@ fn stale_certificates(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
                 seen.kubectl(&format!("rollout restart {kind} {}", seen.object(suffix))),
             );
             let evidence = format!("pod {pod} presents another certificate than the Secret has");
-            found.add_fix(Kind::CertificateStale, evidence, remedy);
+            found.add_fix(FindingKind::CertificateStale, evidence, remedy);
         }
     }
 }

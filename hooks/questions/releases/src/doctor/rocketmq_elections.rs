@@ -1,7 +1,7 @@
 //! Finds problems in the master election state that the RocketMQ controllers store for each broker
 //! group.
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rocketmq::no_master;
@@ -37,13 +37,13 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
                     || (seen.is_ready(pod) && !record.is_some_and(|it| broker.is_known_to(it))) =>
             {
                 found.add(
-                    Kind::GroupUnregistered,
+                    FindingKind::GroupUnregistered,
                     format!("the controllers have no record of pod {pod} in {group}, so they cannot elect it"),
                     registration(seen, survey),
                 );
             }
             Ok((_, Some(election)))
-                if found.has(Kind::NoMaster)
+                if found.has(FindingKind::NoMaster)
                     && broker.is_in_sync(election)
                     && election.in_sync.iter().all(|member| !member.alive) =>
             {
@@ -140,7 +140,11 @@ mod tests {
                 certificates: BTreeMap::new(),
             };
             let mut found = Diagnosis::default();
-            let finding = found.add(Kind::GroupUnregistered, "", registration(&seen, &survey));
+            let finding = found.add(
+                FindingKind::GroupUnregistered,
+                "",
+                registration(&seen, &survey),
+            );
             assert!(finding.command.contains(command), "{finding:?}");
         }
     }
@@ -163,7 +167,7 @@ mod tests {
                 Reply::Elections(Some([(desired.brokers[0].name.clone(), election)].into()))
             };
             let mut found = Diagnosis::default();
-            found.add(Kind::NoMaster, "no master", seen.list_pods(""));
+            found.add(FindingKind::NoMaster, "no master", seen.list_pods(""));
             let found = examined(&seen, reply, found);
             let added = &found.findings[0].evidence[1..];
             assert_eq!(added.len(), expected);

@@ -2,7 +2,7 @@
 
 use midships_questions_rocketmq::{Progress, Scope};
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::Diagnosis;
 use super::observation::Observation;
 use crate::access::Access;
@@ -54,7 +54,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Off
 pub(super) fn examine(seen: &Observation, overruns: &[OffsetOverrun], found: &mut Diagnosis) {
     for ((group, topic, broker, queue), offset, end) in overruns {
         found.add(
-            Kind::OffsetBeyondEnd,
+            FindingKind::OffsetBeyondEnd,
             format!("group {group} is at offset {offset} in queue {queue} of {topic} on {broker}, which ends at {end}"),
             seen.reconcile(
                 "Move it to the start of that queue before its consumers connect. It may then receive messages twice; \

@@ -4,7 +4,7 @@ use midships_client_kubernetes::Client;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rocketmq_survey::ClusterSnapshot;
@@ -12,7 +12,7 @@ use super::start_failure::SALVAGE;
 use crate::access::Access;
 use crate::api::Result;
 use crate::families::rocketmq::connect;
-use crate::replicas::{self, BrokerLosses, Peer};
+use crate::replicas::{self, BrokerConnection, BrokerLosses};
 
 pub(super) const SUBJECT: &str = "queues and replicas";
 
@@ -32,7 +32,10 @@ pub(super) async fn query(
 ) -> Result<GroupComparison> {
     let (pods, _) = connect(access)?;
     let (servers, route) = pods.route(&master.address)?;
-    let (original, mut compared) = (Peer::new(servers, &route, &master.pod), Vec::new());
+    let (original, mut compared) = (
+        BrokerConnection::new(servers, &route, &master.pod),
+        Vec::new(),
+    );
     for replica in survey
         .desired
         .brokers
@@ -49,8 +52,12 @@ pub(super) async fn query(
             let (_, route) = pods.route(&replica.address)?;
             compared.push((
                 replica.pod.clone(),
-                replicas::compare(client, Peer::new(servers, &route, &replica.pod), original)
-                    .await?,
+                replicas::compare(
+                    client,
+                    BrokerConnection::new(servers, &route, &replica.pod),
+                    original,
+                )
+                .await?,
             ));
         }
     }
@@ -86,7 +93,7 @@ fn lost_topics(
             &queues,
         ];
         found.add_fix(
-            Kind::TopicLost,
+            FindingKind::TopicLost,
             format!("master {master} has {} unread messages of topic {name}, which it does not list", topic.unread),
             Remedy::fix(
                 "Create the topic again before the messages expire, then restore its settings, such as its message type. Repeat `doctor` for \
@@ -124,7 +131,7 @@ pub(super) fn examine(
                 let advice =
                     "Restore the master from the replica, before that queue gets new messages.";
                 (
-                    Kind::QueueLost,
+                    FindingKind::QueueLost,
                     text,
                     Remedy::fix(advice, seen.cli("rebuild", &master)),
                 )
@@ -133,7 +140,7 @@ pub(super) fn examine(
                 let advice = "Each has something that the other lacks. Copy what you need from the replica: this command discards it. To keep the \
                               replica's version, rebuild the master instead.";
                 (
-                    Kind::ReplicaInconsistent,
+                    FindingKind::ReplicaInconsistent,
                     text,
                     Remedy::fix(
                         advice,
@@ -142,7 +149,7 @@ pub(super) fn examine(
                 )
             }
             (None, Some(text)) => (
-                Kind::ReplicaInconsistent,
+                FindingKind::ReplicaInconsistent,
                 text,
                 seen.reconcile(
                     "Copy the master's queues and metadata to the replica, which then restarts. If the master lacks messages of a topic that nobody has \
@@ -161,7 +168,7 @@ pub(super) fn examine(
     lost_topics(seen, (&master, &address), &lost, found);
     for topic in lost.queues.iter().filter(|_| !has_intact_copy) {
         found.add(
-            Kind::QueueLost,
+            FindingKind::QueueLost,
             format!("a queue of topic {topic} was removed from the volume of pod {master}"),
             Remedy::fix(
                 "Restart the broker to index its commit log again, before that queue gets new messages. Messages of deleted topics can \

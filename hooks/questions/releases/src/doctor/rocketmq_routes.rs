@@ -10,7 +10,7 @@ use midships_model::rocketmq::topics::Permission;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::metadata::{is_system_group, is_system_topic};
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
@@ -29,7 +29,7 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
         store(seen, survey, master, found);
     }
     for (group, pods) in groups.into_iter().filter(|(_, pods)| pods.len() > 1) {
-        let remedy = if found.has(Kind::GroupUnregistered) {
+        let remedy = if found.has(FindingKind::GroupUnregistered) {
             Remedy::fix(
                 "Register the group with the controllers again.",
                 seen.cli("recover-controllers", ""),
@@ -38,7 +38,7 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
             seen.list_pods("Restore the network between the brokers and the controllers.")
         };
         found.add(
-            Kind::Partition,
+            FindingKind::Partition,
             format!(
                 "broker group {group} has several masters: {}",
                 pods.join(", ")
@@ -135,7 +135,7 @@ fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
             } else {
                 Severity::Notice
             };
-            found.add_as((Kind::TopicUnavailable, severity), evidence, remedy);
+            found.add_as((FindingKind::TopicUnavailable, severity), evidence, remedy);
         }
     }
     for name in declared.keys().filter(|name| {
@@ -146,10 +146,10 @@ fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
         tables.peek().is_some()
             && tables.all(|topics| topics.is_ok_and(|topics| !topics.contains_key(**name)))
     }) {
-        if !found.has(Kind::HooksSkipped) && !found.has_cause() {
+        if !found.has(FindingKind::HooksSkipped) && !found.has_cause() {
             let remedy = seen.reconcile("Create the declared topic.");
             found.add_as(
-                (Kind::TopicUnavailable, Severity::Critical),
+                (FindingKind::TopicUnavailable, Severity::Critical),
                 format!("no master has topic {name}"),
                 remedy,
             );
@@ -240,7 +240,7 @@ fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
                 master.pod
             );
             found.add_as(
-                (Kind::TopicUnavailable, Severity::Critical),
+                (FindingKind::TopicUnavailable, Severity::Critical),
                 evidence,
                 remedy,
             );
@@ -278,7 +278,7 @@ fn paused_groups(
             master.pod, group.name
         );
         found.add_as(
-            (Kind::GroupPaused, severity),
+            (FindingKind::GroupPaused, severity),
             evidence,
             resume(seen, master, group),
         );
@@ -337,7 +337,7 @@ fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &
             pod,
         );
         found.add(
-            Kind::FlushBehind,
+            FindingKind::FlushBehind,
             format!("master {pod} has {amount} of unflushed messages"),
             remedy,
         );
@@ -363,7 +363,7 @@ fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &
             &format!("--group={}", quote(group)),
         );
         found.add(
-            Kind::DeadLetters,
+            FindingKind::DeadLetters,
             format!("group {group} exhausted the retries of a message in the last 15 minutes"),
             Remedy::inspect(
                 "Correct the consumer that fails, then run `rocketmq resend`.",

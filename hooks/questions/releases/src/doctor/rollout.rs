@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::degradation;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::{Observation, is_outdated};
 use crate::backup_jobs::BackupAction;
@@ -41,7 +41,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
         let advice = "Its Events give the reason, such as a ResourceQuota or an admission policy.";
         let remedy = Remedy::inspect(advice, seen.kubectl(&format!("describe job {name}")));
         found.add(
-            Kind::PodNotStarting,
+            FindingKind::PodNotStarting,
             format!("Job {name} has not been able to create its pod"),
             remedy,
         );
@@ -49,7 +49,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
     // A scheduled self-healing Job is not reported as a running operation. But the unfinished plan
     // in the journal is that Job's, so it must not be reported as abandoned.
     if let Some(job) = newest(JobState::Running)
-        .filter(|_| implied == Some(Kind::OperationRunning) || journal.open.is_some())
+        .filter(|_| implied == Some(FindingKind::OperationRunning) || journal.open.is_some())
     {
         let step = journal
             .open
@@ -61,19 +61,21 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
             step.unwrap_or_default()
         );
         found.add(
-            Kind::OperationRunning,
+            FindingKind::OperationRunning,
             evidence,
             Remedy::inspect("Follow its progress.", seen.cli("watch", "")),
         );
         return true;
     }
-    if let Some(job) = newest(JobState::Failed).filter(|_| implied == Some(Kind::OperationFailed)) {
+    if let Some(job) =
+        newest(JobState::Failed).filter(|_| implied == Some(FindingKind::OperationFailed))
+    {
         let remedy = Remedy::inspect(
             "Read the reason and the fix at the end of its log. If that is already fixed, delete the Job.",
             seen.kubectl(&format!("logs job/{} --tail 20", job.name_any())),
         );
         found.add(
-            Kind::OperationFailed,
+            FindingKind::OperationFailed,
             format!("Job {} failed", job.name_any()),
             remedy,
         );
@@ -82,12 +84,16 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
     action(seen, found);
     helm(seen, found);
     if is_reconciled(seen) == Some(false)
-        && ![Kind::OperationFailed, Kind::HelmFailed, Kind::HelmPending]
-            .into_iter()
-            .any(|kind| found.has(kind))
+        && ![
+            FindingKind::OperationFailed,
+            FindingKind::HelmFailed,
+            FindingKind::HelmPending,
+        ]
+        .into_iter()
+        .any(|kind| found.has(kind))
     {
         let evidence = "no post-upgrade Job has succeeded with the applied values";
-        found.add(Kind::HooksSkipped, evidence, seen.reconcile("Run the post-upgrade Job. If the values removed servers, restore their number first."));
+        found.add(FindingKind::HooksSkipped, evidence, seen.reconcile("Run the post-upgrade Job. If the values removed servers, restore their number first."));
     }
     restarts(seen, found);
     false
@@ -118,7 +124,7 @@ pub(super) fn is_settled(seen: &Observation, found: &Diagnosis) -> bool {
     let is_restoring = seen.jobs.iter().any(|job| {
         state_of(job) == JobState::Running && job.name_any().starts_with(&seen.object("restore"))
     });
-    !found.has(Kind::OperationRunning) && !is_restoring && is_reconciled(seen) != Some(false)
+    !found.has(FindingKind::OperationRunning) && !is_restoring && is_reconciled(seen) != Some(false)
 }
 
 /// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
@@ -138,7 +144,7 @@ fn is_reconciled(seen: &Observation) -> Option<bool> {
 fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
     if let Some(why) = &journal.unreadable {
         found.add(
-            Kind::PlanOpen,
+            FindingKind::PlanOpen,
             why,
             Remedy::inspect(
                 "Use the midships version that wrote the journal.",
@@ -163,7 +169,7 @@ fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
         why.unwrap_or_default()
     );
     found.add(
-        Kind::PlanOpen,
+        FindingKind::PlanOpen,
         evidence,
         seen.reconcile("Remove the cause, then finish or undo the plan."),
     );
@@ -194,7 +200,7 @@ fn action(seen: &Observation, found: &mut Diagnosis) {
             seen.cli("status", "")
         };
         found.add(
-            Kind::PlanOpen,
+            FindingKind::PlanOpen,
             format!("{} stopped at pod {pod}", open.operation),
             Remedy::inspect("Repeat the action.", command),
         );
@@ -212,7 +218,7 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
             command,
         );
         found.add(
-            Kind::HelmPending,
+            FindingKind::HelmPending,
             format!("revision {number} is {status}, and no Job is running"),
             remedy,
         );
@@ -244,7 +250,7 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
         };
         let description: String = seen.helm.description.chars().take(300).collect();
         found.add(
-            Kind::HelmFailed,
+            FindingKind::HelmFailed,
             format!("revision {number}: {description}"),
             remedy,
         );
@@ -262,7 +268,7 @@ fn restarts(seen: &Observation, found: &mut Diagnosis) {
             if is_outdated(set, pod) {
                 let evidence = format!("pod {name} is outdated, so the next upgrade restarts it");
                 found.add(
-                    Kind::RestartPending,
+                    FindingKind::RestartPending,
                     evidence,
                     seen.reconcile("Perform the rolling restart now."),
                 );
@@ -276,7 +282,7 @@ fn restarts(seen: &Observation, found: &mut Diagnosis) {
                     seen.cli("restart", ""),
                 );
                 found.add(
-                    Kind::AgentOutdated,
+                    FindingKind::AgentOutdated,
                     format!("pod {name} runs {old} instead of {new}"),
                     remedy,
                 );

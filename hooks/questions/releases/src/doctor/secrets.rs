@@ -6,7 +6,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
 use midships_model::input::INIT_PASSWORD;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::mounts::SecretMount;
@@ -36,21 +36,21 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
                 "Secret {name} {state}, so pod {} has not started",
                 mount.pod
             );
-            found.add_fix(Kind::SecretMissing, evidence, create(seen, name));
+            found.add_fix(FindingKind::SecretMissing, evidence, create(seen, name));
         } else if let Some(mount) = missing.values().next() {
             let evidence = format!(
                 "Secret {name} {state}, so pod {} cannot start again",
                 mount.pod
             );
             found.add_fix(
-                Kind::SecretMissing,
+                FindingKind::SecretMissing,
                 evidence,
                 restore(seen, name, secret.is_some(), &missing),
             );
         } else if *name == seen.object("connection") {
             let remedy = seen.reconcile("Write it again.");
             found.add_fix(
-                Kind::SecretMissing,
+                FindingKind::SecretMissing,
                 format!("Secret {name} {state}"),
                 remedy,
             );

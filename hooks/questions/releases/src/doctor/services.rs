@@ -3,8 +3,8 @@
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
 
-use super::catalog::Kind;
-use super::difference::Difference;
+use super::catalog::FindingKind;
+use super::difference::FieldDifference;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use super::rendered::RenderedObject;
@@ -32,9 +32,9 @@ pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Dia
         return;
     };
     if [
-        Kind::WorkloadMissing,
-        Kind::WorkloadScaled,
-        Kind::ComponentDown,
+        FindingKind::WorkloadMissing,
+        FindingKind::WorkloadScaled,
+        FindingKind::ComponentDown,
     ]
     .into_iter()
     .any(|kind| found.has(kind))
@@ -63,7 +63,7 @@ pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Dia
             )
         });
         found.add(
-            Kind::ServiceUnreachable,
+            FindingKind::ServiceUnreachable,
             format!("Service {name} has no ready endpoint"),
             remedy,
         );
@@ -76,7 +76,7 @@ fn has_ready_endpoint(slice: &EndpointSlice) -> bool {
 }
 
 /// Describes how the changes to a Service or NetworkPolicy block clients, if they do.
-pub(super) fn obstacle(object: &RenderedObject, changes: &[Difference]) -> Option<String> {
+pub(super) fn obstacle(object: &RenderedObject, changes: &[FieldDifference]) -> Option<String> {
     let name = &object.name;
     if object.kind == "NetworkPolicy" {
         let port = closed_port(&object.wanted["spec"], &object.live["spec"])?;
@@ -84,7 +84,7 @@ pub(super) fn obstacle(object: &RenderedObject, changes: &[Difference]) -> Optio
             "NetworkPolicy {name} no longer admits some peers to port {port}"
         ));
     }
-    let moves_port = |change: &Difference| {
+    let moves_port = |change: &FieldDifference| {
         change.pointer.starts_with("/spec/ports")
             && !change.is_addition()
             && ["/ports", "/-", "/port", "/targetPort", "/protocol"]

@@ -10,7 +10,7 @@ use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::{Clusters, NameServer};
 use serde_json::json;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::fixtures::{healthy, ids, sentinel, typed};
 use super::observation::{HelmHistory, Observation};
 use super::redis_inspection::ServerInspection;
@@ -414,7 +414,7 @@ fn a_rabbitmq_alarm_is_critical_although_every_pod_is_ready() {
 #[test]
 fn the_manual_lists_every_finding() {
     let manual = include_str!("../../../../../docs/diagnose.md");
-    for kind in Kind::ALL {
+    for kind in FindingKind::ALL {
         assert!(
             manual.contains(&format!("`{}`", kind.definition().id)),
             "{kind:?}"

@@ -7,7 +7,7 @@ use midships_client_kubernetes::degradation;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use midships_model::monitoring::common::CommonThresholds;
 
-use super::catalog::{Kind, Severity};
+use super::catalog::{FindingKind, Severity};
 use super::cluster_standby;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
@@ -40,7 +40,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     {
         let advice = "Check the link to the primary. If the primary has lost data, decide which copy to keep.";
         found.add(
-            Kind::StandbyDisconnected,
+            FindingKind::StandbyDisconnected,
             why,
             seen.read_log(advice, &format!("deployment/{}", seen.object("standby"))),
         );
@@ -50,7 +50,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         .and_then(|family| (family.end_of_support)(&seen.desired.values))
     {
         found.add(
-            Kind::VersionUnmaintained,
+            FindingKind::VersionUnmaintained,
             evidence,
             Remedy::inspect(
                 "Plan an upgrade, and back up first.",
@@ -78,7 +78,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
     if let Some(job) = failed.max_by_key(|job| job.creation_timestamp().map(|time| time.0)) {
         let name = job.name_any();
         found.add(
-            Kind::BackupFailed,
+            FindingKind::BackupFailed,
             format!("Job {name} failed"),
             seen.read_log(
                 "Read its log, and check the destination.",
@@ -96,7 +96,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
             r#"patch cronjob {name} -p '{{"spec":{{"suspend":false}}}}'"#
         ));
         found.add(
-            Kind::BackupSuspended,
+            FindingKind::BackupSuspended,
             format!("CronJob {name} is suspended"),
             Remedy::fix("Resume it.", command),
         );
@@ -117,7 +117,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
             }
         };
         found.add(
-            Kind::BackupOld,
+            FindingKind::BackupOld,
             evidence,
             Remedy::fix("Take a backup now.", seen.cli("backup create", "")),
         );
@@ -144,7 +144,7 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
             &format!("deployment/{name}"),
         );
         found.add(
-            Kind::RecordingBehind,
+            FindingKind::RecordingBehind,
             format!("{state}{}", cause.unwrap_or_default()),
             remedy,
         );
@@ -170,7 +170,7 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
             observed.cli("backup list", ""),
         );
         found.add_as(
-            (Kind::RecordingGap, severity),
+            (FindingKind::RecordingGap, severity),
             format!("no time from {from:.0} to {end} can be restored: {cause}"),
             remedy,
         );
@@ -202,15 +202,17 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
     for (key, validity) in validities(secret) {
         let (kind, state) = match validity {
             None if key == CERTIFICATE_KEY => (
-                Kind::CertificateInvalid,
+                FindingKind::CertificateInvalid,
                 "has no PEM certificate".to_owned(),
             ),
-            Some(it) if it.end <= seen.now => {
-                (Kind::CertificateInvalid, format!("expired at {}", it.end))
-            }
-            Some(it) if it.is_expiring(seen.now) => {
-                (Kind::CertificateExpiring, format!("expires at {}", it.end))
-            }
+            Some(it) if it.end <= seen.now => (
+                FindingKind::CertificateInvalid,
+                format!("expired at {}", it.end),
+            ),
+            Some(it) if it.is_expiring(seen.now) => (
+                FindingKind::CertificateExpiring,
+                format!("expires at {}", it.end),
+            ),
             _ => continue,
         };
         found.add(
@@ -254,7 +256,7 @@ fn examine_ca(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
         r"get secret {name} -o 'jsonpath={{.data.ca\.crt}}' | base64 -d | openssl x509 -noout -subject -enddate"
     ));
     found.add(
-        Kind::CaExpiresFirst,
+        FindingKind::CaExpiresFirst,
         evidence,
         Remedy::inspect(advice, command),
     );

@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use midships_client_kubernetes::diagnosis;
 use midships_model::zones::Quorum;
 
-use super::catalog::Kind;
+use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::{Observation, set_of};
 use super::{crashes, nodes};
@@ -30,7 +30,7 @@ pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagno
         .iter()
         .filter(|blocker| !is_explained(blocker))
     {
-        found.add(Kind::PodNotStarting, blocker, unblock(seen, blocker));
+        found.add(FindingKind::PodNotStarting, blocker, unblock(seen, blocker));
     }
     for pod in seen.pods.iter().filter(|pod| !has_condition(pod, "Ready")) {
         if !is_operating && !explained.contains(&pod.name_any()) {
@@ -97,14 +97,14 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     match seen.unready.get(&name) {
         Some(unready) if unready.has_lost_volume => {
             found.add(
-                Kind::VolumeLost,
+                FindingKind::VolumeLost,
                 format!("pod {name} is empty and waits for its data"),
                 seen.reconcile("Refill it from its peers."),
             );
         }
         // `pod-not-starting` lists one example pod for each reason, so it probably covers this pod
         // too.
-        _ if found.has(Kind::PodNotStarting) => {}
+        _ if found.has(FindingKind::PodNotStarting) => {}
         unready => {
             let state = if pod.metadata.deletion_timestamp.is_some() {
                 "is terminating"
@@ -116,7 +116,7 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
                 .map(|probe| format!(": {probe}"))
                 .unwrap_or_default();
             found.add(
-                Kind::PodNotReady,
+                FindingKind::PodNotReady,
                 format!("pod {name} {state}{probe}"),
                 seen.read_log("Read its log.", &name),
             );
@@ -142,9 +142,9 @@ fn replicas(set: &StatefulSet) -> u64 {
 fn absent_pods(seen: &Observation, found: &mut Diagnosis) {
     for set in seen.sets.iter().flatten() {
         let (name, count) = (set.name_any(), seen.members(set).count() as u64);
-        if count < replicas(set) && !found.has(Kind::PodNotStarting) {
+        if count < replicas(set) && !found.has(FindingKind::PodNotStarting) {
             found.add(
-                Kind::PodNotReady,
+                FindingKind::PodNotReady,
                 format!("StatefulSet {name} has {count} of {} pods", replicas(set)),
                 Remedy::inspect(
                     "Read its Events.",
@@ -165,7 +165,7 @@ fn sizes(seen: &Observation, found: &mut Diagnosis) {
         if (own.len() as u64) < count {
             let evidence = format!("{} of {count} {component} StatefulSets exist", own.len());
             found.add(
-                Kind::WorkloadMissing,
+                FindingKind::WorkloadMissing,
                 evidence,
                 seen.roll_back("Apply the current revision again.", seen.applied_revision()),
             );
@@ -186,7 +186,7 @@ fn sizes(seen: &Observation, found: &mut Diagnosis) {
                 replicas(set)
             );
             found.add(
-                Kind::WorkloadScaled,
+                FindingKind::WorkloadScaled,
                 evidence,
                 Remedy::fix("Scale it back.", command.clone()),
             );
@@ -205,13 +205,13 @@ fn components(seen: &Observation, found: &mut Diagnosis) {
         let remedy = seen.list_pods("Get these pods running, and keep their volumes.");
         if ready == 0 {
             found.add(
-                Kind::ComponentDown,
+                FindingKind::ComponentDown,
                 format!("no {component} pod is ready"),
                 remedy,
             );
         } else if ready * 2 <= pods && voters == Some(component) {
             found.add(
-                Kind::QuorumLost,
+                FindingKind::QuorumLost,
                 format!("{ready} of {pods} {component} pods are ready"),
                 remedy,
             );
@@ -235,7 +235,7 @@ fn components(seen: &Observation, found: &mut Diagnosis) {
                 seen.read_log("Read its log.", &format!("deployment/{name}"))
             };
             found.add(
-                Kind::ComponentDown,
+                FindingKind::ComponentDown,
                 format!("Deployment {name} has no ready pod"),
                 remedy,
             );
@@ -265,7 +265,7 @@ fn placement(seen: &Observation, found: &mut Diagnosis) {
         {
             let advice = "A node failure takes all of them. Add nodes, set antiAffinity to Hard, and move one copy.";
             found.add(
-                Kind::SingleNode,
+                FindingKind::SingleNode,
                 format!("all {} pods of {group} are on node {node}", nodes.len()),
                 seen.list_pods(advice),
             );

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::access::{Access, count, text};
 use crate::api::{Refusal, Result};
-use crate::family::{Family, QueryEndpoint, Report};
+use crate::family::{Family, QueryEndpoint, QueryReport};
 
 /// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
@@ -135,21 +135,21 @@ pub fn connect(access: &Access) -> Result<(Client, Scope)> {
     ))
 }
 
-async fn topology(access: &Access) -> Result<Report> {
+async fn topology(access: &Access) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
-    Report::of(&Status::ask(&client, &scope).await)
+    QueryReport::of(&Status::ask(&client, &scope).await)
 }
 
-async fn queues(access: &Access) -> Result<Report> {
+async fn queues(access: &Access) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
     let filter = Filter {
         limit: Some(MAX_QUEUES),
         ..Filter::default()
     };
-    Report::of(&Queues::ask(&client, &scope, &filter).await)
+    QueryReport::of(&Queues::ask(&client, &scope, &filter).await)
 }
 
-async fn list(access: &Access, kind: Kind) -> Result<Report> {
+async fn list(access: &Access, kind: Kind) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
-    Report::of(&List::ask(&client, &scope, kind, None, MAX_QUEUES).await)
+    QueryReport::of(&List::ask(&client, &scope, kind, None, MAX_QUEUES).await)
 }

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Refusal, Result};
-use crate::family::{Family, Report, WorkloadSizes};
+use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
 
 /// The maximum number of bytes to read from one Redis or Valkey connection. Any user who may create
@@ -277,10 +277,10 @@ pub(crate) async fn with_sentinels(
     topology
 }
 
-async fn topology(access: &Access) -> Result<Report> {
+async fn topology(access: &Access) -> Result<QueryReport> {
     let (pods, scope) = connect(access)?;
     let topology = with_sentinels(access, &pods, scope).await;
-    let mut report = Report::of(&topology)?;
+    let mut report = QueryReport::of(&topology)?;
     report.graph = Some(topology.graph());
     Ok(report)
 }

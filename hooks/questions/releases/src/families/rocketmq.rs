@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::access::{Access, TLS_SECRET, count, text};
 use crate::api::{Refusal, ReleaseRef, Result};
-use crate::family::{Family, Report, WorkloadSizes};
+use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
 
 const ACL_SECRET: &str = "/accessControl/secretName";
@@ -239,7 +239,7 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
     ))
 }
 
-async fn topology(access: &Access) -> Result<Report> {
+async fn topology(access: &Access) -> Result<QueryReport> {
     let (pods, scope) = connect(access)?;
-    Report::of(&of_rocketmq::Clusters::ask(&pods, &scope).await)
+    QueryReport::of(&of_rocketmq::Clusters::ask(&pods, &scope).await)
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_temporary;
 
-use super::tables::Tables;
+use super::tables::BrokerMetadata;
 use crate::api::Result;
 use crate::commit_log::run;
 
@@ -34,7 +34,7 @@ impl VolumeListing {
     pub async fn read(
         client: &Client,
         pod: &str,
-        tables: &Tables,
+        tables: &BrokerMetadata,
         users: &BTreeSet<String>,
     ) -> Result<Self> {
         let hours = tables
@@ -91,7 +91,7 @@ impl VolumeListing {
     }
 
     /// Whether a queue was removed without its topic. Before 5.2, deleting a topic can leave its empty directory.
-    pub fn is_thinned(&self, topic: &str, tables: &Tables) -> bool {
+    pub fn is_thinned(&self, topic: &str, tables: &BrokerMetadata) -> bool {
         self.thinned.contains(topic)
             && (tables.is_at_least(5, 2)
                 || self.topics.get(topic).is_some_and(|ids| !ids.is_empty()))
@@ -123,7 +123,7 @@ mod tests {
             [("cut", 0), ("whole", 0), ("whole", 1)]
         );
         assert_eq!(
-            ["cut", "whole"].map(|topic| listing.is_thinned(topic, &Tables::default())),
+            ["cut", "whole"].map(|topic| listing.is_thinned(topic, &BrokerMetadata::default())),
             [true, false]
         );
     }

@@ -6,9 +6,9 @@ use midships_client_kubernetes::Client;
 use midships_client_rocketmq::system::is_system_topic;
 
 use super::listing::VolumeListing;
-use super::peer::Peer;
+use super::peer::BrokerConnection;
 use super::queues;
-use super::tables::Tables;
+use super::tables::BrokerMetadata;
 use crate::api::Result;
 
 /// A topic that is missing from the broker's topic table, although its consume queues have unread
@@ -31,7 +31,12 @@ pub(crate) struct BrokerLosses {
 }
 
 /// The retained messages of a queue that its slowest group has not read. Without a group, all are unread.
-async fn unread(broker: Peer<'_>, tables: &Tables, topic: &str, id: u32) -> Result<i64> {
+async fn unread(
+    broker: BrokerConnection<'_>,
+    tables: &BrokerMetadata,
+    topic: &str,
+    id: u32,
+) -> Result<i64> {
     let (start, end) = futures::try_join!(
         broker.bound(topic, id, false),
         broker.bound(topic, id, true)
@@ -44,8 +49,8 @@ async fn unread(broker: Peer<'_>, tables: &Tables, topic: &str, id: u32) -> Resu
 }
 
 async fn lost_topics(
-    broker: Peer<'_>,
-    tables: &Tables,
+    broker: BrokerConnection<'_>,
+    tables: &BrokerMetadata,
     listing: &VolumeListing,
 ) -> Result<Vec<LostTopic>> {
     let mut lost = Vec::new();
@@ -67,14 +72,14 @@ async fn lost_topics(
     }
     if !lost.is_empty() {
         // Read the table again, because a topic may have been created since the first read.
-        let later = Tables::read(broker).await?;
+        let later = BrokerMetadata::read(broker).await?;
         lost.retain(|topic| !later.queues.contains_key(&topic.name));
     }
     Ok(lost)
 }
 
-pub(crate) async fn losses(client: &Client, broker: Peer<'_>) -> Result<BrokerLosses> {
-    let tables = Tables::read(broker).await?;
+pub(crate) async fn losses(client: &Client, broker: BrokerConnection<'_>) -> Result<BrokerLosses> {
+    let tables = BrokerMetadata::read(broker).await?;
     let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
     let queues = queues::read(broker, &topics, &tables).await?;
     let listing = VolumeListing::read(client, broker.pod, &tables, &BTreeSet::new()).await?;

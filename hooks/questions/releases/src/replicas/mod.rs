@@ -22,9 +22,13 @@ use tokio::time::sleep;
 
 use self::listing::VolumeListing;
 pub(crate) use self::losses::{BrokerLosses, losses};
-pub use self::peer::Peer;
+pub use self::peer::BrokerConnection;
+/// The former name of [`BrokerConnection`].
+pub use self::peer::BrokerConnection as Peer;
 use self::queues::{QueueDeviation, QueueEnds, QueuesByTopic};
-pub use self::tables::Tables;
+pub use self::tables::BrokerMetadata;
+/// The former name of [`BrokerMetadata`].
+pub use self::tables::BrokerMetadata as Tables;
 #[doc(hidden)]
 pub use self::totals::totals;
 use crate::api::{Refusal, Result};
@@ -48,14 +52,14 @@ struct DifferingQueue {
 
 /// A replica and its master, with the master's metadata.
 struct ReplicaPair<'a> {
-    replica: Peer<'a>,
-    master: Peer<'a>,
-    tables: Tables,
+    replica: BrokerConnection<'a>,
+    master: BrokerConnection<'a>,
+    tables: BrokerMetadata,
 }
 
 /// The result of reading the queues of both brokers.
 #[derive(Default)]
-struct QueueSurvey {
+struct QueueComparison {
     queues: QueuesByTopic,
     suspects: Vec<DifferingQueue>,
     has_caught_up: bool,
@@ -77,7 +81,7 @@ impl ReplicaPair<'_> {
         &self,
         topics: &[String],
         pause: Duration,
-        survey: &mut QueueSurvey,
+        survey: &mut QueueComparison,
     ) -> Result<()> {
         let before = queues::read(self.master, topics, &self.tables).await?;
         let source = self.master.log().await?;
@@ -136,7 +140,7 @@ impl ReplicaPair<'_> {
     fn classify(
         &self,
         suspect: &DifferingQueue,
-        survey: &QueueSurvey,
+        survey: &QueueComparison,
         has_lost: bool,
     ) -> &'static [Mismatch] {
         let (topic, [own, copy]) = (&suspect.topic, suspect.ends);
@@ -165,7 +169,7 @@ impl ReplicaPair<'_> {
         &self,
         client: &Client,
         [earlier, copy]: [&VolumeListing; 2],
-        survey: &QueueSurvey,
+        survey: &QueueComparison,
         found: &mut Comparison,
     ) -> Result<()> {
         for (topic, id) in earlier
@@ -212,8 +216,8 @@ impl ReplicaPair<'_> {
 
 async fn list(
     client: Option<&Client>,
-    peer: Peer<'_>,
-    tables: &Tables,
+    peer: BrokerConnection<'_>,
+    tables: &BrokerMetadata,
     users: &BTreeSet<String>,
 ) -> Result<VolumeListing> {
     let client = client.ok_or_else(|| Refusal::unusable("commands cannot run in pods"))?;
@@ -226,10 +230,13 @@ async fn list(
 /// When a broker does not respond.
 pub async fn compare(
     client: Option<&Client>,
-    replica: Peer<'_>,
-    master: Peer<'_>,
+    replica: BrokerConnection<'_>,
+    master: BrokerConnection<'_>,
 ) -> Result<Comparison> {
-    let (copy, tables) = (Tables::read(replica).await?, Tables::read(master).await?);
+    let (copy, tables) = (
+        BrokerMetadata::read(replica).await?,
+        BrokerMetadata::read(master).await?,
+    );
     let (mut found, users) = (tables.compare(&copy), tables.extra_users(&copy));
     drop(copy);
     let is_elected = tables.has("enableControllerMode", "true");
@@ -241,7 +248,7 @@ pub async fn compare(
             master,
             tables,
         },
-        QueueSurvey::default(),
+        QueueComparison::default(),
     );
     // A difference counts only if a second, slower reading confirms it.
     for pause in [

@@ -9,13 +9,13 @@ use crate::api::{Refusal, Result};
 
 /// A running broker.
 #[derive(Clone, Copy, Debug)]
-pub struct Peer<'a> {
+pub struct BrokerConnection<'a> {
     pub(super) client: &'a Client,
     pub(super) address: &'a str,
     pub(super) pod: &'a str,
 }
 
-impl<'a> Peer<'a> {
+impl<'a> BrokerConnection<'a> {
     /// The broker of a pod, which `client` reaches at `address`.
     #[must_use]
     pub fn new(client: &'a Client, address: &'a str, pod: &'a str) -> Self {

@@ -6,8 +6,8 @@ use futures::future::try_join_all;
 use midships_client_rocketmq::answer::NO_TOPIC;
 use midships_client_rocketmq::{CallError, Reply, Request};
 
-use super::peer::Peer;
-use super::tables::Tables;
+use super::peer::BrokerConnection;
+use super::tables::BrokerMetadata;
 use crate::api::Result;
 
 pub(super) const AT_ONCE: usize = 8;
@@ -27,7 +27,10 @@ pub(super) struct QueueEnds {
 pub(super) type QueuesByTopic = BTreeMap<String, Vec<QueueEnds>>;
 
 /// The queues that a broker reports for a topic, by ID.
-pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u32, QueueEnds>> {
+pub(super) async fn statistics(
+    peer: BrokerConnection<'_>,
+    topic: &str,
+) -> Result<BTreeMap<u32, QueueEnds>> {
     let request = Request::TopicStatistics {
         topic: topic.to_owned(),
     };
@@ -56,7 +59,11 @@ pub(super) async fn statistics(peer: Peer<'_>, topic: &str) -> Result<BTreeMap<u
     Ok(queues.collect())
 }
 
-async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<QueueEnds>> {
+async fn read_topic(
+    peer: BrokerConnection<'_>,
+    topic: &str,
+    master: &BrokerMetadata,
+) -> Result<Vec<QueueEnds>> {
     let reported = statistics(peer, topic).await?;
     // A broker forwards the requests for one queue of a static topic to other brokers.
     let (is_local, mut queues) = (!master.static_topics.contains_key(topic), Vec::new());
@@ -80,9 +87,9 @@ async fn read_topic(peer: Peer<'_>, topic: &str, master: &Tables) -> Result<Vec<
 
 /// Reads as many queues of each topic as the `master` has.
 pub(super) async fn read(
-    peer: Peer<'_>,
+    peer: BrokerConnection<'_>,
     topics: &[String],
-    master: &Tables,
+    master: &BrokerMetadata,
 ) -> Result<QueuesByTopic> {
     let mut queues = QueuesByTopic::new();
     for some in topics.chunks(AT_ONCE) {

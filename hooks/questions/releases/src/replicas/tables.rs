@@ -10,7 +10,7 @@ use midships_client_rocketmq::{ConsumerOffsets, DataVersion, ProductVersion, Rep
 use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 
-use super::peer::Peer;
+use super::peer::BrokerConnection;
 use crate::api::Result;
 
 const TIMER_TOPIC: &str = "rmq_sys_wheel_timer";
@@ -45,7 +45,7 @@ fn differing<'a>(one: &'a DigestTable, other: &'a DigestTable) -> BTreeSet<&'a S
 /// A broker's metadata.
 #[derive(Debug, Default)]
 #[non_exhaustive]
-pub struct Tables {
+pub struct BrokerMetadata {
     /// The offset of the next message to deliver in each delay level. A RocketMQ 4.x replica
     /// reports the offsets that it had at startup.
     pub delays: BTreeMap<u32, i64>,
@@ -69,12 +69,12 @@ pub struct Tables {
     accounts: BTreeMap<&'static str, DigestTable>,
 }
 
-impl Tables {
+impl BrokerMetadata {
     /// Reads a broker's metadata, one table at a time.
     ///
     /// # Errors
     /// When a request fails.
-    pub async fn read(peer: Peer<'_>) -> Result<Self> {
+    pub async fn read(peer: BrokerConnection<'_>) -> Result<Self> {
         let answer = peer
             .client
             .call(peer.address, &Request::BrokerConfiguration)
@@ -175,7 +175,7 @@ impl Tables {
         }
     }
 
-    async fn read_timers(&mut self, peer: Peer<'_>) -> Result<()> {
+    async fn read_timers(&mut self, peer: BrokerConnection<'_>) -> Result<()> {
         if !self.has("timerWheelEnable", "true") {
             return Ok(());
         }
@@ -206,7 +206,7 @@ impl Tables {
         Ok(())
     }
 
-    async fn read_accounts(&mut self, peer: Peer<'_>) -> Result<()> {
+    async fn read_accounts(&mut self, peer: BrokerConnection<'_>) -> Result<()> {
         for (what, code, provider, key) in ACCOUNT_TABLES {
             if self.settings.get(provider).is_none_or(String::is_empty) {
                 continue;
@@ -372,17 +372,17 @@ impl Tables {
 mod tests {
     use super::*;
 
-    type Change = fn(&mut Tables);
+    type Change = fn(&mut BrokerMetadata);
 
-    fn tables(change: Change) -> Tables {
+    fn tables(change: Change) -> BrokerMetadata {
         let one = |name: &str| DigestTable::from([(name.to_owned(), 1)]);
-        let mut tables = Tables {
+        let mut tables = BrokerMetadata {
             queues: [("t".to_owned(), 1)].into(),
             topics: one("t"),
             groups: one("g"),
             static_topics: one("t"),
             accounts: [("user", one("u"))].into(),
-            ..Tables::default()
+            ..BrokerMetadata::default()
         };
         tables
             .offsets
@@ -429,9 +429,9 @@ mod tests {
             (5, None, false),
             (0, Some(6), false),
         ] {
-            let tables = Tables {
+            let tables = BrokerMetadata {
                 changed,
-                ..Tables::default()
+                ..BrokerMetadata::default()
             };
             assert_eq!(tables.rules_out_deletion(stored), expected);
         }

@@ -3,17 +3,17 @@
 use futures::future::try_join_all;
 use midships_client_rocketmq::system::RETRY_PREFIX;
 
-use super::peer::Peer;
+use super::peer::BrokerConnection;
 use super::queues::{AT_ONCE, statistics};
-use super::tables::Tables;
+use super::tables::BrokerMetadata;
 use crate::api::Result;
 
 /// Counts the topics, the consumer groups, and all messages that the queues have ever received. Expiry does not lower any of them.
 ///
 /// # Errors
 /// When a request fails.
-pub async fn totals(broker: Peer<'_>) -> Result<[(&'static str, u64); 3]> {
-    let (tables, mut ends) = (Tables::read(broker).await?, 0);
+pub async fn totals(broker: BrokerConnection<'_>) -> Result<[(&'static str, u64); 3]> {
+    let (tables, mut ends) = (BrokerMetadata::read(broker).await?, 0);
     // Brokers remove unused retry topics by themselves.
     let topics = tables.topics.keys();
     let topics: Vec<_> = topics.filter(|it| !it.starts_with(RETRY_PREFIX)).collect();

@@ -9,7 +9,7 @@ use crate::objects::{condition, is_scaling_up, spec};
 
 /// Whether the real pod would pass one stage of its creation: admission, scheduling or startup.
 #[derive(Debug, Eq, PartialEq)]
-pub enum Evidence {
+pub enum ProbeOutcome {
     /// The real pod would pass the stage.
     Yes,
     /// The probe is inconclusive, for the given reason.
@@ -18,7 +18,10 @@ pub enum Evidence {
     No(Finding),
 }
 
-impl Evidence {
+/// The former name of [`ProbeOutcome`].
+pub use self::ProbeOutcome as Evidence;
+
+impl ProbeOutcome {
     /// A failure with Kubernetes' reason and message.
     #[must_use]
     pub fn no(reason: &str, message: &str) -> Self {
@@ -57,7 +60,7 @@ pub fn admission(
     message: &str,
     is_early: bool,
     may_raise_quota: bool,
-) -> Option<Evidence> {
+) -> Option<ProbeOutcome> {
     let is_definite = if message.contains("exceeded quota") {
         // In a first install, the hook Job's pod ends before the servers are created, so count its
         // place in the pod quota as free.
@@ -66,7 +69,7 @@ pub fn admission(
             freed.extend(quota::of_pods([&Pod::default()]));
         }
         if !quota::is_exceeded(message, &freed) {
-            return Some(Evidence::Yes);
+            return Some(ProbeOutcome::Yes);
         }
         !(is_early && may_raise_quota && new.current.is_some())
     } else if is_rejected_for_everyone(message) {
@@ -77,18 +80,18 @@ pub fn admission(
         return None;
     };
     Some(if is_definite {
-        Evidence::no("FailedCreate", message)
+        ProbeOutcome::no("FailedCreate", message)
     } else {
-        Evidence::Unknown(message.to_owned())
+        ProbeOutcome::Unknown(message.to_owned())
     })
 }
 
 /// Interprets the scheduling of a probe pod. Returns `None` until the scheduler has tried. Set
 /// `may_preempt` if the real pod has a `PriorityClass`.
 #[must_use]
-pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evidence> {
+pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<ProbeOutcome> {
     if spec(pod).node_name.is_some() || is_scaling_up(events) {
-        return Some(Evidence::Yes);
+        return Some(ProbeOutcome::Yes);
     }
     let message = condition(pod, "PodScheduled")
         .filter(|state| state.reason.as_deref() == Some("Unschedulable"))?
@@ -98,9 +101,9 @@ pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evid
         if message.contains("Too many pods")
             || (may_preempt && message.contains("No preemption victims"))
         {
-            Evidence::Unknown(message.to_owned())
+            ProbeOutcome::Unknown(message.to_owned())
         } else {
-            Evidence::no(
+            ProbeOutcome::no(
                 "Unschedulable",
                 message.split(". ").next().unwrap_or(message),
             )
@@ -111,9 +114,9 @@ pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evid
 /// Interprets the image pulls and volume mounts of a probe pod. Returns `None` while the kubelet is
 /// still working without errors.
 #[must_use]
-pub fn starting(pod: &Pod, events: &[Event]) -> Option<Evidence> {
+pub fn starting(pod: &Pod, events: &[Event]) -> Option<ProbeOutcome> {
     if condition(pod, "PodScheduled").is_some_and(|state| state.status == "False") {
-        return Some(Evidence::Unknown(
+        return Some(ProbeOutcome::Unknown(
             "no node has room for a probe pod".to_owned(),
         ));
     }
@@ -140,13 +143,14 @@ pub fn starting(pod: &Pod, events: &[Event]) -> Option<Evidence> {
             && status.pod_ip.is_none()
     });
     match error.or(unmounted.map(|event| ("FailedMount", &event.message))) {
-        Some((reason, message)) => {
-            Some(Evidence::no(reason, message.as_deref().unwrap_or_default()))
-        }
+        Some((reason, message)) => Some(ProbeOutcome::no(
+            reason,
+            message.as_deref().unwrap_or_default(),
+        )),
         None => waiting
             .iter()
             .all(|(reason, _)| reason.ends_with("ContainerError"))
-            .then_some(Evidence::Yes),
+            .then_some(ProbeOutcome::Yes),
     }
 }
 
@@ -177,7 +181,8 @@ mod tests {
             removed: Vec::new(),
         };
         let is_definite = |message, is_early| {
-            admission(&new, message, is_early, false).map(|found| matches!(found, Evidence::No(_)))
+            admission(&new, message, is_early, false)
+                .map(|found| matches!(found, ProbeOutcome::No(_)))
         };
         assert_eq!(is_definite("violates PodSecurity", true), Some(true));
         assert_eq!(
@@ -196,18 +201,18 @@ mod tests {
         let after = |reason| scheduling(&pod, &[parse(json!({"reason": reason}))], false).unwrap();
         assert_eq!(
             [after("TriggeredScaleUp"), after("Nominated")],
-            [Evidence::Yes, Evidence::Yes]
+            [ProbeOutcome::Yes, ProbeOutcome::Yes]
         );
         assert_eq!(
             after("NotTriggerScaleUp"),
-            Evidence::no(
+            ProbeOutcome::no(
                 "Unschedulable",
                 "0/3 nodes are available: 3 Insufficient cpu"
             )
         );
         assert!(matches!(
             scheduling(&pod, &[], true),
-            Some(Evidence::Unknown(_))
+            Some(ProbeOutcome::Unknown(_))
         ));
     }
 
@@ -225,15 +230,15 @@ mod tests {
         );
         assert_eq!(
             with(json!({"terminated": {"reason": "StartError"}})),
-            Some(Evidence::Yes)
+            Some(ProbeOutcome::Yes)
         );
         assert_eq!(
             with(json!({"waiting": {"reason": "CreateContainerError"}})),
-            Some(Evidence::Yes)
+            Some(ProbeOutcome::Yes)
         );
         assert_eq!(
             with(json!({"waiting": {"reason": "ErrImagePull", "message": "404"}})),
-            Some(Evidence::no("ErrImagePull", "404"))
+            Some(ProbeOutcome::no("ErrImagePull", "404"))
         );
     }
 }

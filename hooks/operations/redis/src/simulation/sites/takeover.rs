@@ -32,14 +32,14 @@ fn fenced(sites: &Sites) -> [bool; 2] {
 #[test]
 fn a_takeover_survives_crashes_without_loss() {
     let desired = cutover(SourceWrites::Stop);
-    for run in [Trigger::Before, Trigger::Scheduled] {
+    for run in [OperationTrigger::Before, OperationTrigger::Scheduled] {
         let (outcome, end) = start().run(desired.clone(), run);
         assert_eq!(
             (outcome, fenced(&end)),
             (Outcome::Done { changed: false }, [false; 2])
         );
     }
-    let (outcome, end) = start().run(desired.clone(), Trigger::After);
+    let (outcome, end) = start().run(desired.clone(), OperationTrigger::After);
     assert_eq!(outcome, Outcome::Done { changed: true });
     assert_eq!(
         (end.writable(), fenced(&end), end.breach),
@@ -48,7 +48,7 @@ fn a_takeover_survives_crashes_without_loss() {
     let scenario = Scenario {
         name: "takeover",
         start: start(),
-        operation: &CHANGE_ROLE.bind(desired, Trigger::After),
+        operation: &CHANGE_ROLE.bind(desired, OperationTrigger::After),
         cannot_act: &["role_changed"],
         cannot_undo: &["standby_promoted", "role_changed"],
         schedules: 40,
@@ -103,7 +103,7 @@ fn the_source_accepts_writes_again_if_the_copy_differs() {
             "has 2 keys in database 3",
         ),
     ] {
-        let (outcome, end) = sites.run(cutover(SourceWrites::Stop), Trigger::After);
+        let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
         assert!(
             matches!(&outcome, Outcome::Unwound(it) if it.why.contains(text)),
             "{outcome}"
@@ -121,7 +121,7 @@ fn a_midships_source_gets_a_probe_period_to_record_its_fence_or_the_removal() {
         let [foreign, midships] = ["", "config_file:/run/redis/redis.conf"].map(|extra| {
             let mut sites = start().with(REPLICA, |one| one.extra = extra);
             sites.is_stalled = is_stalled;
-            let (outcome, end) = sites.run(cutover(SourceWrites::Stop), Trigger::After);
+            let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
             assert_eq!(fenced(&end), [!is_stalled; 2], "{outcome}");
             end.now
         });
@@ -132,7 +132,7 @@ fn a_midships_source_gets_a_probe_period_to_record_its_fence_or_the_removal() {
 #[test]
 fn stopped_clients_are_verified_without_changing_the_source() {
     let desired = cutover(SourceWrites::AlreadyStopped);
-    let (outcome, end) = start().run(desired.clone(), Trigger::After);
+    let (outcome, end) = start().run(desired.clone(), OperationTrigger::After);
     assert!(
         outcome.to_string().contains("stop its clients"),
         "{outcome}"
@@ -140,7 +140,7 @@ fn stopped_clients_are_verified_without_changing_the_source() {
     assert_eq!(end.writable(), [REMOTE]);
     let (outcome, end) = start()
         .with(REMOTE, |one| one.is_fenced = true)
-        .run(desired, Trigger::After);
+        .run(desired, OperationTrigger::After);
     assert_eq!(
         (end.writable(), fenced(&end)),
         (vec![local(0)], [true, false]),
@@ -156,7 +156,7 @@ fn the_master_is_found_through_its_replica() {
             one.master = Some("remote-replica".to_owned());
         });
     }
-    let (outcome, end) = sites.run(cutover(SourceWrites::Stop), Trigger::After);
+    let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
     assert_eq!(
         (end.writable(), fenced(&end)),
         (vec![local(0)], [true; 2]),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::api::{Refusal, Result};
-use crate::doctor::catalog::Kind;
+use crate::doctor::catalog::FindingKind;
 use crate::doctor::examiner::{
     FamilyExaminer, SETTINGS, ServerQueryContext, with_server_timeout, with_timeout,
 };
@@ -61,7 +61,7 @@ async fn examine(servers: ServerQueryContext<'_>, found: &mut Diagnosis) -> Resu
     divergence::examine(seen, pairs, found);
     if let Some(survey) = found
         .value_or_record(SETTINGS, survey)
-        .filter(|_| !found.has(Kind::OperationRunning))
+        .filter(|_| !found.has(FindingKind::OperationRunning))
     {
         if rollout::is_settled(seen, found) {
             rocketmq_drift::examine(seen, &survey, found);

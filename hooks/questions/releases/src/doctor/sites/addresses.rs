@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
 
-use super::site::{Address, LinkKind, Peer, ServiceExposure};
+use super::site::{LinkKind, ListenAddress, RemoteAddress, ServiceExposure};
 
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 
@@ -12,7 +12,7 @@ pub(super) fn of_services(
     services: &[Service],
     nodes: &[String],
     for_standbys: &[(String, &str)],
-) -> Vec<Address> {
+) -> Vec<ListenAddress> {
     let mut found = Vec::new();
     for service in services {
         let Some(spec) = &service.spec else { continue };
@@ -39,7 +39,7 @@ pub(super) fn of_services(
                 .iter()
                 .any(|(service, wanted)| *service == name && port.name.as_deref() == Some(wanted));
             let mut add = |reach, host: &str, port: i32| {
-                found.extend(u16::try_from(port).ok().map(|port| Address {
+                found.extend(u16::try_from(port).ok().map(|port| ListenAddress {
                     reach,
                     host: host.trim_end_matches('.').to_owned(),
                     port,
@@ -67,12 +67,12 @@ pub(super) fn of_services(
 }
 
 /// Parses `HOST[:PORT]`.
-pub(super) fn peer(kind: LinkKind, address: &str, default_port: u16) -> Peer {
+pub(super) fn peer(kind: LinkKind, address: &str, default_port: u16) -> RemoteAddress {
     let split = address
         .rsplit_once(':')
         .and_then(|(host, port)| Some((host, port.parse().ok()?)));
     let (host, port) = split.unwrap_or((address, default_port));
-    Peer {
+    RemoteAddress {
         kind,
         host: host.trim_matches(['[', ']']).replace(char::is_control, " "),
         port,
@@ -81,7 +81,7 @@ pub(super) fn peer(kind: LinkKind, address: &str, default_port: u16) -> Peer {
 }
 
 /// The server in an AMQP URI. The URI holds a password, so nothing is returned from one that is not well-formed.
-pub(super) fn amqp_peer(kind: LinkKind, uri: &str) -> Option<Peer> {
+pub(super) fn amqp_peer(kind: LinkKind, uri: &str) -> Option<RemoteAddress> {
     let (scheme, rest) = uri.trim().split_once("://")?;
     let (authority, rest) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
     let server = authority

@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::site::{LinkKind, Peer, Role, Site};
+use super::site::{LinkKind, RemoteAddress, Role, Site};
 use super::switchover::Switchover;
 use crate::doctor::finding::Finding;
 
@@ -110,7 +110,7 @@ impl fmt::Display for Group {
 
 /// Returns the index of the site that a peer address leads to. A DNS name does not identify a site,
 /// but a linked standby has its primary's replication ID.
-fn target(sites: &[&Site], from: &Site, peer: &Peer) -> Option<usize> {
+fn target(sites: &[&Site], from: &Site, peer: &RemoteAddress) -> Option<usize> {
     let others = || {
         sites
             .iter()
@@ -131,7 +131,7 @@ fn target(sites: &[&Site], from: &Site, peer: &Peer) -> Option<usize> {
         let is_primary = |site: &Site| site.role != Role::Standby;
         // Two standbys of an unknown primary are related too, but neither follows the other.
         let candidates = related.filter(|(_, site)| {
-            is_primary(site) || site.upstream().map(Peer::address) != Some(peer.address())
+            is_primary(site) || site.upstream().map(RemoteAddress::address) != Some(peer.address())
         });
         candidates.max_by_key(|(_, site)| (is_primary(site), current(site) == current(from)))
     };
@@ -252,7 +252,7 @@ fn build_group(members: &[&Site]) -> Group {
 }
 
 /// Whether a link works, and its lag, from what both ends report.
-fn state(site: &Site, peer: &Peer, other: &Site) -> (Option<bool>, Option<Lag>) {
+fn state(site: &Site, peer: &RemoteAddress, other: &Site) -> (Option<bool>, Option<Lag>) {
     let own = || {
         other
             .followers

@@ -3,7 +3,7 @@
 use super::graph::{Group, are_paired};
 use super::site::{LinkKind, Role, Site};
 use super::switchover;
-use crate::doctor::catalog::{Kind, Severity};
+use crate::doctor::catalog::{FindingKind, Severity};
 use crate::doctor::finding::{Diagnosis, Remedy};
 use crate::families;
 
@@ -22,7 +22,7 @@ pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
             site.inspect.clone(),
         );
         found.add(
-            Kind::SiteLinkDown,
+            FindingKind::SiteLinkDown,
             format!("{} is not connected to {to}", site.label()),
             remedy,
         );
@@ -54,7 +54,7 @@ pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
                 };
                 let remedy = Remedy::inspect(advice, site.inspect.clone());
                 found.add(
-                    Kind::StandbyDisconnected,
+                    FindingKind::StandbyDisconnected,
                     format!(
                         "{} is not replicating from {}",
                         site.label(),
@@ -92,7 +92,7 @@ fn unsettled(sites: &[&Site], found: &mut Diagnosis) {
         let advice =
             "Follow that release's own findings before you change a role or discard any data.";
         found.add_as(
-            (Kind::SiteRole, Severity::Warning),
+            (FindingKind::SiteRole, Severity::Warning),
             format!(
                 "{} has the role {:?} in its values, but {state}",
                 site.label(),
@@ -117,9 +117,9 @@ fn several_primaries(primaries: &[&Site], found: &mut Diagnosis) {
             } else {
                 format!("{names} are primaries with the same name, and neither has a standby")
             };
-            let is_first = !found.has(Kind::TwoPrimaries);
+            let is_first = !found.has(FindingKind::TwoPrimaries);
             let finding = found.add(
-                Kind::TwoPrimaries,
+                FindingKind::TwoPrimaries,
                 evidence,
                 Remedy::inspect(advice, site.inspect.clone()),
             );
@@ -170,6 +170,6 @@ fn without_primary(standbys: &[&Site], group: &Group, found: &mut Diagnosis) {
             ),
             None => format!("{} follows another standby", site.label()),
         };
-        found.add(Kind::PrimaryMissing, evidence, remedy.clone());
+        found.add(FindingKind::PrimaryMissing, evidence, remedy.clone());
     }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::addresses::amqp_peer;
 use super::links::{LinkDiscovery, LinkedRelease};
-use super::site::{Follower, LinkKind, Peer, Site};
+use super::site::{LinkKind, RemoteAddress, RemoteConsumer, Site};
 use crate::access::text;
 use crate::api::{DynApi, Refusal, Result, resources};
 use crate::families;
@@ -38,7 +38,7 @@ fn describe(desired: &Desired<Value>, site: &mut Site) {
 }
 
 /// The servers in the URIs of the declared upstreams and shovels.
-async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<Peer>> {
+async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<RemoteAddress>> {
     let mut peers = Vec::new();
     for (kind, pointer, [name, key]) in [
         (
@@ -140,9 +140,9 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
 }
 
 /// An upstream buffers messages in the queue `federation: EXCHANGE -> CLUSTER`, which may end in `:VHOST:EXCHANGE`.
-pub(super) fn federation_queue(queue: &Value) -> Option<Follower> {
+pub(super) fn federation_queue(queue: &Value) -> Option<RemoteConsumer> {
     let (_, downstream) = queue["name"].as_str()?.rsplit_once(" -> ")?;
-    Some(Follower {
+    Some(RemoteConsumer {
         identity: downstream.split(':').next()?.to_owned(),
         is_connected: queue["consumers"].as_u64()? > 0,
         waiting_messages: queue["messages"].as_u64(),

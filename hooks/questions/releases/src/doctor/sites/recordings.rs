@@ -8,7 +8,7 @@ use midships_model::manifest::values::ClusterReplication;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::site::{LinkKind, Peer, Recordings, Role, Site};
+use super::site::{LinkKind, Recordings, RemoteAddress, Role, Site};
 use crate::access::{items, text};
 use crate::doctor::cluster_standby;
 use crate::doctor::observation::Observation;
@@ -101,7 +101,7 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
             .push(format!("replication.identitySecretName={key}"));
         recordings.has_key = true;
     }
-    let source = has_source.then(|| Peer {
+    let source = has_source.then(|| RemoteAddress {
         kind: LinkKind::Replication,
         host: recordings.source.clone(),
         port: 0,

@@ -11,7 +11,7 @@ use super::recordings;
 use super::site::{LinkKind, Replication, Role, Site};
 use crate::access::{TLS_SECRET, text};
 use crate::api::Result;
-use crate::doctor::catalog::{Kind, Severity};
+use crate::doctor::catalog::{FindingKind, Severity};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::{cluster_standby, redis as servers, rollout, workloads};
 
@@ -96,10 +96,13 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
 
 fn add_obstacles(found: &Diagnosis, site: &mut Site) {
     let findings = found.findings.iter().filter(|finding| match finding.kind {
-        Kind::OperationRunning => true,
+        FindingKind::OperationRunning => true,
         // These findings do not block a switchover, because it does not make them worse and may fix
         // them.
-        Kind::SingleNode | Kind::MemoryHigh | Kind::ConnectionsHigh | Kind::PodCrashed => false,
+        FindingKind::SingleNode
+        | FindingKind::MemoryHigh
+        | FindingKind::ConnectionsHigh
+        | FindingKind::PodCrashed => false,
         _ => finding.severity != Severity::Notice,
     });
     site.obstacles

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
-use super::site::{Follower, LinkKind, Site};
+use super::site::{LinkKind, RemoteConsumer, Site};
 use crate::access::{Access, items, text};
 use crate::api::{Refusal, Result};
 use crate::families;
@@ -44,7 +44,7 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
 }
 
 /// The broker name prefixes that every one of a release's name servers lists.
-async fn registered_brokers(access: &Access) -> Result<Vec<Follower>> {
+async fn registered_brokers(access: &Access) -> Result<Vec<RemoteConsumer>> {
     let (pods, scope) = families::rocketmq::connect(access)?;
     let mut counts = BTreeMap::<String, usize>::new();
     for address in &scope.name_servers {
@@ -63,7 +63,7 @@ async fn registered_brokers(access: &Access) -> Result<Vec<Follower>> {
             *counts.entry(prefix.to_owned()).or_default() += 1;
         }
     }
-    let followers = counts.into_iter().map(|(identity, count)| Follower {
+    let followers = counts.into_iter().map(|(identity, count)| RemoteConsumer {
         identity,
         is_connected: count == scope.name_servers.len(),
         waiting_messages: None,

@@ -39,7 +39,8 @@ pub enum LinkKind {
 /// An address that a release is configured to connect to.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Peer {
+#[schemars(rename = "Peer")]
+pub(super) struct RemoteAddress {
     pub kind: LinkKind,
     pub host: String,
     pub port: u16,
@@ -61,7 +62,8 @@ pub(super) enum ServiceExposure {
 /// An address under which a release accepts connections.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Address {
+#[schemars(rename = "Address")]
+pub(super) struct ListenAddress {
     pub reach: ServiceExposure,
     pub host: String,
     pub port: u16,
@@ -107,7 +109,8 @@ pub(super) struct Recordings {
 /// A consumer at another site, as its RocketMQ name server or RabbitMQ upstream knows it.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Follower {
+#[schemars(rename = "Follower")]
+pub(super) struct RemoteConsumer {
     pub identity: String,
     pub is_connected: bool,
     pub waiting_messages: Option<u64>,
@@ -130,16 +133,16 @@ pub struct Site {
     /// Its role in the values.
     pub role: Role,
     pub(super) version: String,
-    pub(super) addresses: Vec<Address>,
-    pub(super) peers: Vec<Peer>,
+    pub(super) addresses: Vec<ListenAddress>,
+    pub(super) peers: Vec<RemoteAddress>,
     /// The primary that a promoted standby still has in its values.
-    pub(super) former_primary: Option<Peer>,
+    pub(super) former_primary: Option<RemoteAddress>,
     pub(super) replication: Option<Replication>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) recordings: Option<Recordings>,
     /// The broker name prefix or RabbitMQ cluster name under which other sites know it.
     pub(super) identity: String,
-    pub(super) followers: Option<Vec<Follower>>,
+    pub(super) followers: Option<Vec<RemoteConsumer>>,
     /// Why it should not change its role now.
     pub(super) obstacles: Vec<String>,
     /// Confirmations that are still set, and that a role change must clear.
@@ -183,14 +186,14 @@ impl Site {
     }
 
     /// Returns the primary that a standby's values name.
-    pub(super) fn upstream(&self) -> Option<&Peer> {
+    pub(super) fn upstream(&self) -> Option<&RemoteAddress> {
         self.peers
             .iter()
             .find(|peer| peer.kind == LinkKind::Replication)
     }
 
     /// Whether an address that another release connects to is one of this release's.
-    pub(super) fn listens_at(&self, peer: &Peer, from: &Self) -> bool {
+    pub(super) fn listens_at(&self, peer: &RemoteAddress, from: &Self) -> bool {
         if let Some(recordings) = &self.recordings {
             return peer.port == 0 && recordings.own == peer.host;
         }
@@ -218,7 +221,7 @@ impl Site {
     }
 }
 
-impl Peer {
+impl RemoteAddress {
     pub fn address(&self) -> String {
         // Port 0 means that the peer is not a server, but the bucket location of a Redis Cluster's
         // write log.

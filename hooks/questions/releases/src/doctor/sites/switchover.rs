@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::recordings;
-use super::site::{Address, Role, ServiceExposure, Site};
+use super::site::{ListenAddress, Role, ServiceExposure, Site};
 
 /// The largest replication lag that allows a switchover. The Job stops writes for at most 30
 /// seconds, in which the standby must catch up.
@@ -75,7 +75,7 @@ impl fmt::Display for Switchover {
 }
 
 /// The address under which one site reaches another's master.
-fn route<'a>(from: &Site, to: &'a Site) -> Option<&'a Address> {
+fn route<'a>(from: &Site, to: &'a Site) -> Option<&'a ListenAddress> {
     let mut usable = to
         .addresses
         .iter()
@@ -98,7 +98,7 @@ fn follow(site: &Site, primary: &Site) -> Option<Step> {
     if let Some((own, theirs)) = site.recordings.as_ref().zip(primary.recordings.as_ref()) {
         return Some(step(site, &recordings::follow(own, theirs)));
     }
-    let Address { host, port, .. } = route(site, primary)?;
+    let ListenAddress { host, port, .. } = route(site, primary)?;
     let values = [
         "role=Standby".to_owned(),
         format!("primaryHost={host}"),

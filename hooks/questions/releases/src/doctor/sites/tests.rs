@@ -6,7 +6,7 @@ use serde_json::json;
 use super::addresses::{amqp_peer, of_services, peer};
 use super::rabbitmq::federation_queue;
 use super::redis::add_replication;
-use super::site::Follower;
+use super::site::RemoteConsumer;
 use super::*;
 use crate::doctor::Severity;
 
@@ -271,7 +271,7 @@ fn a_service_name_matches_only_within_its_cluster() {
 #[test]
 fn brokers_are_linked_to_the_name_servers_that_list_them() {
     let listing = |cluster, identity: &str| Site {
-        followers: Some(vec![Follower {
+        followers: Some(vec![RemoteConsumer {
             identity: identity.to_owned(),
             is_connected: true,
             waiting_messages: None,
