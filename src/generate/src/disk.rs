@@ -392,7 +392,7 @@ fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<Inventory>, Di
         .and_then(|bytes| Inventory::parse(owner, &bytes)))
 }
 
-/// The file that only the chart of an offering has.
+/// The path of the template that marks a chart as generated from an offering file, a platform team's preset of one of our charts.
 fn offering_marker(chart: &str) -> String {
     format!("charts/{chart}/templates/_offering.tpl")
 }

@@ -14,9 +14,9 @@ const MAX_HEADER: usize = 32;
 /// The command that is being parsed or has just ended, and the state of the stream.
 #[derive(Default)]
 pub(super) struct Command {
-    /// The first words, concatenated and in uppercase.
+    /// The first words of the Redis command, which identify it, concatenated and in uppercase.
     head: Vec<u8>,
-    /// The end offset of each of those words, in `head` and in the encoded command.
+    /// For each word in `head`, where it ends in `head` and where it ends in the encoded command.
     ends: Vec<(usize, u64)>,
     /// The length of the array header.
     header_length: u64,

@@ -38,7 +38,7 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
         .iter()
         .find(|entry| entry.name == name)
         .and_then(|entry| entry.file);
-    // The source's other files hold other shards, so they do not indicate an AOF.
+    // Ignore the files that are being restored themselves. Each holds one shard, and is not a part of an AOF.
     entries.retain(|entry| {
         source
             .objects

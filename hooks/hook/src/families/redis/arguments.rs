@@ -133,8 +133,8 @@ pub enum QueryCommand {
 }
 
 impl QueryCommand {
-    /// The release, unless addresses are given, and the key, which is empty for a query without one. With `--servers`, the first
-    /// positional argument is the key.
+    /// Returns the release and the Redis key that the positional arguments name. With `--servers` there is no release, and the first
+    /// argument is the key. The key is empty for a query that takes none.
     pub fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
         let asked = self.asked();
         let (mut release, mut key) = (asked.release.as_deref(), "");

@@ -109,7 +109,8 @@ fn await_login(run: &Run<'_, impl Environment>, old: &Secret, new: &BTreeMap<Str
     }
 }
 
-/// Creates or updates the Secret as far as the stage allows.
+/// Checks, creates or updates the connection Secret. An existing Secret gets new data only in the phase `Applied`, because the
+/// servers may not accept a new password earlier.
 pub fn reconcile(
     run: &Run<'_, impl Environment>,
     rollout: &Rollout,

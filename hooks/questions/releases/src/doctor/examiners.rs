@@ -9,7 +9,7 @@ use super::examiner::FamilyExaminer;
 
 const EXAMINERS: &[FamilyExaminer] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
 
-/// The examiner of a chart that installs servers.
+/// Returns the product-specific checks for a chart's servers, or `None` if it installs no Redis, RocketMQ or RabbitMQ servers.
 pub(super) fn of_chart(chart: &str) -> Option<&'static FamilyExaminer> {
     EXAMINERS
         .iter()
