@@ -43,7 +43,7 @@ impl FamilyThresholds for Thresholds {
     const CATALOG: &'static Catalog = &CATALOG;
 }
 
-pub(super) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: Catalog = Catalog {
     product: "RabbitMQ",
     discovery_metric: "rabbitmq_identity_info",
     servers: "server-[0-9]+",

@@ -43,7 +43,7 @@ impl FamilyThresholds for Thresholds {
     const CATALOG: &'static Catalog = &CATALOG;
 }
 
-pub(super) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: Catalog = Catalog {
     product: "Redis",
     discovery_metric: "redis_up",
     servers: "(?:server|shard-[0-9]+)-[0-9]+",

@@ -53,7 +53,7 @@ impl FamilyThresholds for Thresholds {
     const CATALOG: &'static Catalog = &CATALOG;
 }
 
-pub(super) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: Catalog = Catalog {
     product: "RocketMQ",
     discovery_metric: "rocketmq_broker_permission",
     servers: "broker-[0-9]+-(?:master|replica-[0-9]+|[0-9]+)-0",

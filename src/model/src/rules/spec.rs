@@ -15,7 +15,7 @@ pub(crate) struct Spec {
 }
 
 impl Spec {
-    pub(super) const fn with(
+    pub(crate) const fn with(
         mut self,
         sections: &'static [&'static str],
         examples: &'static [Example],
