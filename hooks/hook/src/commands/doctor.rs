@@ -10,7 +10,8 @@ use midships_actions::probe;
 use midships_answers::{Column, Problem, Told, table, with_problems};
 use midships_client_kubernetes::Client;
 use midships_model::desired::Desired;
-use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
+use midships_model::redis::replication::Role;
+use midships_questions_releases::doctor::sites::{self, Group, Site, Survey};
 use midships_questions_releases::doctor::{Diagnosis, Severity, examine, examine_probed};
 use midships_questions_releases::{Place, details, families, releases};
 use serde::Serialize;
@@ -234,9 +235,12 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
             sites: LinkedSites::default(),
             hint: "",
         };
-        let role = serde_json::from_value(desired?.values["replication"]["role"].clone())
-            .unwrap_or(Role::None);
-        if role != Role::None {
+        if desired?
+            .view()
+            .replication()
+            .role()
+            .is_other_than(Role::None)
+        {
             let survey = Box::pin(survey(person, Some(&place.namespace))).await;
             result.sites = LinkedSites::around(&survey.sites, &[("", &result.found)]);
             // The other site is usually in another cluster, so its absence means nothing.
