@@ -12,11 +12,11 @@ import redis
 def connect(topology: str) -> redis.Redis | redis.RedisCluster:
     """Creates the client from the connection Secret."""
     if topology == "cluster":
-        return redis.RedisCluster.from_url(environ["REDIS_uri"])
+        return redis.RedisCluster.from_url(environ["REDIS_uri"], dynamic_startup_nodes=environ["REDIS_tls"] != "true")
     if topology == "sentinel":
         login: dict[str, Any] = {"username": environ["REDIS_username"], "password": environ["REDIS_password"]}
         login["ssl"] = environ["REDIS_tls"] == "true"
-        sentinels = [address.split(":") for address in environ["REDIS_sentinels"].split(",")]
+        sentinels = [(host, int(port)) for host, port in (address.split(":") for address in environ["REDIS_sentinels"].split(","))]
         master: redis.Redis = redis.Sentinel(sentinels, sentinel_kwargs=login, **login).master_for(environ["REDIS_masterName"])
         return master
     return redis.Redis.from_url(environ["REDIS_uri"])

@@ -2,12 +2,12 @@
 
 use clap::Args;
 use futures::future::join_all;
-use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use midships_model::model::release_reference;
-use midships_questions_releases::operations::{Counted, Operations};
-use midships_questions_releases::releases::Unknown;
-use midships_questions_releases::summaries::{Check, Summary, summarize};
-use midships_questions_releases::{self as questions, Place, releases};
+use midships_questions_releases::operations::{Operations, ProgressCounter};
+use midships_questions_releases::releases::UnreadablePart;
+use midships_questions_releases::summaries::{ServerCheck, Summary, summarize};
+use midships_questions_releases::{self as questions, ReleaseRef, releases};
 use serde::Serialize;
 
 use super::contexts::{self, ClusterReleases, ContextResponse, cluster_table};
@@ -18,13 +18,13 @@ use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
 
-/// Which releases are listed.
+/// The options that select the releases to list.
 #[derive(Args, Debug)]
 pub struct ReleaseSelection {
     /// Show only this release
     #[arg(value_name = "RELEASE")]
     pub release: Option<String>,
-    /// Where they are
+    /// The namespaces and clusters to search
     #[command(flatten)]
     pub whole: SearchScope,
     /// Output format
@@ -32,7 +32,7 @@ pub struct ReleaseSelection {
     pub output: OutputFormat,
 }
 
-/// Which releases are listed, and how their health is determined.
+/// The options of `releases`, which select the releases and the depth of their health check.
 #[derive(Args, Debug)]
 pub struct ListArguments {
     #[command(flatten)]
@@ -45,7 +45,7 @@ pub struct ListArguments {
     quick: bool,
 }
 
-/// Where releases are looked for.
+/// The namespaces and clusters in which to search for releases.
 #[derive(Args, Debug)]
 pub struct SearchScope {
     /// Namespace to list [default: from the current kubeconfig context]
@@ -59,7 +59,7 @@ pub struct SearchScope {
     pub all_contexts: bool,
 }
 
-/// Whose servers are asked.
+/// The options of `topology`, which select the releases whose servers are queried.
 #[derive(Args, Debug)]
 pub struct TopologyArguments {
     /// Helm release name
@@ -122,7 +122,7 @@ fn release_rows(found: &ClusterReleases<Summary>) -> Vec<[String; 7]> {
     rows.collect()
 }
 
-impl Told for ClusterReleases<Summary> {
+impl QueryResult for ClusterReleases<Summary> {
     fn text(&self) -> String {
         with_problems(
             table(RELEASE_COLUMNS.map(Column::Text), &release_rows(self)),
@@ -135,16 +135,16 @@ impl Told for ClusterReleases<Summary> {
     }
 }
 
-pub(super) fn problem(Unknown { part, why }: Unknown) -> Problem {
+pub(super) fn problem(UnreadablePart { part, why }: UnreadablePart) -> Problem {
     Problem::new(part, why)
 }
 
 /// Lists the releases of a namespace, or of all.
 pub fn list(arguments: &ListArguments, contexts: &[String]) -> Exit {
     let check = match (arguments.check, arguments.quick) {
-        (true, _) => Check::Always,
-        (_, true) => Check::Never,
-        _ => Check::IfFast,
+        (true, _) => ServerCheck::Always,
+        (_, true) => ServerCheck::Never,
+        _ => ServerCheck::IfFast,
     };
     let query = async |context: Option<&str>| {
         let (member, listed) = found(&arguments.releases, context).await?;
@@ -171,7 +171,7 @@ fn report<R: Serialize + Send>(
     table: impl Fn(&[ContextResponse<ClusterReleases<R>>]) -> String,
 ) -> Exit
 where
-    ClusterReleases<R>: Told,
+    ClusterReleases<R>: QueryResult,
 {
     match contexts::select(named, whole.all_contexts) {
         Err(why) => contexts::unusable(&why),
@@ -215,7 +215,7 @@ pub(super) async fn found(
         // Most releases exist in only some clusters.
         if found.releases.is_empty() && context.is_none() {
             let why = "was not found; check the name and --namespace".to_owned();
-            found.unknown.push(Unknown {
+            found.unknown.push(UnreadablePart {
                 part: format!("release {name}"),
                 why,
             });
@@ -240,7 +240,7 @@ fn operation_rows(found: &ClusterReleases<ReleaseOperations>) -> Vec<[String; 6]
         .collect()
 }
 
-impl Told for ClusterReleases<ReleaseOperations> {
+impl QueryResult for ClusterReleases<ReleaseOperations> {
     fn text(&self) -> String {
         with_problems(
             table(OPERATION_COLUMNS.map(Column::Text), &operation_rows(self)),
@@ -295,7 +295,7 @@ impl ReleaseOperations {
     }
 }
 
-fn counted(Counted { done, total, unit }: &Counted) -> String {
+fn counted(ProgressCounter { done, total, unit }: &ProgressCounter) -> String {
     format!(", {done} of {total} {unit}")
 }
 
@@ -304,7 +304,7 @@ pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
     let query = async |context: Option<&str>| {
         let (member, listed) = found(arguments, context).await?;
         let all = listed.releases.into_iter().map(|release| {
-            let place = Place {
+            let place = ReleaseRef {
                 namespace: release.namespace.clone(),
                 full_name: release.full_name,
             };
@@ -363,7 +363,7 @@ pub fn topology(arguments: &TopologyArguments) -> Exit {
 
 #[cfg(test)]
 mod tests {
-    use midships_questions_releases::operations::{Last, Plan, Step};
+    use midships_questions_releases::operations::{LastActivity, Plan, Step};
 
     use super::*;
 
@@ -379,11 +379,11 @@ mod tests {
             made: "2026-01-31T12:00:00Z".to_owned(),
             is_reversible: true,
             steps: vec![step("holds"), step("begun")],
-            last: Some(Last {
+            last: Some(LastActivity {
                 step: "slots_moved".to_owned(),
                 is_undoing: false,
                 why: "moving".to_owned(),
-                progress: Some(Counted {
+                progress: Some(ProgressCounter {
                     done: 7,
                     total: 9,
                     unit: "slots".to_owned(),

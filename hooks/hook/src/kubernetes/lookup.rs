@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::world::{LeaseRecord, StoreFault, Stored};
+use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 use midships_questions_releases::access::Access;
 use midships_questions_releases::details::TRANSFER;
-use midships_questions_releases::{Api, Place, Refusal, families};
+use midships_questions_releases::{Api, Refusal, ReleaseRef, families};
 use serde::de::DeserializeOwned;
 
 use super::connection::run_command;
@@ -78,7 +78,10 @@ pub fn without_manual_transfers(found: &[String]) -> Vec<String> {
 /// # Errors
 ///
 /// The error names the object that cannot be read, and the cause.
-pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseRecord), String> {
+pub async fn read(
+    client: &Client,
+    full_name: &str,
+) -> Result<(StoredJournal, LeaseRecord), String> {
     let mut store = Store::new(client.clone(), full_name);
     let journal = store.read_journal().await;
     let journal = journal.map_err(|fault| unread("journal", &fault))?;
@@ -172,7 +175,7 @@ impl Api for UserApi {
 pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &Place) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &ReleaseRef) -> Result<Exit, Refusal>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
@@ -192,7 +195,7 @@ pub fn with_release(
             log::complain(&absent(release));
             return Ok(Exit::Refused);
         };
-        let place = Place {
+        let place = ReleaseRef {
             namespace: client.namespace().to_owned(),
             full_name,
         };
@@ -219,7 +222,7 @@ pub fn with_family(
     chart: &str,
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&UserApi, &Place, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&UserApi, &ReleaseRef, &Access) -> Result<Exit, Refusal>,
 ) -> Exit {
     with_release(namespace, release, async |person, place| {
         let (family, access) = families::access(person, place).await?;

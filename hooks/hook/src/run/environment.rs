@@ -10,11 +10,11 @@ use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::exec::Output;
 use midships_client_kubernetes::growth::ClaimGrowth;
 use midships_client_kubernetes::inventory::zones::PodZones;
-use midships_client_kubernetes::nodes::Stranded;
+use midships_client_kubernetes::nodes::StrandedPod;
 use midships_client_kubernetes::{Apply, Error, Reason};
 use midships_engine::remedy::Deployment;
-use midships_engine::step::{Moment, Planning};
-use midships_engine::world::{CommandFault, StoreFault, Stored};
+use midships_engine::step::{Moment, PlanningOutcome};
+use midships_engine::world::{CommandFault, StoreFault, StoredJournal};
 use midships_operations_guards::{Guard, Scope, Snapshot};
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 use serde_json::{Value, json};
@@ -83,10 +83,10 @@ pub trait Kubernetes {
         &self,
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
-    ) -> Result<Vec<Stranded>, Error>;
+    ) -> Result<Vec<StrandedPod>, Error>;
 
     /// A section of the release's journal.
-    fn journal(&self, section: &'static str) -> Result<Stored, StoreFault>;
+    fn journal(&self, section: &'static str) -> Result<StoredJournal, StoreFault>;
 }
 
 /// The part of a strategic merge patch that replaces all owners.
@@ -203,7 +203,7 @@ pub trait Environment: Kubernetes {
         &self,
         members: MemberAdapter,
         operation: &MemberOperation,
-    ) -> Result<Planning<MemberStep>, Failure>;
+    ) -> Result<PlanningOutcome<MemberStep>, Failure>;
 
     /// The state of the groups with these names, as far as they respond.
     fn observe_members(

@@ -1,7 +1,7 @@
 //! Places the slots of a cluster evenly, with the steps and the client of the operations, and tells how long it took.
 //!
 //! `place-slots LEAVING SHARD…` where a shard is its servers' addresses with commas between, and the last LEAVING ones give up theirs.
-//! For trials against servers on loopback: nothing is journaled, and nobody else may work on the cluster.
+//! For trials against servers on loopback: nothing is journaled, and no other process may change the cluster.
 
 #![allow(clippy::print_stdout, reason = "a program for a person at a terminal")]
 
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::time::{Duration, Instant};
 
-use midships_client_redis::migration::{Moved, Tally, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationProgress, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
 use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
 use midships_model::redis::persistence::Flush;
@@ -50,7 +50,7 @@ async fn look(client: &Client, step: &RedisStep) -> Responses<Query, Answer> {
     }
 }
 
-/// Who has which slots, and who shall have them.
+/// Returns the current and the desired slots of each shard.
 fn places(landscape: &ClusterTopology<'_>, staying: usize) -> (Vec<ShardSlots>, Vec<ShardSlots>) {
     let masters = landscape.shards().iter().filter_map(|shard| {
         let master = landscape.master(shard)?.myself();
@@ -102,7 +102,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         }),
     };
     let begun = Instant::now();
-    let mut moved = Moved::default();
+    let mut moved = MigrationProgress::default();
     let mut refusals = 0;
     loop {
         let seen = look(&client, &step).await;
@@ -118,7 +118,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                 for command in commands {
                     match command {
                         Command::Move(tasks) => {
-                            moved.add(&carry(&client, &tasks, GO, &Tally::default()).await?);
+                            moved.add(&carry(&client, &tasks, GO, &LiveProgress::default()).await?);
                         }
                         Command::Import(tasks) => slot_imports::run(&client, &tasks, GO).await?,
                         Command::Redis { address, request } => {

@@ -55,7 +55,7 @@ const NO_GROUP: &str = "MIDSHIPS_NO_CONSUMER";
 
 /// A count of undelivered messages.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub struct Remainder {
+pub struct UndeliveredMessages {
     /// The master's pod.
     pub pod: String,
     /// The recipient that has not read them, such as `group billing`.
@@ -68,7 +68,7 @@ pub struct Remainder {
     pub count: i64,
 }
 
-impl fmt::Display for Remainder {
+impl fmt::Display for UndeliveredMessages {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             pod,
@@ -89,14 +89,14 @@ impl fmt::Display for Remainder {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lag {
     /// The counts, by recipient, topic and queue.
-    pub(crate) remainders: Vec<Remainder>,
+    pub(crate) remainders: Vec<UndeliveredMessages>,
     /// The broadcasting groups, which a drain does not wait for.
     pub(crate) broadcast: BTreeSet<String>,
     /// The POP revive log entries that the broker has not processed.
     ///
     /// The last ones may be acknowledgements, which it never moves past. They count as done once
     /// the log stops changing and no timer message is pending.
-    pub(crate) handed_out: Vec<Remainder>,
+    pub(crate) handed_out: Vec<UndeliveredMessages>,
     /// The sum of the revive log's end offsets and consumed offsets, to detect a change in any of
     /// them.
     pub(crate) places: i64,
@@ -315,7 +315,7 @@ pub(crate) fn without_consumer(
     master: &Broker,
     topic: &TopicConfiguration,
     view: View<'_>,
-) -> Result<Option<Remainder>, Unanswered> {
+) -> Result<Option<UndeliveredMessages>, Unanswered> {
     // Retry and dead-letter topics belong to one group and have their own rules.
     if topic.name.starts_with(RETRY_PREFIX) || is_dead_letters(&topic.name) {
         return Ok(None);
@@ -387,8 +387,14 @@ pub(crate) fn behind(
     Ok(found)
 }
 
-fn remainder(master: &Broker, who: &str, topic: &str, queue: Option<u32>, count: i64) -> Remainder {
-    Remainder {
+fn remainder(
+    master: &Broker,
+    who: &str,
+    topic: &str,
+    queue: Option<u32>,
+    count: i64,
+) -> UndeliveredMessages {
+    UndeliveredMessages {
         pod: master.pod.clone(),
         who: who.to_owned(),
         topic: topic.to_owned(),
@@ -401,7 +407,7 @@ fn remainder(master: &Broker, who: &str, topic: &str, queue: Option<u32>, count:
 pub(crate) fn delayed<'a>(
     master: &Broker,
     view: View<'a>,
-) -> Result<Vec<(&'a str, i64, Remainder)>, Unanswered> {
+) -> Result<Vec<(&'a str, i64, UndeliveredMessages)>, Unanswered> {
     let mut found = Vec::new();
     for (key, value) in view.runtime(&master.address)? {
         let Some(level) = key.strip_prefix(DELAYED) else {
@@ -427,7 +433,10 @@ pub(crate) fn delayed<'a>(
 }
 
 /// The undelivered timer messages. These include pending POP revive entries.
-pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, Unanswered> {
+pub(crate) fn timed(
+    master: &Broker,
+    view: View<'_>,
+) -> Result<Vec<UndeliveredMessages>, Unanswered> {
     let who = "scheduled delivery";
     let runtime = view.runtime(&master.address)?;
     let settings = view.settings(&master.address)?;
@@ -440,15 +449,17 @@ pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, U
             .get(ROCKSDB_TIMER_SETTING)
             .is_none_or(|value| value != "true");
     let topics = view.timer_metrics(&master.address)?.topics.iter();
-    let mut found: Vec<Remainder> = topics
+    let mut found: Vec<UndeliveredMessages> = topics
         .filter(|(_, timed)| timed.count > 0)
         .filter(|(topic, _)| !(is_wheel_empty && topic.starts_with(REVIVED.0)))
         .map(|(topic, timed)| remainder(master, who, topic, None, timed.count))
         .collect();
-    let unread = runtime
-        .get(UNTIMED)
-        .and_then(|text| text.parse::<i64>().ok());
-    if let Some(count) = unread.filter(|count| *count > 0) {
+    let number = |key| runtime.get(key).and_then(|text| text.parse::<i64>().ok());
+    // For the same reason the counts can be too low. A message that none of them covers may be for any topic.
+    let counted: i64 = found.iter().map(|left| left.count).sum();
+    let uncounted = (number(IN_WHEEL).unwrap_or(0) - counted).max(0);
+    let count = number(UNTIMED).unwrap_or(0).max(0) + uncounted;
+    if count > 0 {
         found.push(remainder(master, who, WHEEL, None, count));
     }
     Ok(found)

@@ -1,14 +1,14 @@
 //! The interface through which a product family plugs into the console and the release queries.
 
 use futures::future::LocalBoxFuture;
-use midships_answers::{Problem, Told, with_problems};
+use midships_answers::{Problem, QueryResult, with_problems};
 use midships_model::desired::Desired;
 use midships_model::view::ReleaseValues;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use crate::access::Access;
-use crate::api::{Place, Refusal, Result};
+use crate::api::{Refusal, ReleaseRef, Result};
 
 /// Queries a release's servers.
 pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
@@ -32,7 +32,7 @@ pub struct Family {
     /// port-forwarding.
     pub(crate) entrance: fn(ReleaseValues<'_>) -> (&'static str, u16),
     /// Another release whose pods queries need too.
-    pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
+    pub(crate) neighbor: fn(&Desired<Value>) -> Option<ReleaseRef>,
     /// The workloads of a chart with these values.
     pub(crate) workloads: fn(&str, ReleaseValues<'_>) -> WorkloadSizes,
     /// The product and its version in the values.
@@ -49,7 +49,7 @@ pub struct Family {
     /// Reports the servers and their roles.
     pub topology: Query,
     /// Further queries without parameters. Each becomes a console endpoint.
-    pub listings: &'static [Listing],
+    pub listings: &'static [QueryEndpoint],
     /// Given a chart and its values, explains why a rolling restart must be refused.
     pub restart_refusal: fn(&str, &Value) -> Option<&'static str>,
 }
@@ -57,7 +57,7 @@ pub struct Family {
 /// A query with its own console endpoint.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Listing {
+pub struct QueryEndpoint {
     /// The path below the release, a plural noun.
     pub path: &'static str,
     /// The `OpenAPI` operation ID.
@@ -67,6 +67,9 @@ pub struct Listing {
     /// The function that queries the servers.
     pub query: Query,
 }
+
+/// The former name of [`QueryEndpoint`].
+pub use self::QueryEndpoint as Listing;
 
 /// The result of a query in every output format.
 #[derive(Debug)]
@@ -80,7 +83,7 @@ pub struct Report {
 }
 
 impl Report {
-    pub(crate) fn of(result: &(impl Told + Serialize)) -> Result<Self> {
+    pub(crate) fn of(result: &(impl QueryResult + Serialize)) -> Result<Self> {
         Ok(Self {
             json: serde_json::to_value(result)
                 .map_err(|error| Refusal::unusable(error.to_string()))?,
@@ -113,7 +116,7 @@ impl Serialize for Report {
     }
 }
 
-impl Told for Report {
+impl QueryResult for Report {
     fn text(&self) -> String {
         self.text.clone()
     }

@@ -6,6 +6,18 @@ use midships_model::fields::Bytes;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
+/// The top-level section of the values that has a pod's `resources`.
+pub(crate) fn section_of(pod: &Pod) -> Option<&'static str> {
+    match component_of(&pod.metadata)?.as_str() {
+        "server" => Some("server"),
+        "sentinel" => Some("sentinels"),
+        "broker" => Some("brokers"),
+        "name-server" => Some("nameServers"),
+        "controller" => Some("controllers"),
+        _ => None,
+    }
+}
+
 /// A memory limit that is below the one for which a server's settings were chosen.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
@@ -22,14 +34,7 @@ impl LoweredLimit {
     /// Returns the pod's memory limit if it is below the values. The pod must have been created
     /// from these values.
     pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
-        let section = match component_of(&pod.metadata)?.as_str() {
-            "server" => "server",
-            "sentinel" => "sentinels",
-            "broker" => "brokers",
-            "name-server" => "nameServers",
-            "controller" => "controllers",
-            _ => return None,
-        };
+        let section = section_of(pod)?;
         let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
         let declared = mebibytes(
             ReleaseValues::of(values)

@@ -6,14 +6,16 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{Trimming, microseconds};
-use midships_backup::continuous::{Base, now};
+use midships_backup::continuous::recorder::{RetentionSchedule, microseconds};
+use midships_backup::continuous::{BaseBackup, now};
 use midships_backup::metadata::{self, Document, Export};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 
-use super::format::{BaseDocument, BaseGroupState, FORMAT, PRODUCT, QueueEndsByTopic, Sample};
+use super::format::{
+    BaseDocument, BaseGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
+};
 use super::session::RecorderSession;
 use super::survey::{BrokerStatus, Brokers};
 use super::topic_table::TopicTable;
@@ -32,7 +34,7 @@ pub(super) fn run(session: &RecorderSession) {
         yields: false,
         log: settings.log,
     };
-    let (mut newest, mut trimming) = (writer.newest_base, Trimming::default());
+    let (mut newest, mut trimming) = (writer.newest_base, RetentionSchedule::default());
     // A new recorder process always creates a base, because it does not know which accounts the
     // earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
@@ -84,7 +86,7 @@ pub(super) fn run(session: &RecorderSession) {
             .outcome("base", &outcome.problem().cloned().map_or(Ok(()), Err));
         if let Some((ready, origin)) = taken.into_inner() {
             writer.queue.state().ready.get_or_insert(ready);
-            (newest, trimming) = (Some(ready), Trimming::default());
+            (newest, trimming) = (Some(ready), RetentionSchedule::default());
             last = Some(BaseDocument {
                 groups: Vec::new(),
                 ..origin
@@ -128,7 +130,7 @@ fn create_base(
     let ready = now().max(session.writer.queue.state().head.last_frame);
     let manifest = session.writer.create_base(control, &|draft| {
         let mut contents = metadata::write(draft, export.clone())?;
-        Base::mark(&mut contents, ready, first_segment);
+        BaseBackup::mark(&mut contents, ready, first_segment);
         Ok(contents)
     })?;
     Ok((manifest.id, ready, origin))
@@ -201,7 +203,11 @@ fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
 
 /// Reads the end offset of every queue from the group's master. Queues come from both the topic
 /// table and the consumer offsets, because some system queues have offsets but no topic.
-async fn queue_ends(brokers: &Brokers, number: usize, sample: &Sample) -> Result<QueueEndsByTopic> {
+async fn queue_ends(
+    brokers: &Brokers,
+    number: usize,
+    sample: &MasterSample,
+) -> Result<QueueEndsByTopic> {
     let mut ends = QueueEndsByTopic::new();
     for (name, count) in TopicTable::of(&sample.tables)?.queues {
         ends.insert(name, (0..count).map(|queue| (queue, 0)).collect());

@@ -12,10 +12,12 @@ use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
-use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
+use midships_operations_rabbitmq::{
+    Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
+};
 
 use super::nodes::NodeClient;
-use crate::engine::adapter::{self, Adapter, PodRemoval};
+use crate::engine::adapter::{Adapter, PodRemoval};
 use crate::engine::background::BackgroundRequest;
 use crate::engine::log_saver::pods_removed_by;
 
@@ -28,7 +30,7 @@ type SlowRequest<T> = BackgroundRequest<Result<T, Unanswered>>;
 #[derive(Debug)]
 pub struct RabbitmqAdapter {
     nodes: Arc<NodeClient>,
-    slow_reads: RefCell<BTreeMap<(u32, Read), SlowRequest<Answer>>>,
+    slow_reads: RefCell<BTreeMap<(u32, PodQuery), SlowRequest<Answer>>>,
     slow_write: RefCell<Option<SlowRequest<()>>>,
     /// The failure of a slow write, which is reported in place of the next attempt.
     late_failure: RefCell<Option<Unanswered>>,
@@ -55,14 +57,14 @@ impl RabbitmqAdapter {
         }
     }
 
-    async fn activity(&self) -> Activity {
+    async fn activity(&self) -> CommandActivity {
         if let Some(mut write) = self.slow_write.take() {
             match write.result().await {
                 Some(result) => *self.late_failure.borrow_mut() = result.err(),
                 None => *self.slow_write.borrow_mut() = Some(write),
             }
         }
-        Activity {
+        CommandActivity {
             is_busy: self.slow_write.borrow().is_some(),
             rebalances: self.rebalances.get(),
         }
@@ -72,7 +74,7 @@ impl RabbitmqAdapter {
         &self,
         kubernetes: &Client,
         ordinal: u32,
-        read: &Read,
+        read: &PodQuery,
     ) -> Result<Answer, Unanswered> {
         let key = (ordinal, read.clone());
         self.slow_reads
@@ -98,7 +100,7 @@ impl RabbitmqAdapter {
         &self,
         kubernetes: &Client,
         ordinal: u32,
-        writes: Vec<Write>,
+        writes: Vec<PodCommand>,
     ) -> Result<(), Unanswered> {
         if let Some(failure) = self.late_failure.take() {
             return Err(failure);
@@ -108,8 +110,8 @@ impl RabbitmqAdapter {
             return Ok(());
         }
         self.rebalances
-            .set(self.rebalances.get() + u32::from(writes.contains(&Write::Rebalance)));
-        if writes.contains(&Write::Cli(Cli::RestoreAccess)) {
+            .set(self.rebalances.get() + u32::from(writes.contains(&PodCommand::Rebalance)));
+        if writes.contains(&PodCommand::Cli(Cli::RestoreAccess)) {
             self.access_attempts
                 .borrow_mut()
                 .push(self.nodes.names.pod(ordinal));
@@ -135,7 +137,7 @@ impl Adapter for RabbitmqAdapter {
 
     async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, Unanswered> {
         let answer = match query {
-            Query::Pod(_, Read::Inspect(Inspection::AccessAttempts)) => {
+            Query::Pod(_, PodQuery::Inspect(Inspection::AccessAttempts)) => {
                 Ok(Answer::Names(self.access_attempts.borrow().clone()))
             }
             Query::Pod(ordinal, read) => return self.read(kubernetes, *ordinal, read).await,
@@ -157,10 +159,9 @@ impl Adapter for RabbitmqAdapter {
     }
 
     async fn stop_refusal(&self, client: &Client, command: &Command) -> Option<Problem> {
-        match Self::removed_pods(command) {
-            PodRemoval::Evicted(pod) => adapter::deleted_files_refusal(client, &pod).await,
-            PodRemoval::Deleted(_) => None,
-        }
+        Self::removed_pods(command)
+            .deleted_files_refusal(client)
+            .await
     }
 
     fn removed_pods(command: &Command) -> PodRemoval {

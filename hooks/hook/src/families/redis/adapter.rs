@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
-use midships_client_redis::migration::{Moved, Tally, Task, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationProgress, Task, carry};
 use midships_client_redis::site_role;
 use midships_engine::step::{Problem, Unanswered};
 use midships_engine::world::CommandFault;
@@ -41,7 +41,7 @@ struct SlotMigrationProgress {
 
 impl SlotMigrationProgress {
     /// Adds the result of one migration command. Returns a progress line if one is due.
-    fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
+    fn add(&mut self, tasks: &[Task], moved: &MigrationProgress) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
         self.keys += moved.keys;
         self.bytes += moved.bytes;
@@ -142,7 +142,7 @@ impl RedisAdapter {
     }
 
     /// Records the progress of a slot migration, and logs it periodically.
-    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
+    fn log_progress(&self, begun: Instant, tasks: &[Task], moved: &MigrationProgress) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let progress = progress.get_or_insert(SlotMigrationProgress {
             begun,
@@ -172,7 +172,7 @@ impl RedisAdapter {
 
     /// Migrates slots key by key, for the duration of one command.
     async fn migrate_slots(&self, tasks: &[Task]) -> Result<(), CommandFault> {
-        let (tally, begun) = (Tally::default(), Instant::now());
+        let (tally, begun) = (LiveProgress::default(), Instant::now());
         let carried = carry(&self.client, tasks, GO, &tally);
         // The outcome is unknown, because some slots may have been migrated before the error.
         let fault = |why| {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
 use k8s_openapi::api::core::v1::Pod;
-use midships_actions::redis::{Connect, Intervention, Protection, Selector};
-use midships_client_kubernetes::Place;
+use midships_actions::redis::{Connect, Intervention, ProtectedClients, Selector};
+use midships_client_kubernetes::ReleaseRef;
 use midships_client_redis::{Client, Timeouts};
 use midships_model::redis::CHART;
 use midships_questions_releases::families::redis::connect_with;
@@ -24,7 +24,7 @@ const TIMEOUTS: Timeouts = Timeouts {
     answer: Duration::from_secs(8),
 };
 
-/// The commands that stop something on the servers.
+/// The subcommands that close a client connection, kill a script or end a pause.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Close the client connections that match, on all servers. Replication links are never closed.
@@ -57,7 +57,7 @@ pub enum Command {
     },
 }
 
-/// The options of all three commands.
+/// The options that `kill-client`, `kill-script` and `unpause` share.
 #[derive(Args, Debug)]
 #[command(mut_arg("servers", |servers| servers.help("Server addresses (repeatable). Only these servers are contacted")))]
 pub struct Options {
@@ -98,9 +98,9 @@ impl Options {
         let asked = &self.common.asked;
         let protect = |pods: &[Pod]| {
             if includes_own {
-                Protection::default()
+                ProtectedClients::default()
             } else {
-                Protection::of(pods)
+                ProtectedClients::of(pods)
             }
         };
         let Some(release) = &asked.release else {
@@ -150,8 +150,8 @@ impl Options {
         intervention: &'a Intervention,
         servers: &'a [String],
         connect: Connect<'a>,
-        protection: &'a Protection,
-        release: Option<(&UserApi, &Place)>,
+        protection: &'a ProtectedClients,
+        release: Option<(&UserApi, &ReleaseRef)>,
     ) -> Exit {
         let plan = intervention.plan(servers, connect, protection).await;
         let write = ConfirmedWrite {

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
 use midships_client_kubernetes::fields::has_condition;
 use midships_client_redis::{CallError, Client, Credentials};
-use midships_engine::runner::Surveys;
+use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
 use midships_model::redis::authentication::{
     PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX, PasswordSource,
@@ -16,7 +16,9 @@ use midships_model::redis::authentication::{
 use midships_model::redis::replication::Role;
 use midships_model::view::ReleaseValues;
 use midships_operations_guards::Workload;
-use midships_operations_redis::{Desired, Server, Shown, cluster_standby, release};
+use midships_operations_redis::{
+    Desired, Outside, ProvidedPasswords, Server, cluster_standby, release,
+};
 use serde_json::Value;
 
 use super::adapter::RedisAdapter;
@@ -91,6 +93,7 @@ impl Release for Desired {
                 self.stateful_set(shard.number),
                 shard.servers.len(),
             )
+            .with_pod_services(self.outside != Outside::Closed)
         });
         servers
             .chain(
@@ -128,6 +131,10 @@ impl Release for Desired {
         is_rejected(&client, self.servers().chain(sentinels))
     }
 
+    fn adapts_to_memory_limit(&self) -> bool {
+        true
+    }
+
     fn preflight(&self, values: &Value, access: &SecretMounts) -> Result<(), Failure> {
         if let Some(source) = takeover::TakeoverSource::of(values)
             && let Some(problem) = block_on(source.replaced_by(self, access).refusal())?
@@ -136,9 +143,10 @@ impl Release for Desired {
         }
         // The check of the credentials reports a certificate that is missing or untrusted.
         if let Some(directory) = &access.tls
+            && let Err(problem) = check_bus_usage(self, directory)
             && ServerCertificate::read(directory).is_ok()
         {
-            check_bus_usage(self, directory)?;
+            return Err(problem.into());
         }
         // A parent chart may create the Secrets in the same install.
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
@@ -260,17 +268,19 @@ impl Release for Desired {
                     cluster_standby::operations(&desired, &replication, phase)
                 }),
                 repairs: cluster_standby::repairs(&desired),
-                surveys: phase.map_or(Surveys::InTurn, release::surveys),
+                surveys: phase.map_or(PlanningTime::InTurn, release::surveys),
             }
         })
     }
 }
 
 /// Which passwords the Job can authenticate with: none, the current one, or also the previous one.
-fn available_passwords(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
+fn available_passwords(
+    credentials: Option<&midships_client_redis::Credentials>,
+) -> ProvidedPasswords {
     match credentials.map(|credentials| &credentials.previous) {
-        None => Shown::Nothing,
-        Some(None) => Shown::Alone,
-        Some(Some(_)) => Shown::WithPrevious,
+        None => ProvidedPasswords::Nothing,
+        Some(None) => ProvidedPasswords::Alone,
+        Some(Some(_)) => ProvidedPasswords::WithPrevious,
     }
 }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Moment, Problem};
-use midships_engine::world::{LeaseRecord, Stored};
+use midships_engine::world::{LeaseRecord, StoredJournal};
 use midships_operations_members::Kind;
 use serde_json::{Value, json};
 
@@ -16,7 +16,7 @@ use crate::input::arguments::Action;
 use crate::run::consent;
 use crate::run::triggers::Stage;
 
-/// What is wrong with a release.
+/// The health of a simulated release at the start of a case.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum State {
     Healthy,
@@ -62,7 +62,7 @@ pub const STATES: [State; 19] = [
     State::ControllersLost,
 ];
 
-/// What a user or the schedule asks for.
+/// A request from a user or the schedule, which starts a Job.
 #[derive(Clone, Debug)]
 pub enum Ask {
     Action(Action),
@@ -122,7 +122,7 @@ pub const FAMILIES: [Family; 7] = [
     family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
 ];
 
-/// What happens after a number of requests.
+/// An event that interrupts a Job after a number of requests.
 #[derive(Clone, Debug)]
 pub enum Accident {
     /// The Job's process ends at once, and the Job retries.
@@ -173,7 +173,7 @@ pub struct Release {
     pub lease: RefCell<LeaseRecord>,
     pub marks: RefCell<BTreeMap<String, String>>,
     /// The journal's sections.
-    pub journal: RefCell<BTreeMap<&'static str, Stored>>,
+    pub journal: RefCell<BTreeMap<&'static str, StoredJournal>>,
     pub accident: RefCell<Option<(usize, Accident)>>,
     pub other: RefCell<Other>,
     /// Whether the pre-upgrade Job exists and is unfinished.
@@ -359,7 +359,7 @@ impl Release {
         self.applied.replace(revision.clone());
     }
 
-    pub fn journal(&self, section: &str) -> Stored {
+    pub fn journal(&self, section: &str) -> StoredJournal {
         self.journal
             .borrow()
             .get(section)

@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
-use midships_engine::step::{Direction, Memory, Seen, Step, Verdict};
+use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
+use midships_engine::step::{Direction, Memory, Responses, Step, Verdict};
 use midships_operations_guards::objects::{Object, REVISION};
 use midships_operations_guards::rendering::Rendering;
 use midships_operations_guards::steps::GuardStep;
-use midships_operations_guards::{Applied, Guard, Rollout, Stage, Workload, undrained};
+use midships_operations_guards::{AppliedRevision, Guard, Rollout, Stage, Workload, undrained};
 use serde_json::{Value, json};
 
 use crate::simulator::{Cluster, object, owner, parse};
@@ -38,7 +38,7 @@ pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
 }
 
 pub fn before(mut rollout: Rollout) -> Rollout {
-    rollout.applied.insert(Applied::default()).desired = Some(rollout.desired.clone());
+    rollout.applied.insert(AppliedRevision::default()).desired = Some(rollout.desired.clone());
     rollout
 }
 
@@ -108,7 +108,7 @@ pub fn run(
     if let Err(failure) = exercise_sampled(scenario) {
         panic!("{failure}");
     }
-    let ground = Arc::new(Mutex::new(Ground::new(start.clone())));
+    let ground = Arc::new(Mutex::new(SharedState::new(start.clone())));
     assert_eq!(
         runner::run(&mut SimulatedWorld::new(&ground, "run"), &guard, "run"),
         Ok(Outcome::Done { changed: true })
@@ -137,7 +137,7 @@ fn annotate(cluster: &mut Cluster, uid: &str, key: &str, value: &str) {
 
 /// Whether a step that was planned earlier still acts on a cluster.
 fn acts(step: &GuardStep, rollout: &Rollout, cluster: &Cluster) -> bool {
-    let mut seen = Seen::new(0, Memory::new());
+    let mut seen = Responses::new(0, Memory::new());
     seen.answers
         .insert(rollout.scope(), Ok(Arc::new(cluster.live.clone())));
     matches!(step.assess(Direction::Doing, &seen), Verdict::Act { .. })
@@ -184,6 +184,51 @@ fn no_cleanup_of_hook_objects_collects_a_server_after_a_release_of_0_2_0_is_upgr
             "one owner alone is dangerous"
         );
     }
+}
+
+#[test]
+fn the_service_of_a_server_stays_until_its_shard_is_drained() {
+    let named = |shards: usize, has_services| {
+        let Rollout {
+            desired, rendering, ..
+        } = revision(shards, 1, &json!({}));
+        let workloads = (0..shards).map(|shard| {
+            Workload::new("server", format!("r-{shard}"), 1).with_pod_services(has_services)
+        });
+        Rollout::new(desired, rendering, workloads.collect())
+    };
+    let kept = |cluster: &Cluster| -> Vec<bool> {
+        let services = cluster.live.services.iter();
+        services
+            .map(|service| service.annotation(KEEP) == "keep")
+            .collect()
+    };
+    let mut start = running(2, 1);
+    for service in &mut start.live.services {
+        service.metadata.name = Some(format!("{}-0-outside", service.name()));
+    }
+    let mut protected = run(
+        Stage::Protect,
+        &named(2, true),
+        start,
+        &["members_protected"],
+        &[],
+    );
+    assert_eq!(kept(&protected), [true, true]);
+
+    // An apply without hooks has removed the second shard from the values.
+    let smaller = named(1, true);
+    let finish = Guard::new(Stage::Finish, &smaller, &protected.live, "run");
+    assert_eq!(finish.steps(&protected.live).len(), 0);
+    protected.live.sets.pop();
+    protected.precious = protected.uids();
+    run(
+        Stage::Finish,
+        &smaller,
+        protected,
+        &["services_deleted"],
+        &["Service/r-1"],
+    );
 }
 
 #[test]

@@ -2,13 +2,13 @@
 
 use std::fmt::{Display, Write};
 
-use midships_answers::{Problem, Told};
+use midships_answers::{Problem, QueryResult};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::catalog::{FindingRelation, Kind, Severity};
 use crate::api::Result;
-use crate::partial::{Unknown, value_or_record};
+use crate::partial::{UnreadablePart, value_or_record};
 
 /// The most pieces of evidence in one finding. A large release often has the same fault on every server.
 const MAX_EVIDENCE: usize = 5;
@@ -130,7 +130,7 @@ pub struct Diagnosis {
     /// The findings, worst first.
     pub findings: Vec<Finding>,
     /// The checks that could not be made.
-    pub unknown: Vec<Unknown>,
+    pub unknown: Vec<UnreadablePart>,
     #[serde(skip)]
     problems: Vec<Problem>,
 }
@@ -282,7 +282,7 @@ pub(super) const UNDO: &str = "Undo the change. To keep it, put it in the values
 /// The name of the check without which a release cannot be called healthy.
 pub(super) const SERVERS: &str = "servers";
 
-impl Told for Diagnosis {
+impl QueryResult for Diagnosis {
     fn text(&self) -> String {
         let verdict = match self
             .findings
@@ -304,7 +304,7 @@ impl Told for Diagnosis {
         for finding in &self.findings {
             let _ = write!(text, "\n{finding}");
         }
-        for Unknown { part, why } in &self.unknown {
+        for UnreadablePart { part, why } in &self.unknown {
             let _ = write!(text, "\nnot checked: {part}: {why}");
         }
         text

@@ -10,7 +10,7 @@ use midships_model::monitoring::redis::Thresholds;
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Role;
 use midships_model::view;
-use midships_questions_redis::topology::{Part, Server};
+use midships_questions_redis::topology::{ReplicationRole, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{Kind, Severity};
@@ -106,7 +106,7 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
         .topology
         .servers
         .iter()
-        .filter(|server| server.part == Part::Replica)
+        .filter(|server| server.part == ReplicationRole::Replica)
     {
         replica(seen, server, found);
     }

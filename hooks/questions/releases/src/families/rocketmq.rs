@@ -14,7 +14,7 @@ use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
 use crate::access::Access;
-use crate::api::{Place, Refusal, Result};
+use crate::api::{Refusal, ReleaseRef, Result};
 use crate::family::{Family, Report, WorkloadSizes};
 use crate::places::PodRoutes;
 
@@ -174,12 +174,12 @@ impl Brokers for RocketmqPods {
 }
 
 /// The release whose name servers the brokers use, if it is another one.
-fn name_server_release(desired: &Desired<Value>) -> Option<Place> {
+fn name_server_release(desired: &Desired<Value>) -> Option<ReleaseRef> {
     let name_servers = desired.view().name_servers();
     name_servers
         .source()
         .is(NameServerSource::Release)
-        .then(|| Place {
+        .then(|| ReleaseRef {
             namespace: match name_servers.release().namespace() {
                 "" => desired.namespace.clone(),
                 namespace => namespace.to_owned(),

@@ -7,7 +7,7 @@ use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use super::site::Site;
-use crate::api::{DynApi, Place, Result};
+use crate::api::{DynApi, ReleaseRef, Result};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
 
@@ -29,7 +29,7 @@ pub(in crate::doctor) struct LinkDiscovery {
 /// A running release whose values suggest a link.
 pub(super) struct LinkedRelease<'a> {
     pub api: &'a dyn DynApi,
-    pub place: Place,
+    pub place: ReleaseRef,
     pub observed: Observation,
     /// The diagnosis so far, which lists the objects that could not be read.
     pub found: Diagnosis,
