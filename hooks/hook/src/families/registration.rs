@@ -13,6 +13,7 @@ use midships_engine::step::{Problem, Step};
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;
 use midships_operations_redis::readiness::RESTORE_READINESS;
@@ -80,10 +81,10 @@ pub struct DataLossOptInField {
     pub covers_scale_in: bool,
     /// Whether the field allows giving up data after the loss of a volume.
     pub covers_loss: bool,
-    /// For a field that allows both a scale-in and giving up a lost volume, the JSON pointers of up
+    /// For a field that allows both a scale-in and giving up a lost volume, reads up
     /// to two fields that set the release's size. An upgrade that lowers one of them consents only
     /// to that scale-in.
-    pub sizes: &'static [&'static str],
+    pub sizes: fn(ReleaseValues<'_>) -> [Option<u64>; 2],
 }
 
 impl DataLossOptInField {
@@ -93,7 +94,7 @@ impl DataLossOptInField {
             path,
             covers_scale_in: true,
             covers_loss: false,
-            sizes: &[],
+            sizes: |_| [None; 2],
         }
     }
 
@@ -103,7 +104,7 @@ impl DataLossOptInField {
             path,
             covers_scale_in: false,
             covers_loss: true,
-            sizes: &[],
+            sizes: |_| [None; 2],
         }
     }
 

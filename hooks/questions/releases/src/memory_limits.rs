@@ -3,9 +3,8 @@
 use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::fields::{component_of, main_container};
 use midships_model::fields::Bytes;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
-
-use crate::access::text;
 
 /// The top-level section of the values that has a pod's `resources`.
 pub(crate) fn section_of(pod: &Pod) -> Option<&'static str> {
@@ -37,7 +36,12 @@ impl LoweredLimit {
     pub(crate) fn of(values: &Value, pod: &Pod) -> Option<Self> {
         let section = section_of(pod)?;
         let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
-        let declared = mebibytes(text(values, &format!("/{section}/resources/limits/memory")))?;
+        let declared = mebibytes(
+            ReleaseValues::of(values)
+                .resources_of(section)
+                .limits()
+                .memory(),
+        )?;
         let resources = main_container(pod.spec.as_ref()?)?.resources.as_ref()?;
         let real = mebibytes(&resources.limits.as_ref()?.get("memory")?.0)?;
         (real < declared).then_some(Self {

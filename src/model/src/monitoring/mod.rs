@@ -40,12 +40,7 @@ pub struct KeyMetric {
 /// The alerts and dashboard panels of a chart's product, if the chart runs servers.
 #[must_use]
 pub fn catalog_of(chart: &str) -> Option<&'static Catalog> {
-    match chart {
-        "redis" | "redis-sentinel" | "redis-cluster" => Some(&redis::CATALOG),
-        "rocketmq" => Some(&rocketmq::CATALOG),
-        "rabbitmq" => Some(&rabbitmq::CATALOG),
-        _ => None,
-    }
+    Some(crate::definitions::servers(chart)?.catalog)
 }
 
 /// The key metrics of one release. The namespace and the name match literally, whatever they contain.

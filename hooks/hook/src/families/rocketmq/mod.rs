@@ -42,7 +42,12 @@ pub const FAMILY: ProductFamily = ProductFamily {
                     path: "brokers.discardUnreadMessages",
                     covers_scale_in: true,
                     covers_loss: true,
-                    sizes: &["/brokers/groups", "/brokers/replicasPerGroup"],
+                    sizes: |values| {
+                        [
+                            values.brokers().groups(),
+                            values.brokers().replicas_per_group(),
+                        ]
+                    },
                 },
                 DataLossOptInField::for_scale_in("brokers.discardDeadLetters"),
             ],
