@@ -98,6 +98,9 @@ fn yes_confirms_but_does_not_accept_data_loss() {
         let (_, command) = matches.subcommand().unwrap().1.subcommand().unwrap();
         assert!(command.get_flag("write"), "{line}");
     }
+    for line in ["x restart r --yes", "x switchover r -y"] {
+        assert!(matches(line).subcommand().is_some());
+    }
     for line in ["x rebuild r pod --yes", "x recover-controllers r --yes"] {
         let matches = matches(line);
         assert!(!matches.subcommand().unwrap().1.get_flag("accept_data_loss"));
