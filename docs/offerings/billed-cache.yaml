@@ -1,4 +1,4 @@
-# Redis with fields of the platform's own: a cost center for every object, a tier for a manifest, and one server setting.
+# Redis with fields of the platform's own: a cost center label, a tier for a manifest, and one server setting.
 chart: redis
 name: billed-cache
 version: 1.0.0
@@ -14,7 +14,11 @@ fields:
     helpZh: 为此缓存付费的成本中心的四位编号。
     required: true
     pattern: "[0-9]{4}"
-    sets: [commonLabels.example.org/cost-center]
+    # commonLabels does not reach pods and PVCs.
+    sets:
+      - commonLabels.example.org/cost-center
+      - server.pod.labels.example.org/cost-center
+      - persistence.storage.labels.example.org/cost-center
   - name: tier
     title: Support tier
     titleZh: 支持级别
@@ -41,8 +45,9 @@ locked:
       kind: ConfigMap
       metadata:
         name: {{ include "redis.fullName" . }}-billing
+        labels: {{- include "redis.labels" . | nindent 4 }}
       data:
         costCenter: {{ .Values.costCenter | quote }}
-        tier: {{ .Values.tier }}
+        tier: {{ .Values.tier | quote }}
 exposed:
   - {path: server.resources.limits.memory, title: Memory, titleZh: 内存, minimum: 512Mi, maximum: 4Gi}

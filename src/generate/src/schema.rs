@@ -167,6 +167,9 @@ pub(crate) fn allowed(schema: &Value) -> String {
             .collect();
         return choices.join(", ");
     }
+    if let Some(words) = schema["x-allowed"].as_str() {
+        return words.to_owned();
+    }
     if schema["type"] == json!("boolean") {
         return "true, false".to_owned();
     }

@@ -5,6 +5,7 @@
 
 mod examples;
 mod install_forms;
+mod own_field_cases;
 mod trees;
 
 use std::fs::File;
@@ -138,4 +139,22 @@ fn the_values_schema_of_each_offering_accepts_random_values_as_the_model_does() 
         };
         judge.write();
     }
+}
+
+/// Writes the form schemas of offerings with generated own fields, and what `check` refuses, for `ci/forms/own-fields.mjs`.
+#[test]
+#[ignore = "writes into the directory that MIDSHIPS_TREES names"]
+fn own_fields_for_the_forms() {
+    let cases = (0..20).take((20 / divisor()).max(2)).map(|seed| {
+        let case = own_field_cases::Case::new(seed);
+        let outputs = case.offering.outputs().unwrap();
+        let schema = |kind: &str| -> serde_json::Value {
+            serde_json::from_slice(&outputs[&format!("schemas/plan.{kind}.schema.json")]).unwrap()
+        };
+        let rounds = case.rounds.iter().map(|values| json!({"values": values, "refused": case.refused(values)}));
+        json!({"seed": seed, "rjsf": schema("rjsf"), "jsonForms": schema("json-forms"), "rounds": rounds.collect::<Vec<_>>()})
+    });
+    let file =
+        std::path::Path::new(&std::env::var("MIDSHIPS_TREES").unwrap()).join("own-fields.json");
+    std::fs::write(file, json!(cases.collect::<Vec<_>>()).to_string()).unwrap();
 }

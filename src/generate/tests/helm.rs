@@ -18,6 +18,7 @@ mod nfs_chart;
 mod notes;
 mod offering_charts;
 mod ordinary_values;
+mod own_field_cases;
 mod own_fields;
 mod platforms;
 mod pod_restarts;

@@ -150,12 +150,145 @@ fn a_mistake_in_a_template_is_found() {
     }
     for template in [
         "{{ .Values.commonLabels.team }} {{ .Values.global.env }} {{ .Release.Name }} {{/* {{ */}}",
-        "{{ ternary 1 2 (eq .Values.note `a`) }} {{ toYaml .Values.commonAnnotations | nindent 2 }} {{ include \"plan.fullName\" $ }}",
+        "{{ ternary 1 2 (eq .Values.note `a`) }}\nb: {{ toYaml .Values.commonAnnotations | nindent 2 }}\nc: {{ include \"plan.fullName\" $ }}",
         "{{- range $key, $value := .Values.commonAnnotations -}} {{ $key }}{{ else }}{{ break }}{{ end }}",
         "{{ if eq .Values.note `a` }}{{ printf \"%s-}}\" .Values.note | quote }}{{ else if 1 }}{{ (.Values.memory).policy }}{{ end }}",
     ] {
         assert_eq!(findings("redis", &offering(template)), [""; 0]);
     }
+}
+
+const READS: &str = "where YAML reads";
+const QUOTES: &str = "quotes would become part";
+/// Templates, each with the severity and a phrase of its finding.
+const PLACEMENTS: &[(&str, &str, &str)] = &[
+    (
+        "data:\n  a: {{ .Values.site }}",
+        "Error",
+        "reads \"0410\" as 264",
+    ),
+    (
+        "data: {a: {{ index .Values \"site\" | default 1 }}}",
+        "Error",
+        READS,
+    ),
+    (
+        "data:\n{{- with .Values.site }}\n  a: {{ . }}\n{{- end }}",
+        "Error",
+        READS,
+    ),
+    (
+        "data:\n  a: {{ .Values.commonLabels.site }}",
+        "Error",
+        READS,
+    ),
+    (
+        "data:\n  a: {{ printf \"1%s\" .Values.site }}",
+        "Error",
+        READS,
+    ),
+    ("data:\n  a: {{ .Values.count }}", "Error", READS),
+    ("spec:\n  a: {{ .Values.tier }}", "Error", READS),
+    ("spec:\n  a: {{ .Values.site }}", "Warning", READS),
+    ("a: team-{{ .Values.team }}", "Error", "printf"),
+    ("a: team-{{ .Values.team | quote }}", "Error", QUOTES),
+    ("a: {{ .Values.site | quote }}-x", "Error", QUOTES),
+    ("a: \"{{ .Values.team | toJson }}\"", "Error", QUOTES),
+    ("a: '{{ .Values.team | quote }}'", "Error", QUOTES),
+    ("a: echo {{ .Values.note | quote }}", "Error", QUOTES),
+    ("a: echo {{ .Values.team | quote }}", "Warning", QUOTES),
+    ("a: |\n  team-{{ .Values.team | quote }}", "Warning", QUOTES),
+    (
+        "a: {{ printf \"team-%q\" .Values.team }}",
+        "Error",
+        "could become YAML",
+    ),
+    (
+        "a: {{ printf \"team-%s\" (quote .Values.team) }}",
+        "Error",
+        "could become YAML",
+    ),
+    ("a: {{ toYaml .Values.note }}", "Error", "long text"),
+    (
+        "a: {{ tpl (quote .Values.note) $ }}",
+        "Error",
+        "as a template",
+    ),
+    ("a: {{ printf \"%q\" .Values.note }}", "", ""),
+    (
+        "a: {{ printf \"team-%s\" .Values.note | quote }} # {{ .Values.site }}",
+        "",
+        "",
+    ),
+    (
+        "a: {{ toYaml .Values.team }}\nb: {{- toYaml .Values.note | nindent 2 }}",
+        "",
+        "",
+    ),
+    (
+        "a: {{ if .Values.note }}{{ quote .Values.note }}{{ else }}none{{ end }}",
+        "",
+        "",
+    ),
+    (
+        "a: [{{ quote .Values.note }}, x-{{ .Values.site }}, '{{ .Values.tier }}']",
+        "",
+        "",
+    ),
+    (
+        "{{/* a */}}\na: |\n  {\"note\": {{ toJson .Values.note }}}\n  {{ .Values.tier }}",
+        "",
+        "",
+    ),
+    (
+        "spec: {replicas: {{ .Values.count }}, a: {{ int .Values.site }}}",
+        "",
+        "",
+    ),
+    (
+        "data:\n  {{- include \"redis.labels\" . | nindent 2 }}\n  {{ quote .Values.team }}: a",
+        "",
+        "",
+    ),
+];
+
+#[test]
+fn text_that_would_not_stay_text_is_found() {
+    let fields = "others: Locked, fields: [
+        {name: note, title: Note, help: N., sets: [commonAnnotations.note]},
+        {name: team, title: T, help: T., pattern: '[a-z]+', sets: [commonLabels.team]},
+        {name: site, title: S, help: S., choices: ['0410', north], sets: [commonLabels.site]},
+        {name: tier, title: T, help: T., choices: [gold, 'a #1'], sets: [commonAnnotations.tier]},
+        {name: count, title: C, help: C., type: integer, sets: [commonLabels.count]}]";
+    for (template, severity, phrase) in PLACEMENTS {
+        let manifest = json!(format!("kind: A\n{template}"));
+        let found = findings(
+            "redis",
+            &format!("{fields}, locked: {{extraManifests: [{manifest}]}}"),
+        )
+        .join("\n");
+        let is_expected = found.starts_with(severity) && found.contains(phrase);
+        assert!(
+            is_expected && found.is_empty() == severity.is_empty(),
+            "{template}: {found}"
+        );
+    }
+}
+
+#[test]
+fn locked_manifests_count_toward_the_size_of_the_values() {
+    let locked = |kind: &str| {
+        format!(
+            "locked: {{extraManifests: [{{apiVersion: v1, kind: {kind}, metadata: {{name: a}}, data: {{a: {}}}}}]}}",
+            "x".repeat(1 << 20)
+        )
+    };
+    expect_one(
+        "redis",
+        &locked("ConfigMap"),
+        "locked.extraManifests: found values of 10",
+    );
+    assert_eq!(findings("redis", &locked("Secret")), [""; 0]);
 }
 
 #[test]
@@ -193,7 +326,12 @@ fn an_own_field_is_described_and_changed_like_any_other() {
         .collect();
     assert_eq!(
         effects,
-        [("commonLabels", &Effect::Online), ("tier", &Effect::Online)]
+        [
+            ("commonLabels", &Effect::Online),
+            ("server.pod.labels", &Effect::Restart),
+            ("persistence.storage.labels", &Effect::Online),
+            ("tier", &Effect::Online)
+        ]
     );
 }
 

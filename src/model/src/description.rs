@@ -22,6 +22,7 @@
 //! | `x-manifest` | read only by templates: see [`crate::manifest`] |
 //! | `x-privileged` | an offering locks the field unless it names it |
 //! | `x-recovery` | an operator must be able to set it in a recovery, so an offering locks it only by name |
+//! | `x-allowed` | the allowed values in words, where the pattern is not readable |
 //! | `x-text` | a string that also accepts a number or a boolean as text |
 //! | `x-hidden` | not shown in forms |
 

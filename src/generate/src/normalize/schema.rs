@@ -18,12 +18,9 @@ pub(crate) fn widen(schema: &mut Value) {
     if let Some(member) = text.and_then(|pointer| schema.pointer_mut(pointer)) {
         allow(member, "number");
         allow(member, "boolean");
-        // Only label values have a pattern, and they cannot start with a minus sign.
-        member["minimum"] = json!(if member["pattern"].is_string() {
-            0.0
-        } else {
-            -MAX_EXACT
-        });
+        // A label value cannot start with a minus sign. For an offering's own field, the chart checks the converted text.
+        let is_label = member["pattern"].is_string() && kind != Some(SpellingKind::Text);
+        member["minimum"] = json!(if is_label { 0.0 } else { -MAX_EXACT });
         member["maximum"] = json!(MAX_EXACT);
     }
     let is_root = schema["$schema"].is_string();

@@ -1,30 +1,22 @@
 //! Predicts how a new version of an offering affects the releases of the previous version.
+//!
+//! Whether values are refused is decided by the functions behind `midships check --before` and `midships change`. This module only
+//! chooses the releases and the edits to ask them about.
 
 use midships_model::change::{Change, Effect};
 use midships_model::condition::at;
 use midships_model::description::{Field, is_empty};
-use midships_model::risk::{Assessment, Risk};
-use midships_model::rules::{Finding, REQUIRED};
+use midships_model::risk::{Assessment, Risk, RiskKind};
+use midships_model::rules::{Finding, REQUIRED, Severity};
 use serde::Serialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::Offering;
+use super::candidates::{self, distance};
 use super::completion::put;
-use crate::validate::ValidateError;
+use super::narrowing::{Bounds, narrowing};
+use crate::validate::{self, ValidateError};
 use crate::yaml;
-
-/// The schema keys that decide which values a field accepts.
-const BOUNDS: [&str; 9] = [
-    "type",
-    "enum",
-    "minimum",
-    "maximum",
-    "maxLength",
-    "maxItems",
-    "pattern",
-    "allOf",
-    "x-required",
-];
 
 /// The result of comparing two versions of an offering.
 #[derive(Clone, Debug, Serialize)]
@@ -99,29 +91,21 @@ impl Offering {
         };
         let mut upgrades = Vec::new();
         for (name, text) in releases {
-            let findings = previous.validate(text, None)?;
+            let findings = previous.errors(text)?;
             upgrades.push(if findings.is_empty() {
-                versions.upgrade(
-                    name,
-                    &yaml::compose(text.trim_start_matches('\u{feff}'))
-                        .root
-                        .value(),
-                )?
+                versions.upgrade(name, text)?
             } else {
                 ReleaseUpgrade::refused(name, UpgradeOutcome::InvalidValues, &findings)
             });
         }
         if releases.is_empty() {
             let size = previous.completion.size_field().unwrap_or_default();
-            let sizes = previous.completion.sizes();
-            for name in &sizes {
-                upgrades.push(versions.upgrade(
-                    &format!("a release of {size} {name}"),
-                    &json!({ size: name }),
-                )?);
+            for name in previous.completion.sizes() {
+                let text = json!({ size: name }).to_string();
+                upgrades.push(versions.upgrade(&format!("a release of {size} {name}"), &text)?);
             }
             // A release that names no size follows the default one.
-            upgrades.push(versions.upgrade("a release with the defaults", &json!({}))?);
+            upgrades.push(versions.upgrade("a release with the defaults", "{}")?);
         }
         let mut fields = Vec::new();
         let has_stranded = upgrades
@@ -136,7 +120,12 @@ impl Offering {
             .iter()
             .filter(|_| versions.have_one_base())
         {
-            let text = versions.narrowing(field);
+            let text = match self.bounds(field.path) {
+                Some(new) => previous
+                    .bounds(field.path)
+                    .and_then(|old| narrowing(old, new)),
+                None => Some(NarrowedField::LOCKED.to_owned()),
+            };
             // A rule between two fields can refuse a value of a field whose own bounds are unchanged.
             let is_exposed = previous.form().schema_at(field.path).is_some();
             // Where the defaults are refused, every example would repeat that.
@@ -161,34 +150,27 @@ impl Offering {
         })
     }
 
-    /// Returns the boundary values of a field: its minimum, its maximum and each of its choices.
-    fn extremes(&self, path: &str) -> Vec<Value> {
-        let Some(schema) = self.description().schema_at(path) else {
-            return Vec::new();
-        };
-        let mut values = schema["enum"].as_array().cloned().unwrap_or_default();
-        values.extend(
-            ["maximum", "minimum"]
-                .iter()
-                .filter_map(|key| schema.get(key).cloned()),
-        );
-        values.extend(schema["default"].as_bool().map(|default| json!(!default)));
-        for range in self
-            .completion
-            .ranges
-            .iter()
-            .filter(|range| range.path == path)
-        {
-            values.extend(
-                range
-                    .maximum
-                    .iter()
-                    .chain(&range.minimum)
-                    .map(|bound| json!(bound)),
-            );
-        }
-        values
+    /// The errors that `midships check` reports for values.
+    fn errors(&self, text: &str) -> Result<Vec<Finding>, ValidateError> {
+        let mut findings = self.validate(text, None)?;
+        findings.extend(self.rejected_directives(text));
+        findings.retain(|finding| finding.severity == Severity::Error);
+        Ok(findings)
     }
+
+    fn bounds(&self, path: &str) -> Option<Bounds<'_>> {
+        let mut ranges = self.completion.ranges.iter();
+        Some((
+            self.description().schema_at(path)?,
+            ranges.find(|range| range.path == path),
+        ))
+    }
+}
+
+impl NarrowedField {
+    /// The text of a field that the new version does not have.
+    #[doc(hidden)]
+    pub const LOCKED: &str = "can no longer be set";
 }
 
 impl ReleaseUpgrade {
@@ -214,41 +196,6 @@ impl VersionPair<'_> {
         self.old.base() == self.new.base()
     }
 
-    /// How a field of the previous version accepts fewer values now.
-    fn narrowing(&self, field: &Field<'_>) -> Option<String> {
-        let Some(new) = self.new.description().schema_at(field.path) else {
-            return Some("can no longer be set".to_owned());
-        };
-        let old = field.schema;
-        let is_less = |low: &Value, high: &Value| low.as_i64() < high.as_i64();
-        let is_tighter = |key: &&str| match (*key, &old[*key], &new[*key]) {
-            (_, _, Value::Null) => false,
-            (_, Value::Null, _) => true,
-            ("enum", Value::Array(old), Value::Array(new)) => {
-                !old.iter().all(|value| new.contains(value))
-            }
-            ("minimum", old, new) => is_less(old, new),
-            ("maximum" | "maxLength" | "maxItems", old, new) => is_less(new, old),
-            (_, old, new) => old != new,
-        };
-        let [old_range, new_range] = [self.old, self.new].map(|offering| {
-            let mut ranges = offering.completion.ranges.iter();
-            ranges.find(|range| range.path == field.path)
-        });
-        match new_range {
-            Some(range) if old_range.is_none_or(|old| !range.contains(old)) => {
-                Some(format!("now allows {}", range.words().0))
-            }
-            _ if new["x-required"] == true && old["x-required"] != true => {
-                Some("is now required".to_owned())
-            }
-            _ => BOUNDS
-                .iter()
-                .any(is_tighter)
-                .then(|| format!("now allows {}", crate::schema::allowed(new))),
-        }
-    }
-
     /// Finds an example release that sets only this field and cannot upgrade with its values. A
     /// narrowed field is already reported, so its example counts only if no other values allow the
     /// upgrade.
@@ -257,7 +204,11 @@ impl VersionPair<'_> {
         field: &Field<'_>,
         is_narrowed: bool,
     ) -> Result<Option<ReleaseUpgrade>, ValidateError> {
-        let mut values = self.old.extremes(field.path);
+        let mut values = self
+            .old
+            .bounds(field.path)
+            .map(candidates::extremes)
+            .unwrap_or_default();
         if field.schema["type"] == "string" && values.is_empty() {
             // Names and volume sizes have no bounds to test, so try one sample of each.
             values = vec![json!("other"), json!("1Ti")];
@@ -265,12 +216,14 @@ impl VersionPair<'_> {
         for value in values {
             let mut given = json!({});
             put(&mut given, field.path, &value);
-            if errors(self.old, &given)?
+            if self
+                .old
+                .errors(&given.to_string())?
                 .iter()
                 .all(|finding| finding.rule == REQUIRED)
             {
                 let name = format!("a release with {}: {}", field.path, yaml::scalar(&value));
-                let upgrade = self.upgrade(&name, &given)?;
+                let upgrade = self.upgrade(&name, &given.to_string())?;
                 let is_refused = upgrade.outcome != UpgradeOutcome::Upgrades;
                 if upgrade.outcome == UpgradeOutcome::Stranded || is_refused && !is_narrowed {
                     return Ok(Some(upgrade));
@@ -281,172 +234,253 @@ impl VersionPair<'_> {
     }
 
     /// Upgrades a release with its values. If they are refused, it tries the nearest values that the new version allows.
-    fn upgrade(&self, name: &str, given: &Value) -> Result<ReleaseUpgrade, ValidateError> {
-        let mut upgrade = ReleaseUpgrade::refused(name, UpgradeOutcome::Stranded, &[]);
+    fn upgrade(&self, name: &str, text: &str) -> Result<ReleaseUpgrade, ValidateError> {
         if !self.have_one_base() {
             let (old, new) = (self.old.base(), self.new.base());
+            let mut upgrade = ReleaseUpgrade::refused(name, UpgradeOutcome::Stranded, &[]);
             upgrade.refusals.push(format!(
                 "chart: a release of {old} cannot become one of {new}"
             ));
             return Ok(upgrade);
         }
-        let current = self.old.merged(&given.to_string());
+        let current = self.old.merged(text);
         // An example release has no values for the fields that were required before.
-        let mut findings = errors(self.new, given)?;
-        let missing = errors(self.old, given)?;
-        findings.retain(|finding| missing.iter().all(|known| known.path != finding.path));
-        upgrade
-            .refusals
-            .extend(findings.iter().map(ToString::to_string));
-        let mut values = settable(
-            given,
-            self.new.description().schema(),
-            "",
-            &mut upgrade.edits,
-        );
-        let mut paths: Vec<String> = findings
-            .iter()
-            .map(|finding| finding.path.clone())
-            .collect();
-        for change in self.refused(&current, &values) {
-            let (old, new) = (yaml::scalar(&change.old), yaml::scalar(&change.new));
-            upgrade.refusals.push(format!(
-                "{}: {old} would become {new}. {}",
-                change.path, change.text
-            ));
-            paths.push(change.path);
-        }
-        if !paths.is_empty() {
-            // The refusal may name a locked field, and depend on one that the release sets.
-            let fields = self.new.description().fields().into_iter();
-            let own = fields.filter(|field| at(&values, field.path).is_some());
-            let own = own
-                .map(|field| field.path)
-                .chain(self.new.completion.size_field());
-            let others: Vec<String> = own
-                .map(str::to_owned)
-                .filter(|path| !paths.contains(path))
-                .collect();
-            paths.extend(others);
-        }
-        for path in paths {
-            if let Some(value) = self.better_value(&current, &values, &path)? {
-                upgrade
-                    .edits
-                    .push(format!("set {path} to {}", yaml::scalar(&value)));
-                put(&mut values, &path, &value);
-            } else if self.is_required(&path) && findings.iter().any(|finding| finding.path == path)
-            {
-                upgrade.edits.push(format!("set {path}"));
-            }
-        }
-        if self.count_obstacles(&current, &values, "")?.1 == 0 {
-            upgrade.outcome = if upgrade.refusals.is_empty() {
-                UpgradeOutcome::Upgrades
-            } else {
+        let missing = self.old.description().missing(&current);
+        let mut attempt = UpgradeAttempt {
+            old: self.old,
+            new: self.new,
+            left_to_user: missing.iter().map(|field| field.path.to_owned()).collect(),
+            current,
+            values: yaml::compose(text.trim_start_matches('\u{feff}'))
+                .root
+                .value(),
+            findings: Vec::new(),
+            edits: Vec::new(),
+        };
+        attempt.findings = attempt.refusals(text)?;
+        let mut upgrade =
+            ReleaseUpgrade::refused(name, UpgradeOutcome::Upgrades, &attempt.findings);
+        if !attempt.findings.is_empty() {
+            attempt.repair()?;
+            upgrade.outcome = if attempt.findings.is_empty() {
                 UpgradeOutcome::NeedsNewValues
+            } else {
+                UpgradeOutcome::Stranded
             };
         }
-        let assessment = self.assess(&current, &values);
+        let assessment = attempt.assess(&attempt.values);
+        if !attempt.edits.is_empty() {
+            let warning = attempt.warning(&assessment);
+            upgrade.edits = attempt
+                .edits
+                .iter()
+                .map(|edit| format!("{edit}{warning}"))
+                .collect();
+        }
         (upgrade.changes, upgrade.risks) = (assessment.changes, assessment.risks);
         Ok(upgrade)
     }
+}
 
-    /// The changes from a release's `current` values, with their defaults, to `values` in the new version.
-    fn assess(&self, current: &Value, values: &Value) -> Assessment {
+/// The search for values with which one release can upgrade.
+struct UpgradeAttempt<'a> {
+    old: &'a Offering,
+    new: &'a Offering,
+    /// The release's values in the previous version, with their defaults.
+    current: Value,
+    /// The required fields whose values only the user knows. They count as valid.
+    left_to_user: Vec<String>,
+    /// The release's values after the edits.
+    values: Value,
+    /// Why those values are refused.
+    findings: Vec<Finding>,
+    /// The instructions, such as `set replicas to 3`.
+    edits: Vec<String>,
+}
+
+impl UpgradeAttempt<'_> {
+    /// The errors of `midships check --before` for an upgrade to these values.
+    fn refusals(&self, text: &str) -> Result<Vec<Finding>, ValidateError> {
+        let mut findings = self.new.errors(text)?;
+        findings.retain(|finding| !self.left_to_user.contains(&finding.path));
+        let before = self.old.target().complete(&self.current);
+        findings.extend(validate::forbidden_from(&self.new.target(), &before, text));
+        Ok(findings)
+    }
+
+    /// What `midships change` reports for an upgrade to these values.
+    fn assess(&self, values: &Value) -> Assessment {
         let wanted = self.new.merged(&values.to_string());
-        self.new
-            .target()
-            .assess(&self.old.target(), current, &wanted)
+        (self.new.target()).assess(&self.old.target(), &self.current, &wanted)
     }
 
-    fn refused(&self, current: &Value, values: &Value) -> Vec<Change> {
-        let mut changes = self.assess(current, values).changes;
-        changes.retain(|change| change.effect == Effect::Refused);
-        changes
+    /// The values with one field set, or removed for `None`.
+    fn with(&self, path: &str, value: Option<&Value>) -> Value {
+        let mut values = self.values.clone();
+        match value {
+            Some(value) => put(&mut values, path, value),
+            None => remove(&mut values, path),
+        }
+        values
     }
 
-    fn is_required(&self, path: &str) -> bool {
-        let schema = self.new.description().schema_at(path);
-        schema.is_some_and(|schema| schema["x-required"] == true)
+    fn edit(&mut self, instruction: String, values: Value) -> Result<(), ValidateError> {
+        self.findings = self.refusals(&values.to_string())?;
+        self.values = values;
+        self.edits.push(instruction);
+        Ok(())
     }
 
-    /// Returns whether the field at `path` is invalid, and the number of errors and refused
-    /// changes. Required fields are ignored, because only the user can supply their values.
-    fn count_obstacles(
-        &self,
-        current: &Value,
-        values: &Value,
-        path: &str,
-    ) -> Result<(bool, usize), ValidateError> {
-        let mut errors = errors(self.new, values)?;
-        errors.retain(|finding| finding.rule != REQUIRED && !self.is_required(&finding.path));
-        let is_invalid = errors.iter().any(|finding| finding.path == path);
-        Ok((
-            is_invalid,
-            errors.len() + self.refused(current, values).len(),
-        ))
+    /// Edits the values, one field at a time, until nothing is refused or no field is left.
+    fn repair(&mut self) -> Result<(), ValidateError> {
+        let new = self.new.description();
+        for finding in self.findings.clone() {
+            // A locked field, or an entry of a map.
+            let values = self.with(&finding.path, None);
+            let is_entry = new.schema_at(&finding.path).is_none();
+            if is_entry && values != self.values {
+                self.edit(format!("remove {}", finding.path), values)?;
+            }
+        }
+        // A refusal may name a locked field, and depend on one that the release sets.
+        let fields = new.fields();
+        let given = fields
+            .iter()
+            .map(|field| field.path)
+            .filter(|path| at(&self.values, path).is_some());
+        let others: Vec<&str> = given.chain(self.new.completion.size_field()).collect();
+        let mut tried: Vec<String> = Vec::new();
+        while !self.findings.is_empty() {
+            let named = self.findings.iter().map(|finding| finding.path.as_str());
+            let related = self.findings.iter().flat_map(|finding| &finding.related);
+            let related = related.map(|related| related.path.as_str());
+            let mut paths = named.chain(others.iter().copied()).chain(related);
+            let Some(path) = paths
+                .find(|path| tried.iter().all(|other| other != path))
+                .map(str::to_owned)
+            else {
+                break;
+            };
+            let is_required = new
+                .schema_at(&path)
+                .is_some_and(|schema| schema["x-required"] == true);
+            if let Some(value) = self.nearest_value(&path, is_required)? {
+                let text = format!("set {path} to {}", yaml::scalar(&value));
+                self.edit(text, self.with(&path, Some(&value)))?;
+            } else if is_required && is_invalid(&self.findings, &path) {
+                self.left_to_user.push(path.clone());
+                self.edit(format!("set {path}"), self.values.clone())?;
+            }
+            tried.push(path);
+        }
+        Ok(())
     }
 
-    /// Returns the value of a field that causes the fewest errors and refusals, or `None` if no
-    /// candidate beats its current value.
-    fn better_value(
-        &self,
-        current: &Value,
-        values: &Value,
-        path: &str,
-    ) -> Result<Option<Value>, ValidateError> {
-        let Some(schema) = self.new.description().schema_at(path) else {
+    /// The nearest value of a field that removes a refusal without causing another. Failing that, the nearest one that is valid, because
+    /// the edit of another field may remove what it causes.
+    fn nearest_value(&self, path: &str, is_required: bool) -> Result<Option<Value>, ValidateError> {
+        let Some(bounds) = self.new.bounds(path) else {
             return Ok(None);
         };
-        let (kept, default) = (at(current, path).cloned(), schema.get("default").cloned());
-        let candidates = kept
-            .into_iter()
-            .chain(self.new.extremes(path))
-            .chain(default);
-        let (mut best, mut better) = (self.count_obstacles(current, values, path)?, None);
-        for candidate in candidates.filter(|value| !self.is_required(path) || !is_empty(value)) {
-            if best == (false, 0) {
-                break;
+        let complete = self.old.target().complete(&self.current);
+        let kept = at(&self.current, path).or(at(&complete, path));
+        if is_required && kept.is_none_or(is_empty) {
+            return Ok(None);
+        }
+        let kept = kept.unwrap_or(&bounds.0["default"]);
+        let is_named = self.findings.iter().any(|finding| finding.path == path);
+        let mut values = candidates::around(kept, bounds, is_named);
+        values.retain(|value| !is_required || !is_empty(value));
+        values.sort_by_cached_key(|value| self.distance(path, kept, value));
+        let refusals = |value: &Value| self.refusals(&self.with(path, Some(value)).to_string());
+        let own = |findings: &[Finding]| findings.iter().any(|finding| finding.path == path);
+        let is_better = |findings: &[Finding]| {
+            let is_known = |new: &Finding| {
+                (self.findings.iter()).any(|old| (&old.path, &old.rule) == (&new.path, &new.rule))
+            };
+            findings.len() < self.findings.len() && findings.iter().all(is_known) && !own(findings)
+        };
+        let mut valid = None;
+        for value in values {
+            let findings = refusals(&value)?;
+            if is_better(&findings) {
+                return candidates::approach(value, kept, bounds.0, |value| {
+                    Ok(is_better(&refusals(value)?))
+                })
+                .map(Some);
             }
-            let mut edited = values.clone();
-            put(&mut edited, path, &candidate);
-            let found = self.count_obstacles(current, &edited, path)?;
-            if found < best {
-                (best, better) = (found, Some(candidate));
+            if is_invalid(&self.findings, path) && !is_invalid(&findings, path) {
+                valid.get_or_insert(value);
             }
         }
-        Ok(better)
+        Ok(valid)
+    }
+
+    /// How far a value is from the one that the release has. A size is as far as the fields that it sets.
+    fn distance(&self, path: &str, kept: &Value, value: &Value) -> u128 {
+        let between = |path: &str, old: &Value, new: &Value| {
+            let schema = self.new.base.schema_at(path);
+            distance(old, new, schema.or(self.old.description().schema_at(path)))
+        };
+        if self.new.completion.size_field() != Some(path) {
+            return between(path, kept, value);
+        }
+        let changes = self.assess(&self.with(path, Some(value))).changes;
+        changes
+            .iter()
+            .map(|change| between(&change.path, &change.old, &change.new))
+            .sum()
+    }
+
+    /// What follows each edit if the upgrade that it allows can lose data, or if the way back would be refused.
+    fn warning(&self, upgrade: &Assessment) -> String {
+        let wanted = self.new.merged(&self.values.to_string());
+        let back = (self.old.target()).assess(&self.new.target(), &wanted, &self.current);
+        let refused = back
+            .changes
+            .iter()
+            .filter(|change| change.effect == Effect::Refused);
+        let paths: Vec<&str> = refused.map(|change| change.path.as_str()).collect();
+        let mut warnings = Vec::new();
+        if upgrade
+            .risks
+            .iter()
+            .any(|risk| risk.kind == RiskKind::DataLoss)
+        {
+            warnings.push("the upgrade can lose data".to_owned());
+        }
+        if !paths.is_empty() {
+            warnings.push(format!(
+                "the change of {} cannot be undone",
+                paths.join(", ")
+            ));
+        }
+        if warnings.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", warnings.join("; "))
+        }
     }
 }
 
-fn errors(offering: &Offering, values: &Value) -> Result<Vec<Finding>, ValidateError> {
-    offering.validate(&values.to_string(), None)
+/// Whether a field's value is refused as such, and not just the change to it.
+fn is_invalid(findings: &[Finding], path: &str) -> bool {
+    (findings.iter())
+        .any(|finding| finding.path == path && finding.rule != validate::FORBIDDEN_CHANGE)
 }
 
-/// The values without the fields that a schema lacks. Each removal is added to `edits`.
-fn settable(values: &Value, schema: &Value, path: &str, edits: &mut Vec<String>) -> Value {
-    let Some(properties) = schema["properties"].as_object() else {
-        return values.clone();
+/// Removes the value at a path, in which keys can have dots of their own.
+fn remove(values: &mut Value, path: &str) {
+    let Value::Object(members) = values else {
+        return;
     };
-    let mut kept = Map::new();
-    for (name, value) in values.as_object().into_iter().flatten() {
-        let path = format!("{path}{name}");
-        match properties.get(name) {
-            Some(schema) => {
-                kept.insert(
-                    name.clone(),
-                    settable(value, schema, &format!("{path}."), edits),
-                );
-            }
-            // Normalization accepts these beside a group's fields.
-            None if name.starts_with("x-")
-                || properties.contains_key("other") && name.contains(['/', '-']) =>
-            {
-                kept.insert(name.clone(), value.clone());
-            }
-            None => edits.push(format!("remove {path}")),
+    members.shift_remove(path);
+    for (key, member) in members {
+        if let Some(rest) = path
+            .strip_prefix(key.as_str())
+            .and_then(|rest| rest.strip_prefix('.'))
+        {
+            remove(member, rest);
         }
     }
-    Value::Object(kept)
 }

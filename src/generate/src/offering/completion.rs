@@ -8,7 +8,7 @@ use midships_model::description::is_empty;
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
-use super::own_fields::{MapKey, Type};
+use super::own_fields::{MapKey, OwnField, Type};
 use super::range::QuantityRange;
 
 /// A field's path and its value.
@@ -29,6 +29,65 @@ pub(super) struct OwnFieldTargets {
     pub name: String,
     pub kind: Type,
     pub targets: Vec<MapKey>,
+    pub schema: Value,
+}
+
+impl OwnFieldTargets {
+    /// The template lines that check the field's value and set its keys.
+    fn template(&self) -> String {
+        let Self { name, schema, .. } = self;
+        let value = format!(".Values.{name}");
+        let mut actions = Vec::new();
+        if self.kind == Type::Integer {
+            // Helm reads numbers as floats, which print as 1e+06.
+            actions.push(format!("$_ := set .Values \"{name}\" (int64 {value})"));
+        }
+        if let Some(allowed) = schema.get("x-allowed") {
+            // Helm applies the schema before an unquoted number or boolean becomes text.
+            let patterns = OwnField::patterns(schema).into_iter();
+            let mut tests: Vec<String> = patterns
+                .map(|pattern| format!("(regexMatch {} {value})", go_string(pattern)))
+                .collect();
+            tests.push(format!(
+                "(le (len (splitList \"\" {value})) {})",
+                schema["maxLength"]
+            ));
+            actions.extend([
+                format!("if not (and {})", tests.join(" ")),
+                format!("fail (printf \"{name}: found %q; allowed: %s\" {value} {allowed})"),
+                "end".to_owned(),
+            ]);
+        }
+        for target in &self.targets {
+            let set = format!("$_ := set $.Values.{} {}", target.map, json!(target.key));
+            if self.kind == Type::Boolean && target.is_configuration {
+                actions.push(format!("{set} {value}"));
+            } else {
+                actions.extend([
+                    format!("with toString {value}"),
+                    format!("{set} ."),
+                    "end".to_owned(),
+                ]);
+            }
+        }
+        let lines = actions
+            .iter()
+            .map(|action| ["{{- ", action, " }}\n"].concat());
+        lines.collect()
+    }
+}
+
+/// A template string in ASCII, so that no editor or linter trips over a pattern's unprintable characters.
+fn go_string(text: &str) -> String {
+    let quoted = json!(text).to_string();
+    let characters = quoted.chars().map(|one| {
+        if one.is_ascii() {
+            one.to_string()
+        } else {
+            format!("\\U{:08x}", u32::from(one))
+        }
+    });
+    characters.collect()
 }
 
 /// The overrides that turn an offering's values into values of its base chart.
@@ -80,7 +139,7 @@ impl OfferingOverrides {
 
     /// The own field that sets a map key, or one of the keys of a map.
     pub(crate) fn own_field_of(&self, path: &str) -> Option<&str> {
-        let sets = |MapKey { map, key }: &MapKey| path == map || path == format!("{map}.{key}");
+        let sets = |MapKey { map, key, .. }: &MapKey| path == map || path == format!("{map}.{key}");
         let field = self
             .own
             .iter()
@@ -96,12 +155,12 @@ impl OfferingOverrides {
             .filter(|field| !is_empty(&values[&field.name]));
         let keys = own.flat_map(|field| {
             let differs = move |value: &Value| word(value) != word(&values[&field.name]);
-            let given = field.targets.iter().filter(move |MapKey { map, key }| {
+            let given = field.targets.iter().filter(move |MapKey { map, key, .. }| {
                 at(values, map)
                     .and_then(|map| map.get(key))
                     .is_some_and(differs)
             });
-            given.map(|MapKey { map, key }| (format!("{map}.{key}"), field.name.as_str()))
+            given.map(|MapKey { map, key, .. }| (format!("{map}.{key}"), field.name.as_str()))
         });
         keys.collect()
     }
@@ -134,12 +193,13 @@ impl OfferingOverrides {
             .iter()
             .filter(|field| !is_empty(&values[&field.name]))
         {
-            for MapKey { map, key } in &field.targets {
+            for target in &field.targets {
+                let MapKey { map, key, .. } = target;
                 let mut members = at(&completed, map)
                     .and_then(Value::as_object)
                     .cloned()
                     .unwrap_or_default();
-                members.insert(key.clone(), json!(word(&values[&field.name])));
+                members.insert(key.clone(), target.entry(&values[&field.name]));
                 put(&mut completed, map, &Value::Object(members));
             }
         }
@@ -184,27 +244,7 @@ impl OfferingOverrides {
                 choice.field
             );
         }
-        for OwnFieldTargets {
-            name,
-            kind,
-            targets,
-        } in &self.own
-        {
-            if *kind == Type::Integer {
-                // Helm reads numbers as floats, which print as 1e+06.
-                let _ = writeln!(
-                    text,
-                    "{{{{- $_ := set .Values \"{name}\" (int64 .Values.{name}) }}}}"
-                );
-            }
-            for MapKey { map, key } in targets {
-                let _ = writeln!(
-                    text,
-                    "{{{{- with toString .Values.{name} }}}}{{{{ $_ := set $.Values.{map} {} . }}}}{{{{ end }}}}",
-                    json!(key)
-                );
-            }
-        }
+        text.extend(self.own.iter().map(OwnFieldTargets::template));
         text.extend(self.ranges.iter().map(|range| range.template(chart)));
         text.push_str("{{- end }}\n");
         text

@@ -6,6 +6,8 @@ use midships_model::rules::{Finding, Severity};
 use super::file::{File, groups};
 use super::findings::{Findings, finding};
 use super::own_fields::OwnField;
+use super::placement::Placement;
+use super::printed::Printed;
 use crate::namespace::ALIASES;
 use crate::rendered::Chart;
 use crate::template::actions::{self, Action, Operand, Pipeline, TemplatePiece};
@@ -13,9 +15,6 @@ use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
 const FUNCTIONS: &str = include_str!("helm-functions.txt");
-/// The functions whose result is valid YAML, or contains none of their input text.
-const QUOTING: &str = "quote toJson mustToJson toRawJson toYaml b64enc sha256sum sha1sum len \
-    eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
 /// Helm's built-in objects, and what the chart adds.
 const ROOTS: [&str; 8] = [
     "Values",
@@ -46,6 +45,10 @@ struct TemplateMistake {
 /// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
 pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
     let mut read = Vec::new();
+    let fields = file.fields.iter();
+    let own: Vec<_> = fields
+        .map(|field| (field, Printed::of(field, &field.schema(base))))
+        .collect();
     for (steps, excerpt) in file.excerpts() {
         let manifests = excerpt
             .get("extraManifests")
@@ -54,8 +57,9 @@ pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
             let mut checker = TemplateChecker {
                 file,
                 base,
+                own: &own,
                 blocks: Vec::new(),
-                variables: vec![("$".to_owned(), false)],
+                variables: vec![("$".to_owned(), Printed::Nothing)],
                 read: &mut read,
                 mistakes: Vec::new(),
             };
@@ -143,16 +147,18 @@ struct OpenBlock {
     keyword: String,
     /// The number of variables that were declared before the block.
     variables: usize,
-    /// Whether `.` holds user-supplied text inside the block.
-    has_text_dot: bool,
+    /// What `.` holds inside the block.
+    dot: Printed,
 }
 
 struct TemplateChecker<'a> {
     file: &'a File,
     base: &'a Description,
+    /// The offering's own fields, and what each holds.
+    own: &'a [(&'a OwnField, Printed)],
     blocks: Vec<OpenBlock>,
-    /// The variables in scope, and whether each holds a user's text.
-    variables: Vec<(String, bool)>,
+    /// The variables in scope, and what each holds.
+    variables: Vec<(String, Printed)>,
     /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
     mistakes: Vec<TemplateMistake>,
@@ -169,9 +175,20 @@ impl TemplateChecker<'_> {
 
     fn template(&mut self, text: &str) {
         let pieces = actions::parse(text);
-        for piece in &pieces {
-            if let TemplatePiece::Action(action) = piece {
-                self.action(action);
+        for (index, piece) in pieces.iter().enumerate() {
+            let TemplatePiece::Action(action) = piece else {
+                continue;
+            };
+            let printed = self.action(action);
+            if !matches!(printed, Printed::Nothing)
+                && let Some((found, hint, severity)) =
+                    printed.problem(Placement::of(&pieces, index).as_ref())
+            {
+                self.mistakes.push(TemplateMistake {
+                    found: format!("`{}`, {found}", actions::print(&pieces[index..=index])),
+                    hint: hint.to_owned(),
+                    severity,
+                });
             }
         }
         // The parser leaves everything from the first malformed action as text.
@@ -191,7 +208,8 @@ impl TemplateChecker<'_> {
         }
     }
 
-    fn action(&mut self, action: &Action) {
+    /// Checks an action. Returns what it prints.
+    fn action(&mut self, action: &Action) -> Printed {
         let first = action.pipeline.first().and_then(|command| command.first());
         let is_block = first.is_some_and(|term| term.is("block"));
         let keyword = action
@@ -199,51 +217,59 @@ impl TemplateChecker<'_> {
             .first()
             .map_or(if is_block { "block" } else { "" }, String::as_str);
         if ["end", "else"].contains(&keyword) && self.blocks.is_empty() {
-            return self.refuse(
+            self.refuse(
                 format!("`{keyword}` outside a block"),
                 "remove it, or add its `if`, `with` or `range`",
             );
+            return Printed::Nothing;
         }
         if keyword == "end" {
             let variables = self.blocks.pop().map_or(1, |block| block.variables);
-            return self.variables.truncate(variables);
+            self.variables.truncate(variables);
+            return Printed::Nothing;
         }
         let is_bare = matches!(&action.head[..], [word] if ["else", "break", "continue"].contains(&word.as_str()));
-        let is_text = !is_bare && self.pipeline(&action.pipeline);
+        let printed = if is_bare {
+            Printed::Nothing
+        } else {
+            self.pipeline(&action.pipeline)
+        };
         if ["if", "with", "range", "define", "block"].contains(&keyword) {
             self.blocks.push(OpenBlock {
                 keyword: keyword.to_owned(),
                 variables: self.variables.len(),
-                has_text_dot: if keyword == "if" {
-                    self.has_text_dot()
+                dot: if keyword == "if" {
+                    self.dot()
                 } else {
-                    is_text
+                    printed.clone()
                 },
             });
         }
         let assigned = action.head.iter().flat_map(|word| word.split(','));
         let names: Vec<&str> = assigned.filter(|word| word.starts_with('$')).collect();
         // Of two variables, the first is a key or an index.
-        let variables = names
-            .iter()
-            .map(|name| ((*name).to_owned(), is_text && Some(name) == names.last()));
-        self.variables.extend(variables);
-        if is_text && action.head.is_empty() && !is_block {
-            let action = actions::print(&[TemplatePiece::Action(action.clone())]);
-            self.refuse(
-                format!("`{action}`, where a user's text could become YAML"),
-                "end the action with `| quote`",
-            );
+        for name in &names {
+            let held = (Some(name) == names.last()).then(|| printed.clone());
+            self.variables
+                .push(((*name).to_owned(), held.unwrap_or_default()));
+        }
+        if action.head.is_empty() && !is_block {
+            printed
+        } else {
+            Printed::Nothing
         }
     }
 
-    fn has_text_dot(&self) -> bool {
-        self.blocks.last().is_some_and(|block| block.has_text_dot)
+    fn dot(&self) -> Printed {
+        self.blocks
+            .last()
+            .map(|block| block.dot.clone())
+            .unwrap_or_default()
     }
 
-    /// Checks a pipeline. Returns whether its result can contain unquoted user-supplied text.
-    fn pipeline(&mut self, pipeline: &Pipeline) -> bool {
-        let mut is_text = false;
+    /// Checks a pipeline. Returns what its result holds.
+    fn pipeline(&mut self, pipeline: &Pipeline) -> Printed {
+        let mut printed = Printed::Nothing;
         for command in pipeline {
             let Some(function) = command.first() else {
                 self.refuse(
@@ -252,30 +278,44 @@ impl TemplateChecker<'_> {
                 );
                 continue;
             };
+            if let [_, values, name] = &command[..]
+                && (function.is("index") || function.is("get"))
+                && (values.is(".Values") || values.is("$.Values"))
+                && let Some(name) = name
+                    .string()
+                    .filter(|name| self.own.iter().any(|(field, _)| field.name == *name))
+            {
+                printed = self.value(name);
+                continue;
+            }
             for term in command {
-                is_text |= match term {
+                printed = printed.or(match term {
                     Operand::Group(inner, _) => self.pipeline(inner),
                     Operand::Word(word) => self.word(word),
-                };
+                });
             }
-            if is_text && function.is("tpl") {
+            if printed.may_be_template() && function.is("tpl") {
                 self.refuse(
                     "`tpl`, which would run a user's text as a template",
                     "use `quote` instead",
                 );
             }
-            is_text &= !QUOTING.split_whitespace().any(|name| function.is(name));
+            printed = printed.after(command);
         }
-        is_text
+        printed
     }
 
-    /// Checks one operand. Returns whether it evaluates to user-supplied text.
-    fn word(&mut self, word: &str) -> bool {
+    /// Checks one operand. Returns what it holds.
+    fn word(&mut self, word: &str) -> Printed {
         let start = word.split('.').next().unwrap_or_default();
-        let mut is_text = start.is_empty() && self.has_text_dot();
+        let mut printed = if start.is_empty() {
+            self.dot()
+        } else {
+            Printed::Nothing
+        };
         if start.starts_with('$') {
             match self.variables.iter().rfind(|(name, _)| name == start) {
-                Some((_, holds_text)) => is_text = *holds_text,
+                Some((_, held)) => printed = held.clone(),
                 None => self.refuse(
                     format!("the undefined variable {start}"),
                     "declare it with `:=`",
@@ -302,10 +342,21 @@ impl TemplateChecker<'_> {
             .strip_prefix(".Values")
             .filter(|_| start.is_empty() || start.starts_with('$'))
         {
-            Some("") => self.file.fields.iter().any(OwnField::is_free_text),
+            Some("") => self.held(|_| true),
             Some(rest) if rest.starts_with('.') => self.value(&rest[1..]),
-            _ => is_text,
+            // A member of `.Values` or of a map.
+            _ if path.len() > 1 && matches!(printed, Printed::OneOf(_)) => {
+                let ends = |field: &OwnField| field.sets.iter().any(|key| key.ends_with(path));
+                self.held(|field| field.name == path[1..] || ends(field))
+            }
+            _ => printed,
         }
+    }
+
+    /// The most dangerous value among some of the own fields.
+    fn held(&self, is_selected: impl Fn(&OwnField) -> bool) -> Printed {
+        let selected = self.own.iter().filter(|(field, _)| is_selected(field));
+        selected.fold(Printed::Nothing, |all, (_, one)| all.or(one.clone()))
     }
 
     /// Checks the start of a path from the root. Helm renders an unknown one as nothing.
@@ -341,12 +392,11 @@ impl TemplateChecker<'_> {
         });
     }
 
-    /// Checks a path below `.Values`. Returns whether it holds free text from one of the offering's
-    /// own fields.
-    fn value(&mut self, path: &str) -> bool {
+    /// Checks a path below `.Values`. Returns what it holds.
+    fn value(&mut self, path: &str) -> Printed {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());
-            return field.is_free_text();
+            return self.held(|field| field.name == path);
         }
         let fields = self.base.fields();
         let mut known: Vec<&str> = groups(self.base).into_iter().collect();
@@ -366,8 +416,6 @@ impl TemplateChecker<'_> {
                 hint,
             );
         }
-        let fields = self.file.fields.iter().filter(|field| field.is_free_text());
-        let mut keys = fields.flat_map(|field| &field.sets);
-        keys.any(|key| is_within(key, path))
+        self.held(|field| field.sets.iter().any(|key| is_within(key, path)))
     }
 }

@@ -6,6 +6,7 @@
 //! templates. Each template first applies the offering's own settings, so no user value reaches a
 //! locked field, and the schema omits locked fields.
 
+mod candidates;
 mod compare;
 pub(crate) mod completion;
 mod constraints;
@@ -15,8 +16,12 @@ mod locks;
 mod manifests;
 mod metadata;
 mod narrowed;
+mod narrowing;
 mod own_field_checks;
 mod own_fields;
+pub(crate) mod pattern;
+mod placement;
+mod printed;
 mod range;
 pub(crate) mod short;
 mod states;
@@ -243,6 +248,7 @@ impl Offering {
                     name: field.name.clone(),
                     kind: field.kind,
                     targets: field.targets(&base),
+                    schema: field.schema(&base),
                 })
                 .collect(),
         };
@@ -497,7 +503,8 @@ impl Offering {
             Some(Finding {
                 path: format!("fields[{index}].sets"),
                 found: format!("{} for {}", finding.found, finding.path),
-                hint: "change the field's default, choices or bounds".to_owned(),
+                hint: "correct the key, or change the field's type, default, choices or bounds"
+                    .to_owned(),
                 place: None,
                 related: Vec::new(),
                 suggestion: None,
@@ -519,7 +526,7 @@ impl Offering {
         for size in names {
             let mut values = self.description().defaults().clone();
             for field in &self.file.fields {
-                values[&field.name] = field.sample();
+                values[&field.name] = field.sample(&self.base);
             }
             let mut steps: Vec<String> = Vec::new();
             if let (Some(index), Some(sizes)) = (size, sizes) {

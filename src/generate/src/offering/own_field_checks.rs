@@ -1,23 +1,16 @@
 //! Finds the mistakes in an offering's own fields.
 
-use midships_model::condition::{at, word};
-use midships_model::description::{Description, OF_PARENTS};
+use midships_model::description::{Description, OF_PARENTS, is_empty};
 use serde_json::json;
 
 use super::file::File;
 use super::findings::Findings;
 use super::own_fields::{MapKey, OwnField, maps};
+use super::pattern::translate;
 use super::states::{FieldState, FieldStates, WORDS_OF_YAML, simplified};
 use crate::validate::nearest;
 
 const RULE: &str = "offering-field";
-
-/// Whether Helm, browsers and Rust all accept a regular expression. Rust's syntax is close to Go's,
-/// and browsers have no inline flags.
-fn is_portable(pattern: &str) -> bool {
-    let mut groups = pattern.split("(?").skip(1);
-    regex::Regex::new(pattern).is_ok() && groups.all(|rest| rest.starts_with(':'))
-}
 
 /// Finds the mistakes in an offering's own fields.
 pub(super) fn check(
@@ -50,13 +43,13 @@ pub(super) fn check(
             let found = format!("{key}, which does not apply to this field");
             refuse(&[key], found, allowed, "remove it, or change the type");
         }
-        if let Some(pattern) = field.pattern.as_ref().filter(|text| !is_portable(text)) {
-            let allowed = "a regular expression without flags, lookarounds or backreferences";
+        if let Some(Err(hint)) = field.pattern.as_deref().map(translate) {
+            let allowed = "a regular expression without lookarounds or backreferences";
             refuse(
                 &["pattern"],
-                json!(pattern).to_string(),
+                json!(field.pattern).to_string(),
                 allowed,
-                "correct the pattern",
+                &hint,
             );
             continue;
         }
@@ -108,10 +101,11 @@ fn unknown_map(path: &str, base: &Description) -> (String, String) {
 /// Returns the allowed values and the fix if the field cannot set this map key.
 fn target_problem(
     field: &OwnField,
-    MapKey { map, key }: &MapKey,
+    target: &MapKey,
     base: &Description,
     states: &FieldStates<'_>,
 ) -> Option<(String, String)> {
+    let MapKey { map, key, .. } = target;
     let schema = base.schema_at(map)?;
     if simplified(base.condition(map), states).is_none() {
         let allowed = format!("a key of {map} only when {}", base.condition(map));
@@ -129,7 +123,6 @@ fn target_problem(
         let allowed = "a key that locked, presets and sizes do not set".to_owned();
         return Some((allowed, "move that value to the field's default".to_owned()));
     }
-    let mut texts = field.known_values().into_iter().map(|value| word(&value));
     let keys = schema.get("propertyNames");
     if keys.is_some_and(|keys| !jsonschema::is_valid(keys, &json!(key))) || key.is_empty() {
         return Some((
@@ -137,11 +130,14 @@ fn target_problem(
             "correct the key".to_owned(),
         ));
     }
-    let member = at(schema, "additionalProperties")?;
-    let wrong =
-        texts.find(|text| !text.is_empty() && !jsonschema::is_valid(member, &json!(text)))?;
+    let mut entries = field
+        .known_values()
+        .into_iter()
+        .map(|value| target.entry(&value));
+    let wrong = entries
+        .find(|entry| !is_empty(entry) && !jsonschema::is_valid(target.member(base), entry))?;
     Some((
-        format!("a map that accepts the value {}", json!(wrong)),
-        "change the field's default, choices or bounds".to_owned(),
+        format!("a map that accepts the value {wrong}"),
+        "change the field's type, default, choices or bounds".to_owned(),
     ))
 }

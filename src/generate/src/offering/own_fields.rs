@@ -1,11 +1,17 @@
 //! The fields that an offering adds to those of its base chart.
 
+use midships_model::condition::word;
 use midships_model::description::{Description, is_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::pattern::translate;
+use crate::schema::in_words;
+
 const DEFAULT_MAX_LENGTH: u64 = 253;
+/// The characters that the rule `text-is-printable` refuses everywhere. It does not see a field that only manifests read.
+const UNPRINTABLE: &str = "\\x7f-\\x9f\u{2028}\u{2029}\u{fffe}\u{ffff}";
 
 /// The form level at which a field is shown.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -97,7 +103,7 @@ pub(super) struct OwnField {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = -1e15, max = 1e15))]
     pub maximum: Option<i64>,
-    /// The map keys that get the value as text, such as `commonLabels.example.org/cost-center`. An empty string sets nothing.
+    /// The map keys that get the value, such as `commonLabels.example.org/cost-center`. An empty string sets nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 20), inner(length(min = 1, max = 400)))]
     pub sets: Vec<String>,
@@ -108,6 +114,8 @@ pub(super) struct OwnField {
 pub(super) struct MapKey {
     pub map: String,
     pub key: String,
+    /// Whether the map is a server's configuration, which writes a boolean in the server's own words.
+    pub is_configuration: bool,
 }
 
 impl MapKey {
@@ -115,11 +123,28 @@ impl MapKey {
     pub(super) fn of(path: &str, base: &Description) -> Option<Self> {
         maps(base).into_iter().find_map(|map| {
             let key = path.strip_prefix(map)?.strip_prefix('.')?;
+            let kinds = base.schema_at(map)?["additionalProperties"]["type"].as_array();
             Some(Self {
                 map: map.to_owned(),
                 key: key.to_owned(),
+                is_configuration: kinds.is_some_and(|kinds| kinds.contains(&json!("boolean"))),
             })
         })
+    }
+
+    /// The entry that a field's value becomes.
+    pub(super) fn entry(&self, value: &Value) -> Value {
+        if self.is_configuration && value.is_boolean() {
+            value.clone()
+        } else {
+            json!(word(value))
+        }
+    }
+
+    /// The schema of the map's values.
+    pub(super) fn member<'a>(&self, base: &'a Description) -> &'a Value {
+        base.schema_at(&self.map)
+            .map_or(&Value::Null, |map| &map["additionalProperties"])
     }
 }
 
@@ -155,9 +180,12 @@ impl OwnField {
     }
 
     /// A value that sets the field's keys, so that the base chart's rules can check them.
-    pub(super) fn sample(&self) -> Value {
+    pub(super) fn sample(&self, base: &Description) -> Value {
         let default = Some(self.default_value()).filter(|value| !is_empty(value));
-        default.unwrap_or_else(|| json!(self.choices.first().map_or("1", String::as_str)))
+        let of_map =
+            (self.targets(base).iter()).find_map(|key| key.member(base)["enum"].get(0).cloned());
+        let choice = self.choices.first().map(|choice| json!(choice));
+        default.or(choice).or(of_map).unwrap_or_else(|| json!("1"))
     }
 
     /// The default, the bounds and the choices.
@@ -167,8 +195,10 @@ impl OwnField {
             .flatten()
             .map(Value::from);
         let choices = self.choices.iter().map(|choice| json!(choice));
+        let truths = [true, false].map(Value::from).into_iter();
         bounds
             .chain(choices)
+            .chain(truths.filter(|_| self.kind == Type::Boolean))
             .chain([self.default_value()])
             .collect()
     }
@@ -185,16 +215,11 @@ impl OwnField {
             "x-mutability": "online",
             "default": self.default_value(),
         });
-        let own = self.pattern.iter();
-        let mut patterns: Vec<Value> = own.map(|own| json!(format!("^(?:{own})?$"))).collect();
-        let mut max_length = self.max_length.unwrap_or(DEFAULT_MAX_LENGTH);
-        for MapKey { map, key } in self.targets(base) {
-            let Some(map) = base.schema_at(&map) else {
+        let targets = self.targets(base);
+        for MapKey { map, key, .. } in &targets {
+            let Some(map) = base.schema_at(map) else {
                 continue;
             };
-            let member = &map["additionalProperties"];
-            patterns.extend(member.get("pattern").cloned());
-            max_length = max_length.min(member["maxLength"].as_u64().unwrap_or(u64::MAX));
             let online_keys = map["x-online-keys"].as_array();
             if map["x-mutability"] != "online"
                 && schema["x-mutability"] != "create-only"
@@ -210,21 +235,17 @@ impl OwnField {
         if self.required {
             schema["x-required"] = json!(true);
         }
-        for (name, bound) in [("minimum", self.minimum), ("maximum", self.maximum)] {
+        // A label value cannot start with a minus sign.
+        let is_unsigned = self.kind == Type::Integer
+            && (targets.iter()).any(|key| !jsonschema::is_valid(key.member(base), &json!("-1")));
+        let minimum = self.minimum.or(is_unsigned.then_some(0));
+        for (name, bound) in [("minimum", minimum), ("maximum", self.maximum)] {
             if let Some(bound) = bound {
                 schema[name] = json!(bound);
             }
         }
         if self.is_free_text() {
-            schema["x-text"] = json!(true);
-            schema["maxLength"] = json!(max_length);
-            if patterns.is_empty() || self.pattern.is_some() {
-                patterns.push(json!(ONE_LINE));
-            }
-            patterns.dedup();
-            schema["pattern"] = patterns.remove(0);
-            let others = patterns.iter().map(|other| json!({ "pattern": other }));
-            crate::schema::all_of(&mut schema, others.collect());
+            self.constrain_text(&mut schema, &targets, base);
         } else if self.kind == Type::String {
             let none = is_empty(&schema["default"]).then(String::new);
             let choices: Vec<String> = none.into_iter().chain(self.choices.clone()).collect();
@@ -234,6 +255,60 @@ impl OwnField {
             schema["enum"] = json!(choices);
         }
         schema
+    }
+
+    /// Adds the bounds of free text to its schema: the field's own, and those of the maps that it sets.
+    fn constrain_text(&self, schema: &mut Value, targets: &[MapKey], base: &Description) {
+        // Each pattern with its description. A pattern without a translation is reported elsewhere.
+        let own = self.pattern.as_ref();
+        let own =
+            own.and_then(|own| Some((translate(own).ok()?, format!("text that matches {own}"))));
+        let mut patterns = Vec::from_iter(own);
+        let mut max_length = self.max_length.unwrap_or(DEFAULT_MAX_LENGTH);
+        for key in targets.iter().filter(|key| !key.is_configuration) {
+            let member = key.member(base);
+            if let Some(choices) = member["enum"].as_array() {
+                let choices: Vec<String> = choices.iter().map(word).collect();
+                patterns.push((format!("^({})?$", choices.join("|")), choices.join(", ")));
+            }
+            let pattern = member["pattern"].as_str();
+            patterns
+                .extend(pattern.map(|pattern| (pattern.to_owned(), in_words(pattern).to_owned())));
+            max_length = max_length.min(member["maxLength"].as_u64().unwrap_or(u64::MAX));
+        }
+        patterns.dedup();
+        let mut words: Vec<String> = patterns.iter().map(|(_, words)| words.clone()).collect();
+        words.extend(
+            self.max_length
+                .map(|_| format!("at most {max_length} characters")),
+        );
+        words.push("one line without control characters".to_owned());
+        let is_verbatim = targets.iter().any(|key| key.is_configuration);
+        let controls = if is_verbatim {
+            r"\x00-\x08\x0a-\x1f"
+        } else {
+            r"\r\n"
+        };
+        let patterns = patterns.into_iter().map(|(pattern, _)| pattern);
+        let mut patterns = patterns.chain([format!("^[^{controls}{UNPRINTABLE}]*$")]);
+        schema["x-text"] = json!(true);
+        schema["x-allowed"] = json!(words.join(", and "));
+        schema["maxLength"] = json!(max_length);
+        schema["pattern"] = json!(patterns.next());
+        crate::schema::all_of(
+            schema,
+            patterns.map(|other| json!({ "pattern": other })).collect(),
+        );
+    }
+
+    /// The patterns in the schema of a field.
+    pub(super) fn patterns(schema: &Value) -> Vec<&str> {
+        let parts = schema["allOf"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .chain([schema]);
+        parts.filter_map(|part| part["pattern"].as_str()).collect()
     }
 
     /// The keys of the field that its type does not have.
@@ -255,6 +330,3 @@ impl OwnField {
             .collect()
     }
 }
-
-/// Text without line breaks. A rule of the base chart refuses other control characters.
-const ONE_LINE: &str = r"^[^\r\n]*$";

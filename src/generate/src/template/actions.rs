@@ -57,7 +57,8 @@ impl Operand {
         matches!(self, Self::Word(word) if word == text)
     }
 
-    pub(super) fn flat(&self) -> String {
+    /// The operand on one line.
+    pub(crate) fn flat(&self) -> String {
         match self {
             Self::Word(word) => word.clone(),
             Self::Group(pipeline, fields) => format!("({}){fields}", flat(pipeline)),

@@ -90,7 +90,6 @@ pub(crate) fn check(
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('['))
         })
     });
-    let found = found.chain(size::error(&merged));
     findings.extend(found.map(|finding| with_positions(finding, &root, defaults)));
     Ok(finished(target, findings.into_iter()))
 }
@@ -161,7 +160,7 @@ pub(crate) fn ineffective_values(target: &ValidationTarget<'_>, text: &str) -> V
     }));
     let findings = findings.chain(ignored::warnings(target.described(), &root, &values));
     let findings = findings.chain(
-        size::warning(&values)
+        size::warning(&target.complete(&values))
             .map(|finding| with_positions(finding, &root, target.described().defaults())),
     );
     finished(target, findings.chain(advisories::warnings(target, text)))
@@ -178,15 +177,24 @@ pub fn forbidden_changes(chart: &str, old: &str, new: &str) -> Result<Vec<Findin
 
 /// Like [`forbidden_changes`], for a chart or an offering.
 pub(crate) fn forbidden(target: &ValidationTarget<'_>, old: &str, new: &str) -> Vec<Finding> {
+    let before = target.complete(&merged_with_defaults(target.described(), old));
+    forbidden_from(target, &before, new)
+}
+
+/// Like [`forbidden`], from complete values of the base chart, which can be those of another version of an offering.
+pub(crate) fn forbidden_from(
+    target: &ValidationTarget<'_>,
+    before: &Value,
+    new: &str,
+) -> Vec<Finding> {
     let new = new.strip_prefix(BYTE_ORDER_MARK).unwrap_or(new);
     let root = yaml::compose(new).root;
-    let before = target.complete(&merged_with_defaults(target.described(), old));
     let wanted = merged_with_defaults(target.described(), new);
     let refused = |wanted: &Value| {
         let mut changes = target
             .entry
             .model
-            .assess(&before, &target.complete(wanted), target.base)
+            .assess(before, &target.complete(wanted), target.base)
             .changes;
         changes.retain(|change| change.effect == Effect::Refused);
         changes
@@ -239,12 +247,12 @@ pub(crate) fn forbidden(target: &ValidationTarget<'_>, old: &str, new: &str) -> 
     });
     finished(
         target,
-        findings.chain(advisories::introduced(target, &before, new)),
+        findings.chain(advisories::introduced(target, before, new)),
     )
 }
 
 /// The ID of the rule that reports changes which an upgrade would refuse.
-const FORBIDDEN_CHANGE: &str = "forbidden-change";
+pub(crate) const FORBIDDEN_CHANGE: &str = "forbidden-change";
 
 /// Decodes the bytes of a values file as UTF-8.
 ///

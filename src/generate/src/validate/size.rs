@@ -5,6 +5,7 @@ use std::io::Write;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use midships_model::rules::{Finding, Severity};
+use regex::Regex;
 use serde_json::Value;
 
 /// The maximum data size of a ConfigMap or a Secret, in bytes.
@@ -64,9 +65,13 @@ fn finding(rule: &str, values: &Value, found: &str, allowed: &str) -> Finding {
 /// Refuses values that Kubernetes would not store.
 pub(super) fn error(values: &Value) -> Option<Finding> {
     let mut stored = values.clone();
-    // `extraManifests` does not count: Secrets in it are not stored in the ConfigMap, and Helm's
-    // limit covers the other manifests.
-    stored.as_object_mut()?.remove("extraManifests");
+    // The chart leaves Secrets out of the ConfigMap, and finds them with this pattern.
+    if let Some(Value::Array(manifests)) = stored.get_mut("extraManifests")
+        && !manifests.is_empty()
+    {
+        let secret = Regex::new(r"kind\W+Secret\b").ok()?;
+        manifests.retain(|manifest| !secret.is_match(&manifest.to_string()));
+    }
     let size = length(&stored);
     (size + BESIDE_VALUES > LIMIT).then(|| {
         let found = format!("values of {} KiB", size >> 10);

@@ -12,7 +12,9 @@ use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
 
 use super::judge::{SchemaValidation, validate_document};
+use super::size;
 use crate::offering::completion::OfferingOverrides;
+use crate::offering::pattern::with_ascii_boundaries;
 use crate::registry::{self, CHARTS, ChartEntry};
 use crate::yaml::Node;
 
@@ -60,7 +62,16 @@ impl CompiledFields {
     /// # Errors
     /// If the schema is invalid.
     pub(crate) fn new(description: Description) -> Result<Self, ValidateError> {
-        let validator = compiled(description.schema())?;
+        let mut schema = description.schema().clone();
+        for (_, field) in schema["properties"].as_object_mut().into_iter().flatten() {
+            if let Some(pattern) = field["pattern"]
+                .as_str()
+                .filter(|_| field["x-text"] == true)
+            {
+                field["pattern"] = with_ascii_boundaries(pattern).into();
+            }
+        }
+        let validator = compiled(&schema)?;
         Ok(Self {
             description,
             validator,
@@ -153,6 +164,7 @@ impl<'a> ValidationTarget<'a> {
             }
         }
         found.extend(self.completion.out_of_range(values));
+        found.extend(size::error(&completed));
         for field in self.described().missing(values) {
             if found.iter().all(|finding| finding.path != field.path) {
                 found.push(Finding::missing(&field));

@@ -24,6 +24,18 @@ impl ValuesFiles {
     /// # Errors
     /// The YAML errors of the files, each with the index of its file.
     pub fn merge(texts: &[&str]) -> Result<Self, Vec<(usize, Finding)>> {
+        Self::merge_subchart(texts, None)
+    }
+
+    /// Like [`Self::merge`]. With the path of a subchart, the result has only its values and the global ones, as Helm passes them on.
+    ///
+    /// # Errors
+    /// The YAML errors of the files, or that none of them has this path.
+    #[doc(hidden)]
+    pub fn merge_subchart(
+        texts: &[&str],
+        subchart: Option<&str>,
+    ) -> Result<Self, Vec<(usize, Finding)>> {
         let mut findings = Vec::new();
         let mut roots = Vec::new();
         for (file, text) in texts.iter().enumerate() {
@@ -34,9 +46,13 @@ impl ValuesFiles {
         if !findings.is_empty() {
             return Err(findings);
         }
+        let mut roots: Vec<(usize, Node)> = roots.into_iter().enumerate().collect();
+        if let Some(path) = subchart {
+            roots = of_subchart(&roots, path).map_err(|finding| vec![(0, *finding)])?;
+        }
         let mut layers: Vec<_> = roots
             .iter()
-            .enumerate()
+            .map(|(file, root)| (*file, root))
             .filter(|(_, root)| !root.value().is_null())
             .collect();
         // Helm rejects a file that is not a mapping, so a later file must not hide it from validation.
@@ -138,6 +154,35 @@ impl ValuesFiles {
             }
         }
     }
+}
+
+/// The values of a subchart in each file, then the global values of each file, which take precedence.
+fn of_subchart(roots: &[(usize, Node)], path: &str) -> Result<Vec<(usize, Node)>, Box<Finding>> {
+    let own = roots
+        .iter()
+        .filter_map(|(file, root)| Some((*file, root.at_path(path)?.node.clone())));
+    let mut layers: Vec<_> = own.collect();
+    if layers.is_empty() {
+        return Err(Box::new(Finding {
+            path: path.to_owned(),
+            rule: "missing-field".to_owned(),
+            found: "no values for this subchart".to_owned(),
+            allowed: "the name or alias of a subchart".to_owned(),
+            hint: format!("correct --subchart, or add `{path}: {{}}` to check the defaults"),
+            ..Finding::default()
+        }));
+    }
+    layers.extend(roots.iter().filter_map(|(file, root)| {
+        let content = NodeContent::Mapping(vec![root.entry("global")?.clone()]);
+        Some((
+            *file,
+            Node {
+                place: root.place,
+                content,
+            },
+        ))
+    }));
+    Ok(layers)
 }
 
 fn entries(node: &Node) -> Option<&[MappingEntry]> {

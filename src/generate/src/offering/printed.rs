@@ -1,0 +1,199 @@
+//! Follows the value of an own field through a template's functions, and finds the actions that would not print it as text.
+
+use midships_model::condition::word;
+use midships_model::rules::Severity;
+use serde_json::{Value, json};
+
+use super::own_fields::OwnField;
+use super::pattern::may_contain;
+use super::placement::Placement;
+use crate::template::actions::Operand;
+
+/// The functions whose result contains none of their input text.
+const OPAQUE: &str = "b64enc sha256sum sha1sum len eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
+/// The functions that leave quotes, and the way that YAML reads a word, as they are.
+const NEUTRAL: &str = "coalesce default lower or required toString trim upper";
+/// What can end or split a scalar.
+const HAZARDS: [&str; 6] = ["'", ": ", " #", ",", "]", "}"];
+/// The line length above which `toYaml` continues a string on the next line.
+const FOLD_WIDTH: usize = 80;
+const QUOTE: &str = "end the action with `| quote`";
+const QUOTE_ALL: &str =
+    r#"print the whole value in one action, as in `{{ printf "team-%s" .Values.team | quote }}`"#;
+
+/// What a template expression holds of the own fields, from the least to the most dangerous.
+#[derive(Clone, Debug, Default)]
+pub(super) enum Printed {
+    /// Nothing.
+    #[default]
+    Nothing,
+    /// One of these choices, numbers or booleans.
+    OneOf(Vec<Value>),
+    /// Free text in quotes, with the worst text that its field allows.
+    Quoted(String),
+    /// Free text after `toYaml`, which is not yet indented.
+    Yaml(String),
+    /// Free text.
+    Raw(String),
+}
+
+/// Why an action is wrong, its fix, and whether it is certainly wrong.
+pub(super) type Problem = (String, &'static str, Severity);
+
+impl Printed {
+    /// The value of a field with this schema.
+    pub(super) fn of(field: &OwnField, schema: &Value) -> Self {
+        if !field.is_free_text() {
+            return Self::OneOf(field.known_values());
+        }
+        let patterns = OwnField::patterns(schema);
+        let is_allowed = |part: &&str| {
+            (part.chars()).all(|one| patterns.iter().all(|pattern| may_contain(pattern, one)))
+        };
+        let mut worst: String = HAZARDS.into_iter().filter(is_allowed).collect();
+        if is_allowed(&" ") && schema["maxLength"].as_u64() > u64::try_from(FOLD_WIDTH).ok() {
+            worst += &" a".repeat(FOLD_WIDTH);
+        }
+        Self::Raw(format!("a{worst}a"))
+    }
+
+    /// The more dangerous of two operands.
+    pub(super) fn or(self, other: Self) -> Self {
+        let danger = |printed: &Self| match printed {
+            Self::Nothing => (0, 0),
+            Self::OneOf(values) => (1, values.len()),
+            Self::Quoted(worst) => (2, worst.len()),
+            Self::Yaml(worst) => (3, worst.len()),
+            Self::Raw(worst) => (4, worst.len()),
+        };
+        std::cmp::max_by_key(self, other, danger)
+    }
+
+    /// Whether `tpl` could find an action in the value.
+    pub(super) fn may_be_template(&self) -> bool {
+        match self {
+            Self::Raw(_) => true,
+            Self::Quoted(worst) | Self::Yaml(worst) => worst.contains('}'),
+            Self::Nothing | Self::OneOf(_) => false,
+        }
+    }
+
+    /// The result of a command that has this value among its operands.
+    pub(super) fn after(self, command: &[Operand]) -> Self {
+        let is = |names: &str| {
+            let mut names = names.split(' ');
+            names.any(|name| command.first().is_some_and(|first| first.is(name)))
+        };
+        let is_call = matches!(command.first(), Some(Operand::Word(word)) if word.starts_with(char::is_alphabetic));
+        let format = command
+            .get(1)
+            .and_then(Operand::string)
+            .filter(|_| is("printf"));
+        let is_quoting = is("quote toJson mustToJson toRawJson") || format == Some("%q");
+        match self {
+            _ if is(OPAQUE) => Self::Nothing,
+            _ if !is_call || is(NEUTRAL) => self,
+            Self::OneOf(values)
+                if is("quote") || is_quoting && values.iter().any(Value::is_string) =>
+            {
+                Self::Quoted("a".to_owned())
+            }
+            Self::Raw(worst) | Self::Yaml(worst) | Self::Quoted(worst) if is_quoting => {
+                Self::Quoted(worst)
+            }
+            Self::Raw(worst) if is("toYaml") => Self::Yaml(worst),
+            Self::Yaml(worst) | Self::Quoted(worst) if is("indent nindent") => Self::Quoted(worst),
+            Self::OneOf(values) => match format {
+                Some(format)
+                    if format.matches('%').count() == 1 && !format.contains(['\\', '\'']) =>
+                {
+                    let format = format.replace("%v", "%s");
+                    let texts = values
+                        .iter()
+                        .map(|value| json!(format.replace("%s", &word(value))));
+                    Self::OneOf(texts.filter(|_| format.contains("%s")).collect())
+                }
+                _ => Self::Nothing,
+            },
+            // Quotes in the middle of a word are part of the text.
+            Self::Quoted(worst) if format.is_some_and(is_in_word) => Self::Raw(worst),
+            Self::Raw(_) => self,
+            Self::Nothing | Self::Quoted(_) | Self::Yaml(_) => Self::Nothing,
+        }
+    }
+
+    /// The problem of an action that prints this value. `place` is `None` if it is unknown.
+    pub(super) fn problem(&self, place: Option<&Placement>) -> Option<Problem> {
+        let is_whole = place.is_none_or(Placement::is_whole);
+        let hint = if is_whole { QUOTE } else { QUOTE_ALL };
+        match self {
+            Self::Nothing => None,
+            Self::Raw(_) => {
+                let found = "where a user's text could become YAML";
+                Some((found.to_owned(), hint, Severity::Error))
+            }
+            Self::Yaml(worst) if worst.len() > FOLD_WIDTH => {
+                let found = "which breaks a long text into lines without indentation";
+                let hint = "use `quote` or `toJson` instead of `toYaml`, or add `nindent`";
+                Some((found.to_owned(), hint, Severity::Error))
+            }
+            Self::Quoted(worst) | Self::Yaml(worst) => {
+                let place = place.filter(|_| !is_whole)?;
+                // A script or a JSON document in a scalar can need the quotes.
+                let severity = match (place.is_in_block(), place.is_in_word()) {
+                    (true, false) => return None,
+                    (true, true) => Severity::Warning,
+                    (false, false) if place.keeps(&json!(worst).to_string()) => Severity::Warning,
+                    (false, _) => Severity::Error,
+                };
+                Some((
+                    "whose quotes would become part of the text".to_owned(),
+                    hint,
+                    severity,
+                ))
+            }
+            Self::OneOf(values) => {
+                let place = place?;
+                let problems = values
+                    .iter()
+                    .filter_map(|value| changed(value, place, hint));
+                problems.min_by_key(|problem| problem.2 != Severity::Error)
+            }
+        }
+    }
+}
+
+/// Whether a `printf` format continues a word with one of its values.
+fn is_in_word(format: &str) -> bool {
+    let is_word = |one: char| one.is_alphanumeric() || "-_./@".contains(one);
+    let mut verbs = format
+        .match_indices('%')
+        .map(|(start, _)| format.split_at(start));
+    verbs.any(|(before, verb)| {
+        before.ends_with(is_word) && !before.ends_with(r"\n")
+            || verb.chars().nth(2).is_some_and(is_word)
+    })
+}
+
+/// The problem if YAML does not read an unquoted value as its text. A number or a boolean can be intended, as in `replicas`.
+fn changed(value: &Value, place: &Placement, hint: &'static str) -> Option<Problem> {
+    let text = word(value);
+    if text.is_empty() || place.keeps(&text) {
+        return None;
+    }
+    let Some(read) = place.read(&text) else {
+        return Some((
+            format!("where YAML does not read {value} as text"),
+            hint,
+            Severity::Error,
+        ));
+    };
+    let found = format!("where YAML reads {} as {read}", json!(text));
+    if read.is_string() || place.needs_text() {
+        Some((found, hint, Severity::Error))
+    } else {
+        value
+            .is_string()
+            .then_some((found, hint, Severity::Warning))
+    }
+}
