@@ -279,6 +279,9 @@ pub struct OfferingOptions {
     /// With --previous: the values of existing releases, one file for each
     #[arg(short = 'f', long, value_name = "FILE", requires = "previous", num_args = 1..)]
     pub values: Vec<PathBuf>,
+    /// With --previous: also exit with code 1 if an upgrade can lose data
+    #[arg(long, requires = "previous")]
+    pub fail_on_data_loss: bool,
     /// With --previous: the output format
     #[arg(
         short,
@@ -377,6 +380,9 @@ pub struct CheckOptions {
     /// Current values of the release, to also report changes that an upgrade would reject
     #[arg(long, value_name = "FILE")]
     pub before: Option<PathBuf>,
+    /// The values are those of an umbrella chart; check the subchart with this name or alias
+    #[arg(long, value_name = "KEY")]
+    pub subchart: Option<String>,
     /// Values from flags.
     #[command(flatten)]
     pub flags: SetFlags,

@@ -840,6 +840,74 @@ fn the_output_of_helm_get_values_is_accepted() {
 }
 
 #[test]
+fn check_warns_that_helm_refuses_its_own_heading() {
+    let text = Stage::new().run_with("check - --chart rocketmq", "USER-SUPPLIED VALUES:\nnull\n");
+    assert!(
+        text.starts_with("exit 0\noutput: warning[yaml-document]") && text.contains("-o yaml"),
+        "{text}"
+    );
+}
+
+#[test]
+fn check_selects_a_subchart_of_an_umbrella() {
+    let stage = Stage::new();
+    let umbrella = "global: {storageClass: a}\nqueue:\n  enabled: true\n  brokers: {groups: 2}\nweb: {port: 1}\n";
+    fs::write(stage.path().join("old.yaml"), umbrella).unwrap();
+    for (flags, phrase) in [
+        ("", "pass --subchart queue"),
+        ("--subchart queue --before old.yaml", "exit 0"),
+        (
+            "--subchart queue --set queue.brokers.groups=0",
+            "queue.brokers.groups",
+        ),
+        (
+            "--subchart queue --before old.yaml --set global.storageClass=b",
+            "forbidden-change",
+        ),
+        ("--subchart qeue", "no values for this subchart"),
+    ] {
+        let text = stage.run(&format!("check old.yaml --chart rocketmq {flags}"));
+        assert!(
+            text.contains(phrase) && !text.contains("--subchart web"),
+            "{flags}: {text}"
+        );
+    }
+}
+
+#[test]
+fn a_comparison_begins_with_a_summary_and_stays_short() {
+    let stage = Stage::new();
+    let data = format!("      a: {}\n", "x".repeat(200));
+    for (version, others) in [(1, "Hidden"), (2, "Locked")] {
+        let offering = format!(
+            "chart: redis\nname: plan\nversion: {version}.0.0\ntitle: P\ndescription: P.\nothers: {others}\nlocked:\n  \
+             persistence: {{storage: {{mode: EmptyDir}}}}\n  server: {{pod: {{labels: {{a: v{version}}}}}}}\n  version: Redis 7.{}\n  \
+             extraManifests:\n  - |\n    kind: ConfigMap\n    data:\n{data}      b: v{version}\n",
+            2 * version
+        );
+        fs::write(stage.path().join(format!("{version}.yaml")), offering).unwrap();
+    }
+    let compare = |flags: &str| {
+        stage.run_with(
+            &format!("offering 2.yaml --previous 1.yaml -f - {flags}"),
+            "{}",
+        )
+    };
+    let text = compare("");
+    assert!(
+        text.starts_with(
+            "exit 0\noutput: compatible: of 1 release, 1 can upgrade, 1 can LOSE DATA; "
+        ),
+        "{text}"
+    );
+    assert!(
+        text.lines().count() < 20 && text.contains("+   b: v2") && !text.contains("xxx"),
+        "{text}"
+    );
+    assert!(compare("--fail-on-data-loss").starts_with("exit 1"));
+}
+
+#[test]
 fn post_render_limits_its_input() {
     let stage = Stage::new();
     fs::write(stage.path().join("policy.yaml"), "").unwrap();

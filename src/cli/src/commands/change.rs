@@ -1,18 +1,26 @@
 //! `midships change`: previews the effect of upgrading a release from one set of values to another.
 
+use std::collections::HashMap;
 use std::path::Path;
 
 use midships_generate::{
-    Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown,
+    Answer, Change, Changes, Effect, Risk, RiskKind, Side, ValuesFiles, render, shown, write_yaml,
 };
+use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
 use super::offering::TargetChart;
 use super::{
-    BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, is_coloured, read_text, set_flags,
+    BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, counted, is_coloured, read_text,
+    set_flags,
 };
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
+
+/// The longest value that is printed whole.
+const MAX_WIDTH: usize = 160;
+/// How many removed lines, and how many added ones, are printed of a longer value.
+const MAX_LINES: usize = 10;
 
 /// Prints each changed field with its effect, and the operations that the upgrade runs.
 ///
@@ -96,7 +104,14 @@ pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
             _ => "",
         };
         let (old, new) = (shown(&change.old), shown(&change.new));
-        lines.push(format!("{}: {old} -> {new}", change.path));
+        if old.len().max(new.len()) <= MAX_WIDTH {
+            lines.push(format!("{}: {old} -> {new}", change.path));
+        } else {
+            lines.push(format!("{}:", change.path));
+            let (old, new) = (lines_of(&change.old), lines_of(&change.new));
+            lines.extend(only_in('-', &old, &new));
+            lines.extend(only_in('+', &new, &old));
+        }
         lines.push(format!("    {refused}{}", change.text));
     }
     for risk in risks {
@@ -111,6 +126,39 @@ pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
             risk.text
         ));
     }
+    lines
+}
+
+/// A value with one line for each entry, or for each line of a text such as a manifest.
+fn lines_of(value: &Value) -> Vec<String> {
+    match value {
+        Value::String(text) => text.lines().map(str::to_owned).collect(),
+        Value::Array(items) => items.iter().flat_map(lines_of).collect(),
+        Value::Object(members) if !members.is_empty() => {
+            write_yaml(value).lines().map(str::to_owned).collect()
+        }
+        other => vec![shown(other)],
+    }
+}
+
+/// The lines of one side that the other side lacks, each after a sign.
+fn only_in(sign: char, own: &[String], other: &[String]) -> Vec<String> {
+    let mut counts: HashMap<&String, isize> = HashMap::new();
+    for line in other {
+        *counts.entry(line).or_default() += 1;
+    }
+    let mut differing = own.iter().filter(|line| {
+        let count = counts.entry(*line).or_default();
+        *count -= 1;
+        *count < 0
+    });
+    let shortened = |line: &String| match line.char_indices().nth(MAX_WIDTH) {
+        Some((end, _)) => format!("  {sign} {}…", &line[..end]),
+        None => format!("  {sign} {line}"),
+    };
+    let mut lines: Vec<String> = differing.by_ref().take(MAX_LINES).map(shortened).collect();
+    let rest = differing.count();
+    lines.extend((rest > 0).then(|| format!("  {sign} and {}", counted(rest, "more line"))));
     lines
 }
 

@@ -2,17 +2,20 @@
 
 use std::path::Path;
 
-use midships_generate::{Finding, Release, Report, Severity, ValuesFiles, decode, render};
+use midships_generate::{
+    Finding, Release, Report, Severity, ValuesFiles, decode, read_yaml, render,
+};
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
 use super::offering::TargetChart;
 use super::output::shell_word;
 use super::{
-    BothInputSnafu, Error, JsonSnafu, OutputSnafu, RefusedBeforeSnafu, Verdict, counted,
-    is_coloured, read_given, read_text, set_flags,
+    BothInputSnafu, Error, JsonSnafu, OutputSnafu, ReadSnafu, RefusedBeforeSnafu, Verdict, counted,
+    is_coloured, read_text, set_flags,
 };
 use crate::arguments::{self, Format};
+use crate::input;
 use crate::printer::Printer;
 
 /// The name under which the values of the `--set` flags are reported.
@@ -23,6 +26,27 @@ struct CheckedFile {
     name: String,
     bytes: Vec<u8>,
     findings: Vec<Finding>,
+}
+
+impl CheckedFile {
+    /// Reads a file. The heading of `helm get values` is ignored with a warning, because Helm refuses it.
+    fn read(path: &Path) -> Result<Self, Error> {
+        let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
+        let warning = input::helm_heading(&bytes).map(|heading| Finding {
+            rule: "yaml-document".to_owned(),
+            found: format!("the heading `{heading}`, which Helm refuses in a values file"),
+            allowed: "a mapping of fields".to_owned(),
+            hint: "remove the first line, or save the values with `helm get values -o yaml`"
+                .to_owned(),
+            severity: Severity::Warning,
+            ..Finding::default()
+        });
+        Ok(Self {
+            name: path.display().to_string(),
+            bytes: input::without_helm_heading(bytes),
+            findings: Vec::from_iter(warning),
+        })
+    }
 }
 
 /// Writes all findings to standard output, sorted by their position in the file.
@@ -38,11 +62,7 @@ pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Resu
     ensure!(from_stdin.count() <= 1, BothInputSnafu);
     let mut files = Vec::new();
     for path in paths {
-        files.push(CheckedFile {
-            name: path.display().to_string(),
-            bytes: read_given(path)?,
-            findings: Vec::new(),
-        });
+        files.push(CheckedFile::read(path)?);
     }
     files.extend(from_flags(options, &files)?);
     let release = options.release.as_ref().map(|name| Release {
@@ -51,11 +71,12 @@ pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Resu
     });
     let target = TargetChart::of(&options.target, printer)?;
     let chart = target.chart();
+    let subchart = options.subchart.as_deref();
     let before = match &options.before {
-        Some(before) => Some(read_valid_values(&target, before, printer)?),
+        Some(before) => Some(read_valid_values(&target, before, subchart, printer)?),
         None => None,
     };
-    for (index, finding) in validate_files(&files, |text| {
+    for (index, finding) in validate_files(&files, subchart, |text| {
         collect_findings(&target, text, before.as_deref(), release.as_ref())
     })? {
         let file = &mut files[index];
@@ -64,6 +85,9 @@ pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Resu
         } else {
             finding
         });
+    }
+    for file in files.iter_mut().filter(|_| subchart.is_none()) {
+        point_to_subchart(file, &target);
     }
     let advice: Vec<String> = files.iter_mut().filter_map(point_to_import).collect();
     match options.format {
@@ -159,6 +183,44 @@ fn with_flag_hint(mut finding: Finding) -> Finding {
     finding
 }
 
+/// Recognizes an unknown key that holds values of this chart, as a subchart's name or alias does in an umbrella chart.
+fn point_to_subchart(file: &mut CheckedFile, target: &TargetChart) {
+    let Some((documents, _)) = decode(&file.bytes)
+        .ok()
+        .and_then(|text| read_yaml(text).ok())
+    else {
+        return;
+    };
+    let is_unknown = |finding: &Finding| finding.rule == "unknown-field";
+    for finding in file
+        .findings
+        .iter_mut()
+        .filter(|finding| is_unknown(finding) && finding.suggestion.is_none())
+    {
+        let values = documents
+            .first()
+            .and_then(|values| values[&finding.path].as_object());
+        let has_field = values.is_some_and(|values| {
+            let inner = target
+                .validate(&Value::Object(values.clone()).to_string(), None)
+                .unwrap_or_default();
+            let mut keys = values.keys().filter(|key| *key != "enabled");
+            keys.any(|key| {
+                !inner
+                    .iter()
+                    .any(|other| is_unknown(other) && other.path == *key)
+            })
+        });
+        if has_field {
+            finding.hint = format!(
+                "{}; for a subchart of an umbrella chart, pass --subchart {}",
+                finding.hint,
+                shell_word(&finding.path)
+            );
+        }
+    }
+}
+
 /// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.
 fn point_to_import(file: &mut CheckedFile) -> Option<String> {
     let is_foreign =
@@ -182,6 +244,7 @@ fn point_to_import(file: &mut CheckedFile) -> Option<String> {
 /// Validates the merged files. Returns each finding with the index of its file.
 fn validate_files(
     files: &[CheckedFile],
+    subchart: Option<&str>,
     validate: impl Fn(&str) -> Result<Vec<Finding>, Error>,
 ) -> Result<Vec<(usize, Finding)>, Error> {
     let mut texts = Vec::new();
@@ -191,16 +254,25 @@ fn validate_files(
             Err(finding) => return Ok(vec![(index, *finding)]),
         }
     }
-    if let [only] = texts[..] {
+    if let ([only], None) = (&texts[..], subchart) {
         return Ok(validate(only)?
             .into_iter()
             .map(|finding| (0, finding))
             .collect());
     }
-    let mut findings = match ValuesFiles::merge(&texts) {
+    let mut findings = match ValuesFiles::merge_subchart(&texts, subchart) {
         Ok(merged) => validate(merged.text())?
             .into_iter()
-            .map(|finding| merged.locate(finding))
+            .map(|mut finding| {
+                if let Some(key) = subchart
+                    .filter(|_| finding.place.is_some() && !finding.path.starts_with("global"))
+                {
+                    finding.path = format!("{key}.{}", finding.path)
+                        .trim_end_matches('.')
+                        .to_owned();
+                }
+                merged.locate(finding)
+            })
             .collect(),
         Err(findings) => findings,
     };
@@ -233,13 +305,21 @@ fn report(files: &[CheckedFile], chart: &str) -> Result<Value, Error> {
 fn read_valid_values(
     target: &TargetChart,
     path: &Path,
+    subchart: Option<&str>,
     printer: &mut Printer<'_>,
 ) -> Result<String, Error> {
     let text = read_text(path)?;
-    let findings = target.validate(&text, None)?;
+    let file = CheckedFile {
+        name: String::new(),
+        bytes: text.clone().into_bytes(),
+        findings: Vec::new(),
+    };
+    let findings = validate_files(&[file], subchart, |text| target.validate(text, None))?;
     if findings.is_empty() {
-        return Ok(text);
+        let selected = subchart.and_then(|_| ValuesFiles::merge_subchart(&[&text], subchart).ok());
+        return Ok(selected.map_or(text, |selected| selected.text().to_owned()));
     }
+    let findings: Vec<Finding> = findings.into_iter().map(|(_, finding)| finding).collect();
     let file = path.display().to_string();
     printer.note(format_args!(
         "{}\n",

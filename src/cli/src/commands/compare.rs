@@ -2,15 +2,18 @@
 
 use std::path::Path;
 
-use midships_generate::{Comparison, UpgradeOutcome};
+use midships_generate::{Comparison, NarrowedField, ReleaseUpgrade, RiskKind, UpgradeOutcome};
 use snafu::ResultExt;
 
 use super::change::describe;
 use super::install::version_numbers;
 use super::offering::{of_options, read_valid_offering};
-use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, read_text};
+use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, counted, read_text};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
+
+/// How many locked fields are named. The JSON output has all of them.
+const MAX_NAMED: usize = 10;
 
 /// Prints the comparison. The verdict is a refusal unless every release can upgrade with its current values.
 ///
@@ -35,7 +38,11 @@ pub fn run(
     let lines = if options.output == Format::Json {
         vec![serde_json::to_string_pretty(&comparison).context(JsonSnafu)?]
     } else {
-        lines(&comparison)
+        [
+            vec![summary(&comparison, releases.is_empty())],
+            lines(&comparison),
+        ]
+        .concat()
     };
     for line in lines {
         printer.data(line).context(OutputSnafu)?;
@@ -58,6 +65,17 @@ pub fn run(
         ));
         return Ok(Verdict::Refused);
     }
+    if comparison.releases.iter().any(can_lose_data) {
+        if options.fail_on_data_loss {
+            printer.note(
+                "error: an upgrade can lose data; see DATA LOSS, or `risks` in the JSON output",
+            );
+            return Ok(Verdict::Refused);
+        }
+        printer.note(
+            "warning: an upgrade can lose data; pass --fail-on-data-loss to make that an error",
+        );
+    }
     if comparison.compatible {
         return Ok(Verdict::Done);
     }
@@ -68,11 +86,85 @@ pub fn run(
     Ok(Verdict::Refused)
 }
 
+fn can_lose_data(release: &ReleaseUpgrade) -> bool {
+    release
+        .risks
+        .iter()
+        .any(|risk| risk.kind == RiskKind::DataLoss)
+}
+
+/// The verdict and the counts in one line.
+fn summary(comparison: &Comparison, are_examples: bool) -> String {
+    let releases = &comparison.releases;
+    let with = |outcome| {
+        releases
+            .iter()
+            .filter(|release| release.outcome == outcome)
+            .count()
+    };
+    let counts = [
+        (with(UpgradeOutcome::Upgrades), "can upgrade"),
+        (
+            with(UpgradeOutcome::NeedsNewValues),
+            "can upgrade with new values",
+        ),
+        (with(UpgradeOutcome::Stranded), "would be STRANDED"),
+        (with(UpgradeOutcome::InvalidValues), "cannot be compared"),
+        (
+            releases
+                .iter()
+                .filter(|release| can_lose_data(release))
+                .count(),
+            "can LOSE DATA",
+        ),
+    ];
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let counts: Vec<String> = counts
+        .map(|(count, words)| format!("{count} {words}"))
+        .collect();
+    format!(
+        "{}: of {}, {}; {} narrowed or locked",
+        if comparison.compatible {
+            "compatible"
+        } else {
+            "not compatible"
+        },
+        counted(
+            releases.len(),
+            if are_examples {
+                "example release"
+            } else {
+                "release"
+            }
+        ),
+        counts.join(", "),
+        counted(comparison.fields.len(), "field"),
+    )
+}
+
 fn lines(comparison: &Comparison) -> Vec<String> {
-    let fields = comparison.fields.iter();
-    let mut lines: Vec<String> = fields
+    let (locked, narrowed): (Vec<_>, Vec<_>) = comparison
+        .fields
+        .iter()
+        .partition(|field| field.text == NarrowedField::LOCKED);
+    let mut lines: Vec<String> = narrowed
+        .iter()
         .map(|field| format!("{} {}", field.path, field.text))
         .collect();
+    let mut paths: Vec<String> = locked
+        .iter()
+        .take(MAX_NAMED)
+        .map(|field| field.path.clone())
+        .collect();
+    if locked.len() > MAX_NAMED {
+        paths.push(format!(
+            "and {} (see --output json)",
+            counted(locked.len() - MAX_NAMED, "more field")
+        ));
+    }
+    lines.extend(
+        (!paths.is_empty()).then(|| format!("{} {}", paths.join(", "), NarrowedField::LOCKED)),
+    );
     for release in &comparison.releases {
         let outcome = match release.outcome {
             UpgradeOutcome::Upgrades if release.changes.is_empty() => "upgrades without changes",
