@@ -200,7 +200,7 @@ fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> ExtraRbacRul
 }
 
 fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<ExtraRbacRules> {
-    if release.values["controllers"]["enabled"] != true {
+    if !release.view().controllers().enabled() {
         return Err(Refusal::conflict(
             "this release has no RocketMQ controllers; use `reconcile` to repair it",
         ));

@@ -462,6 +462,7 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         .into_iter()
         .filter(|field| field.is_required() && field.visible.is_always());
     let always_required = required.map(|field| field.path);
+    let (server_facts, operation_facts) = plan.entry.kind.answers();
     let mut context = json!({
         "chart": plan.entry.model.chart,
         "name": plan.name,
@@ -487,7 +488,11 @@ fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
         "alwaysRequired": always_required.collect::<Vec<_>>(),
         "hasAdvisories": !plan.entry.model.advisories().is_empty(),
         "hostPathConditions": host_path_conditions(plan.base),
-        "hasServers": plan.base.schema_at("extraServices").is_some(),
+        "hasServers": server_facts.is_some(),
+        "serverFacts": server_facts,
+        "operationFacts": operation_facts,
+        "fields": plan.base.paths().collect::<Vec<_>>(),
+        "files": plan.entry.files().collect::<Vec<_>>(),
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
         "portalImages": portal_images(plan),

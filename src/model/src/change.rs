@@ -18,7 +18,7 @@ use serde_json::Value;
 use crate::condition::at;
 use crate::description::{Description, is_within};
 use crate::fields::Bytes;
-use crate::manifest::restarting_users;
+use crate::view::{ReleaseValues, User};
 
 /// The operation that expands PVCs. A field with this mutability can only be increased.
 pub const GROW_VOLUMES: &str = "grow_volumes";
@@ -74,7 +74,9 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
             let matters = field.visible.holds(old) || field.visible.holds(new);
             let mutability = match description.mutability_while(&field) {
                 _ if is_within(field.path, "tls")
-                    && (old["stopped"] == true || new["stopped"] == true) =>
+                    && [old, new]
+                        .into_iter()
+                        .any(|values| ReleaseValues::of(values).stopped()) =>
                 {
                     "online"
                 }
@@ -340,4 +342,13 @@ fn operation_words(operation: &str) -> (&'static str, &'static str) {
         ),
         _ => ("", ""),
     }
+}
+
+/// The Redis ACL users whose changes need a restart.
+fn restarting_users(values: &Value) -> impl Iterator<Item = Option<Value>> {
+    let group = ReleaseValues::of(values).authentication();
+    let users = group.users().into_iter();
+    users
+        .filter(move |user| user.secret_name() != group.users_secret_name())
+        .map(User::parse)
 }

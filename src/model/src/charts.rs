@@ -1,5 +1,7 @@
 //! The models of all built-in charts.
 
+#[doc(hidden)]
+pub use crate::definitions::CHART_COUNT;
 use crate::model::Model;
 use crate::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
@@ -8,7 +10,7 @@ use crate::{
 
 /// The model of every built-in chart. A static makes this crate compile the generic code of each values struct once. The generator, the
 /// operations and the hook reuse that code because they are optimized for size; otherwise each would compile its own copy.
-static MODELS: [Model; 9] = [
+pub(crate) static MODELS: [Model; CHART_COUNT] = [
     Model::of::<midships_console::Values>(),
     Model::of::<nfs_storage::Values>(),
     Model::of::<rabbitmq::Values>(),

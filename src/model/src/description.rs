@@ -19,15 +19,13 @@
 //! | `x-recommended` | the value that install forms preselect instead of the default |
 //! | `x-since` | the version of the chart that introduced the field |
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
-//! | `x-manifest` | read only by templates: see [`crate::manifest`] |
+//! | `x-manifest` | not in the values struct, but added to it: see [`crate::manifest`] |
+//! | `x-mutability-of` | on a struct of such fields: the field of the same group whose mutability applies to those that declare none |
 //! | `x-privileged` | an offering locks the field unless it names it |
 //! | `x-recovery` | an operator must be able to set it in a recovery, so an offering locks it only by name |
 //! | `x-text` | a string that also accepts a number or a boolean as text |
 //! | `x-hidden` | not shown in forms |
 
-use schemars::JsonSchema;
-use schemars::generate::SchemaSettings;
-use serde::Serialize;
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu};
 
@@ -92,21 +90,8 @@ pub struct Description {
 }
 
 impl Description {
-    /// Derives the description from a chart's values struct, and adds the manifest fields.
-    ///
-    /// # Errors
-    /// When the defaults cannot be serialized or a condition is invalid.
-    pub fn of<V: JsonSchema + Serialize + Default>(chart: &str) -> Result<Self, DescriptionError> {
-        let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
-        let root = settings.into_generator().into_root_schema_for::<V>();
-        let mut defaults = serde_json::to_value(V::default()).context(DefaultsSnafu)?;
-        let mut schema = root.to_value();
-        crate::manifest::extend(chart, "", &mut schema, &mut defaults);
-        crate::recovery::mark("", &mut schema);
-        Self::from_schema(chart, schema, defaults)
-    }
-
-    fn from_schema(
+    /// Describes a chart by the schema that `schemars` has derived.
+    pub(crate) fn from_schema(
         chart: &str,
         mut schema: Value,
         defaults: Value,
@@ -171,6 +156,12 @@ impl Description {
             })
         });
         fields.collect()
+    }
+
+    /// The paths of all groups and fields.
+    #[doc(hidden)]
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        self.places.iter().map(|(path, _)| path.as_str())
     }
 
     /// The schema of the field or group at a path.

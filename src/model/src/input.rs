@@ -1,10 +1,14 @@
-//! Reads a hook ConfigMap of any released chart version. No other module knows its keys.
+//! Reads a hook ConfigMap of any released chart version.
+//!
+//! No other module knows its keys, or that the values are stored in two of them. `desired.json` has the fields of the chart's values
+//! struct, and `manifest.json` those that extend it, because an older hook image rejects unknown keys in `desired.json`.
 
+pub(crate) mod manifest_values;
 mod rendering;
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
 
 /// The former name of [`LegacyDifferences`].
@@ -95,7 +99,7 @@ impl Input {
     /// The values of `desired.json` together with those of `manifest.json`.
     #[must_use]
     pub fn all_values(&self) -> Value {
-        crate::manifest::restore(self.desired.values.clone(), &json!(self.rendering.manifest))
+        self.rendering.all_values(&self.desired)
     }
 }
 
@@ -107,8 +111,7 @@ impl Desired<Value> {
             let version = version.trim_start_matches('v');
             (1..minor).any(|old| version.starts_with(&format!("0.{old}.")))
         };
-        let tag = self.values["hook"]["image"]["tag"].as_str();
-        !is_old(&self.chart_version) && !tag.is_some_and(is_old)
+        !is_old(&self.chart_version) && !is_old(self.view().hook().image().tag())
     }
 }
 
@@ -117,9 +120,19 @@ pub fn revision(key: Keys<'_>) -> Option<u64> {
     key("revision")?.trim().parse().ok()
 }
 
+/// The values in a ConfigMap, or null if it has none. This works even if they are from an incompatible version.
+#[doc(hidden)]
+#[must_use]
+pub fn stored_values(data: &BTreeMap<String, String>) -> Value {
+    let document = data
+        .get(DESIRED)
+        .and_then(|text| serde_json::from_str::<Value>(text).ok());
+    let values = document.and_then(|mut document| document.get_mut("values").map(Value::take));
+    values.unwrap_or_default()
+}
+
 /// Looks up a string in a ConfigMap's values by JSON pointer. This works even if the other values are from an incompatible version.
 #[must_use]
 pub fn text_value(data: &BTreeMap<String, String>, pointer: &str) -> Option<String> {
-    let document: Value = serde_json::from_str(data.get(DESIRED)?).ok()?;
-    Some(document["values"].pointer(pointer)?.as_str()?.to_owned())
+    Some(stored_values(data).pointer(pointer)?.as_str()?.to_owned())
 }

@@ -47,15 +47,20 @@
 //!
 //! # Where to start
 //!
-//! Read [`nfs_storage`], a small chart with one values file and one rule table, and then [`model`]. Newer fields are declared in
-//! [`manifest`] instead of a chart's `Values`, because older hook images reject unknown keys in `desired.json`.
+//! Read [`nfs_storage`], a small chart with one values file and one rule table, and then [`model`]. The released values structs
+//! cannot grow, so a newer field is in a second struct beside its group. Each chart's `definition.rs` attaches those by path.
 
 pub mod backup;
 pub mod change;
 pub mod charts;
 pub mod condition;
+mod definition;
+#[cfg(test)]
+mod definition_tests;
+mod definitions;
 pub mod description;
 pub mod desired;
+mod extension;
 pub mod fields;
 #[cfg(test)]
 mod in_place_tests;
@@ -76,6 +81,7 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
-mod site_role;
 pub mod tls_change;
+#[doc(hidden)]
+pub mod view;
 pub mod zones;

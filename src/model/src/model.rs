@@ -8,10 +8,13 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::change::changes;
+use crate::definitions;
 use crate::description::{Description, DescriptionError};
 pub use crate::names::{full_name, release_reference};
 use crate::risk::Assessment;
+use crate::rocketmq::brokers::Naming;
 use crate::rules::{self, Finding, Release, Rule, RuleText, Severity, Subject};
+use crate::view::ReleaseValues;
 
 /// Implemented by each chart's values struct. Its `Default` implementation supplies the chart's defaults.
 pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'static {
@@ -40,13 +43,11 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
 
 /// The field that overrides object names, if any, and the release as `RELEASE/FULLNAME`.
 fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static str, Release)> {
-    let get = |field: &str| values[field].as_str().filter(|name| !name.is_empty());
-    let (field, prefix) = match get("fullnameOverride") {
-        Some(name) => ("fullnameOverride", name.to_owned()),
-        None => (
-            "nameOverride",
-            full_name(get("nameOverride")?, &release?.name),
-        ),
+    let values = ReleaseValues::of(values);
+    let (field, prefix) = match (values.fullname_override(), values.name_override()) {
+        ("", "") => return None,
+        ("", name) => ("nameOverride", full_name(name, &release?.name)),
+        (name, _) => ("fullnameOverride", name.to_owned()),
     };
     let (name, namespace) = release.map_or(("", ""), |release| (&release.name, &release.namespace));
     Some((
@@ -111,7 +112,7 @@ impl Model {
     #[must_use]
     pub fn rules(&self) -> Vec<RuleText> {
         let mut all = (self.rules)();
-        all.extend(rules::servers::of_chart(self.chart).iter().map(Rule::text));
+        all.extend(self.manifest_rules().iter().map(Rule::text));
         all
     }
 
@@ -129,7 +130,11 @@ impl Model {
     ) -> Result<Vec<Finding>, serde_json::Error> {
         let check = |release: Option<&Release>| {
             let mut findings = (self.check)(values, release, description)?;
-            if values["brokers"]["naming"] == "Roles" {
+            if ReleaseValues::of(values)
+                .brokers()
+                .naming()
+                .is(Naming::Roles)
+            {
                 // The values struct lacks `brokers.naming`. With `Roles`, brokers are named as without controllers, so check those names.
                 let mut fixed = values.clone();
                 fixed["controllers"]["enabled"] = false.into();
@@ -145,7 +150,7 @@ impl Model {
             rules::manifest::attribute_to_override(field, &mut findings, with_override);
         }
         findings.extend(rules::manifest::check(&self.rules(), values, description));
-        findings.extend(self.check_server_fields(values, release, description)?);
+        findings.extend(self.check_manifest_fields(values, release, description)?);
         findings.sort();
         for finding in &mut findings {
             if let Some(hint) = self.hints(&finding.rule).remove(&finding.path) {
@@ -155,7 +160,11 @@ impl Model {
         Ok(findings)
     }
 
-    fn check_server_fields(
+    fn manifest_rules(&self) -> Vec<Rule<Value>> {
+        definitions::of(self.chart).map_or_else(Vec::new, |definition| (definition.rules)())
+    }
+
+    fn check_manifest_fields(
         &self,
         values: &Value,
         release: Option<&Release>,
@@ -173,8 +182,7 @@ impl Model {
             values,
             release: named.as_ref(),
         };
-        let mut findings =
-            rules::check(&rules::servers::of_chart(self.chart), &subject, description)?;
+        let mut findings = rules::check(&self.manifest_rules(), &subject, description)?;
         findings.retain(|finding| finding.rule != rules::REQUIRED);
         Ok(findings)
     }
@@ -229,13 +237,9 @@ impl Model {
     pub fn assess(&self, old: &Value, new: &Value, description: &Description) -> Assessment {
         Assessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
-            if self.chart == "redis-cluster" {
-                crate::site_role::assess(old, new, assessment);
+            if let Some(servers) = definitions::servers(self.chart) {
+                (servers.assess)(ReleaseValues::of(old), ReleaseValues::of(new), assessment);
             }
-            if self.chart == "rocketmq" {
-                crate::rocketmq::conversion::assess(old, new, assessment);
-            }
-            crate::tls_change::assess(self.chart, old, new, assessment);
         })
     }
 
@@ -263,5 +267,9 @@ fn check<V: ChartValues>(
 }
 
 fn read<V: ChartValues>(values: &Value) -> Option<V> {
-    serde_json::from_value(crate::manifest::strip(values)).ok()
+    let mut values = values.clone();
+    if let Some(definition) = definitions::of(V::CHART) {
+        (definition.extensions)().remove(&mut values, |_, _| true);
+    }
+    serde_json::from_value(values).ok()
 }

@@ -2,14 +2,12 @@
 
 pub(crate) mod buffer;
 mod checks;
-mod cluster_standby;
 pub(crate) mod common;
 pub mod containers;
 pub(crate) mod emit;
 pub(crate) mod evaluate;
 mod examples;
 pub(crate) mod expression;
-mod fleet;
 pub(crate) mod manifest;
 pub mod pods;
 pub(crate) mod prelude;

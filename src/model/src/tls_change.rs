@@ -2,18 +2,30 @@
 
 use serde_json::Value;
 
+use crate::redis::role::Role;
 use crate::risk::{Assessment, RiskKind};
+use crate::rocketmq::name_servers::NameServerSource;
+use crate::view::ReleaseValues;
 
 /// Why `tls` cannot change across a stop, in English and in Chinese. `old` and `new` are complete values.
 #[must_use]
 pub fn obstacle(old: &Value, new: &Value) -> Option<(&'static str, &'static str)> {
-    let is_linked = |values: &Value| {
-        let differs = |pointer, own| values.pointer(pointer).is_some_and(|value| value != own);
-        differs("/replication/role", "None")
-            || differs("/nameServers/source", "Own")
-            || values["brokers"]["enabled"] == false
-            || values.pointer("/nameServers/extraAddresses/0").is_some()
-            || values["takeover"]["enabled"] == true
+    obstacle_between(ReleaseValues::of(old), ReleaseValues::of(new))
+}
+
+pub(crate) fn obstacle_between(
+    old: ReleaseValues<'_>,
+    new: ReleaseValues<'_>,
+) -> Option<(&'static str, &'static str)> {
+    let is_linked = |values: ReleaseValues<'_>| {
+        values.replication().role().is_other_than(Role::None)
+            || values
+                .name_servers()
+                .source()
+                .is_other_than(NameServerSource::Own)
+            || values.brokers().enabled() == Some(false)
+            || !values.name_servers().extra_addresses().is_empty()
+            || values.takeover().enabled()
     };
     if is_linked(old) || is_linked(new) {
         return Some((
@@ -23,38 +35,28 @@ pub fn obstacle(old: &Value, new: &Value) -> Option<(&'static str, &'static str)
         ));
     }
     // The hook makes elected masters read-only before a stop, and needs their current TLS settings to connect.
-    (new["controllers"]["enabled"] == true && old["stopped"] != true).then_some((
+    (new.controllers().enabled() && !old.stopped()).then_some((
         "With controllers, stop the release first, and change TLS in the next upgrade.",
         "使用 Controller 时，请先停止 Release，再在下一次升级中更改 TLS。",
     ))
 }
 
-/// Adds the refusals that depend on whether the release is stopped.
-pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Assessment) {
-    if old["stopped"] == true || new["stopped"] == true {
+/// Adds the refusals that depend on whether the release is stopped. `splits_servers` says whether the chart's servers could not connect
+/// to each other while the change is rolled out.
+pub(crate) fn assess(
+    old: ReleaseValues<'_>,
+    new: ReleaseValues<'_>,
+    splits_servers: bool,
+    assessment: &mut Assessment,
+) {
+    if old.stopped() || new.stopped() {
         // The hook does not see the other fields, which only describe the issued certificate.
         let paths = ["secretName", "enforced", "verifyClients", "interNode"];
-        if let Some(reason) = obstacle(old, new) {
+        if let Some(reason) = obstacle_between(old, new) {
             assessment.refuse(&paths.map(|name| format!("tls.{name}")), reason);
-        } else if chart == "rocketmq" {
-            assessment.warn(
-                RiskKind::Precondition,
-                &["tls.secretName", "tls.enforced"],
-                (
-                    "Brokers of other releases that use these name servers need matching TLS settings.",
-                    "使用这些 NameServer 的其他 Release 的 Broker 需要匹配的 TLS 设置。",
-                ),
-            );
         }
         return;
     }
-    let has = |values: &Value, pointer| values.pointer(pointer).is_some_and(|name| name != "");
-    let (was_secured, is_secured) = (has(old, "/tls/secretName"), has(new, "/tls/secretName"));
-    let splits_servers = match chart {
-        "redis-sentinel" | "redis-cluster" => was_secured != is_secured,
-        "rocketmq" => was_secured && !is_secured && old["controllers"]["enabled"] == true,
-        _ => false,
-    };
     if splits_servers {
         assessment.refuse(
             &["tls.secretName", "tls.issuerRef"],
@@ -63,7 +65,10 @@ pub(crate) fn assess(chart: &str, old: &Value, new: &Value, assessment: &mut Ass
                 "启用与未启用 TLS 的服务器无法互相连接。请在 Release 停止期间进行此更改。",
             ),
         );
-    } else if has(old, "/tls/issuerRef/name") && has(new, "/tls/issuerRef/name") {
+    } else if [old, new]
+        .iter()
+        .all(|values| !values.tls().issuer_ref().name().is_empty())
+    {
         assessment.warn(
             RiskKind::Precondition,
             &["tls.issuerRef"],

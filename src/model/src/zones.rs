@@ -40,19 +40,6 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// The quorum of a chart, if it has one.
-    #[must_use]
-    pub fn of(chart: &str) -> Option<Self> {
-        let (field, component) = match chart {
-            "rabbitmq" => ("replicas", Some("server")),
-            "redis-cluster" => ("shards.count", None),
-            "redis-sentinel" => ("sentinels.count", Some("sentinel")),
-            "rocketmq" => ("controllers.count", Some("controller")),
-            _ => return None,
-        };
-        Some(Self { field, component })
-    }
-
     /// The number of members in complete values.
     #[must_use]
     pub fn size(self, values: &Value) -> Option<usize> {

@@ -117,7 +117,13 @@ fn before_upgrade(
         return Ok("no backup taken: the release is stopped".to_owned());
     }
     // A standby that has lost its primary serves no snapshot, and its promotion must not fail for that.
-    if applied.section::<serde_json::Value>("replication")?["role"] == "Standby"
+    if applied
+        .file
+        .desired
+        .view()
+        .replication()
+        .role()
+        .is(Role::Standby)
         || applied.file.rendering.values.replication.role == Role::Standby
         || is_demoted(&applied)
     {

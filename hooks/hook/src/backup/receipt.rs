@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use serde_json::Value;
+use midships_model::fields::StorageMode;
+use midships_model::view::ReleaseValues;
 
 use super::gate;
 use super::job::{ReleaseHandle, ReleaseSettings};
@@ -53,11 +54,7 @@ pub fn is_valid(
         .into_iter()
         .map(|claim| claim.uid)
         .collect();
-    let sections = [
-        settings.section("persistence")?,
-        settings.section("brokers")?,
-    ];
-    if sections.iter().any(is_durable)
+    if is_durable(settings.file.desired.view())
         && are_kept(receipt.get(VOLUMES).map_or("", String::as_str), &present)
     {
         return Ok(true);
@@ -69,9 +66,13 @@ pub fn is_valid(
     )
 }
 
-/// Whether a section of the values keeps the data on PVCs.
-fn is_durable(section: &Value) -> bool {
-    section["storage"]["mode"] == "StorageClass" && section["mode"] != "None"
+/// Whether the values keep the data on PVCs.
+fn is_durable(values: ReleaseValues<'_>) -> bool {
+    let storage = [values.persistence().storage(), values.brokers().storage()];
+    storage
+        .iter()
+        .any(|it| it.mode().is(StorageMode::StorageClass))
+        && !values.persistence().is_volatile()
 }
 
 fn are_kept(recorded: &str, present: &[String]) -> bool {
@@ -97,10 +98,8 @@ mod tests {
             ("None", "StorageClass", false),
             ("Both", "EmptyDir", false),
         ] {
-            assert_eq!(
-                is_durable(&json!({"mode": mode, "storage": {"mode": storage}})),
-                expected
-            );
+            let values = json!({"persistence": {"mode": mode, "storage": {"mode": storage}}});
+            assert_eq!(is_durable(ReleaseValues::of(&values)), expected);
         }
     }
 }

@@ -123,11 +123,11 @@ impl Site for Recorder<'_> {
 
     fn has_configured_backlog(&self) -> bool {
         let is_set = |path| {
-            let tuning = mounted(path).and_then(|it| it.section::<serde_json::Value>("tuning"));
             // If the values cannot be read, assume that the backlog is configured, so that the
             // recorder does not change it.
-            tuning.map_or(true, |section| {
-                section["configuration"].get("repl-backlog-size").is_some()
+            mounted(path).map_or(true, |settings| {
+                let configuration = settings.file.desired.view().tuning().configuration();
+                configuration.get("repl-backlog-size").is_some()
             })
         };
         self.arguments.place.desired.as_deref().is_some_and(is_set)

@@ -6,11 +6,10 @@ use midships_backup_redis::continuous::replay::{Choices, Workshop};
 use midships_backup_redis::drill::Release;
 use midships_backup_redis::sandbox;
 use midships_engine::step::Problem;
-use serde_json::Value;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::StoreArguments;
-use super::job::{ReleaseSettings, mismatch};
+use super::job::mismatch;
 use super::storage;
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
@@ -66,9 +65,8 @@ impl TemporaryServerSetup {
                 release: None,
             });
         };
-        let shards = ReleaseSettings::of(DesiredFile::read(desired).map_err(mismatch)?)
-            .section::<Value>("shards")?["count"]
-            .as_u64();
+        let file = DesiredFile::read(desired).map_err(mismatch)?;
+        let shards = file.desired.view().shards().count();
         let configuration = std::fs::read_to_string(SERVER_CONFIGURATION).ok();
         Ok(Self {
             program,

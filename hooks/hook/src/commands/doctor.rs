@@ -234,9 +234,12 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
             sites: LinkedSites::default(),
             hint: "",
         };
-        let role = serde_json::from_value(desired?.values["replication"]["role"].clone())
-            .unwrap_or(Role::None);
-        if role != Role::None {
+        if desired?
+            .view()
+            .replication()
+            .role()
+            .is_other_than(Role::None)
+        {
             let survey = Box::pin(survey(person, Some(&place.namespace))).await;
             result.sites = LinkedSites::around(&survey.sites, &[("", &result.found)]);
             // The other site is usually in another cluster, so its absence means nothing.

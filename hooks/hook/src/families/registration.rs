@@ -13,6 +13,7 @@ use midships_engine::step::{Problem, Step};
 use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::model::ChartValues;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;
 use midships_operations_redis::readiness::RESTORE_READINESS;
@@ -78,9 +79,9 @@ pub struct DiscardField {
     pub covers_scale_in: bool,
     /// Whether the field allows giving up data after the loss of a volume.
     pub covers_loss: bool,
-    /// For a field that covers both cases, the JSON pointers of up to two size fields. An upgrade
+    /// For a field that covers both cases, reads up to two size fields. An upgrade
     /// that lowers one of them consents only to that scale-in.
-    pub sizes: &'static [&'static str],
+    pub sizes: fn(ReleaseValues<'_>) -> [Option<u64>; 2],
 }
 
 impl DiscardField {
@@ -90,7 +91,7 @@ impl DiscardField {
             path,
             covers_scale_in: true,
             covers_loss: false,
-            sizes: &[],
+            sizes: |_| [None; 2],
         }
     }
 
@@ -100,7 +101,7 @@ impl DiscardField {
             path,
             covers_scale_in: false,
             covers_loss: true,
-            sizes: &[],
+            sizes: |_| [None; 2],
         }
     }
 

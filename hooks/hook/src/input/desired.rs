@@ -15,7 +15,6 @@ use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
 use super::namespace;
-use super::secrets::text_at;
 use crate::output::failure::Failure;
 
 /// Why a desired state cannot be used.
@@ -143,7 +142,7 @@ pub struct DesiredFile {
 impl DesiredFile {
     /// Whether the servers have a certificate, which their Jobs then mount.
     pub fn has_tls(&self) -> bool {
-        text_at(self.values(), "/tls/secretName").is_some()
+        self.desired.view().has_tls()
     }
 
     /// Reads `desired.json` and the other keys of its mounted ConfigMap.

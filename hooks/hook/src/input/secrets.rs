@@ -6,7 +6,6 @@
 use std::path::Path;
 
 use midships_engine::step::Problem;
-use serde_json::Value;
 
 /// The longest password that Redis accepts, in bytes.
 const MAX_BYTES: usize = 512;
@@ -53,14 +52,6 @@ pub struct SecretReference {
     field: &'static str,
     name: String,
     keys: Vec<Key>,
-}
-
-/// The non-empty string at a JSON pointer.
-pub fn text_at<'a>(values: &'a Value, pointer: &str) -> Option<&'a str> {
-    values
-        .pointer(pointer)?
-        .as_str()
-        .filter(|text| !text.is_empty())
 }
 
 impl SecretReference {

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::{Moment, Problem};
+use midships_model::view::ReleaseValues;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -157,8 +158,7 @@ fn next_mark(
     origin: RunOrigin<'_>,
     found: &ConsentInputs<'_>,
 ) -> (String, ConsentScope) {
-    let sizes =
-        |values: &Value| [0, 1].map(|index| values.pointer(field.sizes.get(index)?)?.as_u64());
+    let sizes = |values: &Value| (field.sizes)(ReleaseValues::of(values));
     let (stored, change) = ((found.mark)(MARK), hash(&values.to_string()));
     let previous: Option<ConsentScope> =
         (found.mark)(SCOPE).and_then(|text| serde_json::from_str(&text).ok());

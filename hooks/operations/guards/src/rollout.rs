@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use midships_model::desired::Desired;
+use midships_model::fields::StorageMode;
 use midships_model::input::Rendering;
 use midships_model::manifest::values::Claims;
+use midships_model::view::Storage;
 use serde_json::Value;
 
 use crate::objects::Object;
@@ -97,7 +99,7 @@ impl Rollout {
     pub fn scope(&self) -> Scope {
         Scope {
             cluster: self.desired.full_name.clone(),
-            has_services: self.desired.values.get("brokers").is_some(),
+            has_services: self.desired.view().has_broker_group(),
             has_revisions: self.rendering.keeps_pods,
             owners: self.rendering.owners.clone(),
             jobs: self.rendering.disabled_jobs.clone(),
@@ -112,14 +114,14 @@ impl Rollout {
     }
 
     /// The `storage` values of a StatefulSet.
-    pub(crate) fn storage(&self, workload: &Workload) -> &Value {
-        &self.desired.values[workload.section()]["storage"]
+    pub(crate) fn storage(&self, workload: &Workload) -> Storage<'_> {
+        self.desired.view().storage_of(&workload.section())
     }
 
     /// Returns a StatefulSet's PVC settings, or the defaults if its storage mode uses no
     /// StorageClass.
     pub(crate) fn claims(&self, workload: &Workload) -> Claims {
-        if self.storage(workload)["mode"] == "StorageClass" {
+        if self.storage(workload).mode().is(StorageMode::StorageClass) {
             workload.claims(&self.rendering)
         } else {
             Claims::default()

@@ -9,8 +9,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_engine::step::Problem;
-use midships_model::fields::Bytes;
-use serde_json::Value;
+use midships_model::fields::{Bytes, StorageMode};
 
 use crate::objects::Object;
 use crate::plans::claims::of_members;
@@ -64,10 +63,13 @@ impl VolumeClassAndSize {
 
     fn of_values(rollout: &Rollout, workload: &Workload) -> Option<Self> {
         let storage = rollout.storage(workload);
-        (storage["mode"] == "StorageClass").then_some(Self {
-            class: storage["className"].as_str()?.to_owned(),
-            mebibytes: Bytes(storage["size"].as_str()?.to_owned()).mebibytes()?,
-        })
+        storage
+            .mode()
+            .is(StorageMode::StorageClass)
+            .then_some(Self {
+                class: storage.class_name()?.to_owned(),
+                mebibytes: Bytes(storage.size()?.to_owned()).mebibytes()?,
+            })
     }
 
     fn mark(&self) -> String {
@@ -176,7 +178,7 @@ pub struct NewTemplate<'a> {
 /// Refuses a change of the access mode. A StatefulSet that is recreated for a new size or
 /// StorageClass would accept that change too, but its volumes may not support it.
 fn check_access_mode(
-    wanted: &Value,
+    wanted: Option<&str>,
     section: &str,
     set: &StatefulSet,
     claims: &[&PersistentVolumeClaim],
@@ -190,7 +192,7 @@ fn check_access_mode(
     // Allow the change if no pod is ready: a StatefulSet whose pods have never run is recreated
     // with its PVCs.
     let is_serving = set.status.as_ref().and_then(|it| it.ready_replicas) > Some(0);
-    match (wanted.as_str(), modes.last()) {
+    match (wanted, modes.last()) {
         (Some(wanted), Some(old)) if is_serving && modes.iter().all(|mode| *mode != wanted) => {
             Err(Problem::new(
                 format!("{section}.storage.accessMode"),
@@ -238,7 +240,7 @@ pub fn new_templates<'a>(
             .collect();
         let (section, is_allowed) = (workload.section(), rollout.claims(workload).replace_volumes);
         if old != new && !rollout.is_rollback {
-            let wanted = &rollout.storage(workload)["accessMode"];
+            let wanted = rollout.storage(workload).access_mode();
             check_access_mode(wanted, &section, set, &claims)?;
         }
         if claims.is_empty()

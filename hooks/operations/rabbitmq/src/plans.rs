@@ -9,6 +9,8 @@ pub(crate) mod version;
 
 use midships_client_kubernetes::inventory::Workload;
 use midships_engine::step::Verdict;
+use midships_model::input::stored_values;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use crate::Desired;
@@ -80,16 +82,14 @@ impl PlanContext<'_> {
         let Some(map) = self.cluster.applied()? else {
             return Ok(0);
         };
-        let file = map.data.get(midships_model::input::DESIRED);
-        let file = file.and_then(|text| serde_json::from_str::<Value>(text).ok());
-        let replicas = file.and_then(|file| file["values"]["replicas"].as_u64()?.try_into().ok());
+        let replicas = ReleaseValues::of(&stored_values(&map.data)).replicas();
+        let replicas = replicas.and_then(|count| count.try_into().ok());
         Ok(replicas.unwrap_or(midships_model::rabbitmq::MAX_REPLICAS))
     }
 
-    /// A string in the values that Helm applied last. Only the pre-upgrade Job may read them.
-    fn applied_value(&self, field: &str) -> Result<Option<String>> {
-        let pointer = format!("/{}", field.replace('.', "/"));
+    /// The values that Helm applied last, or null. Only the pre-upgrade Job may read them.
+    fn applied_values(&self) -> Result<Value> {
         let applied = self.cluster.applied()?;
-        Ok(applied.and_then(|map| midships_model::input::text_value(&map.data, &pointer)))
+        Ok(applied.map_or(Value::Null, |map| stored_values(&map.data)))
     }
 }

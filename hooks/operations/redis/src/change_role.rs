@@ -5,7 +5,9 @@
 use midships_client_kubernetes::growth;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{PlanningOutcome, Problem, Verdict};
+use midships_model::redis::replication::Role;
 use midships_model::redis::takeover::SourceWrites;
+use midships_model::view::{Choice, ReleaseValues};
 
 use crate::desired::Server;
 use crate::planner::{PlanInput, Planner};
@@ -121,9 +123,9 @@ fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> PlanningOutcome
     if let Err(unanswered) = view.config_map(&name) {
         return absent(&describe_failures(&[unanswered]));
     }
-    let applied = view.applied(&name, "/replication/role");
-    let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
-    if changes && let Some(problem) = obstacle(job, site, applied.as_deref(), seen) {
+    let applied = ReleaseValues::of(&view.applied(&name)).replication().role();
+    let changes = applied.is(Role::Standby) != site.is_standby();
+    if changes && let Some(problem) = obstacle(job, site, applied, seen) {
         return PlanningOutcome::Refused(problem);
     }
     if let Some(writes) = cutover(job, site, seen) {
@@ -184,7 +186,7 @@ fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<
 fn obstacle(
     job: &PlanInput,
     site: &Site,
-    applied: Option<&str>,
+    applied: Choice<Role>,
     seen: &Observation,
 ) -> Option<Problem> {
     let desired = &job.desired;
@@ -211,7 +213,7 @@ fn obstacle(
         )
     } else if desired.watch().is_some()
         && site.has_master(seen)
-        && matches!(applied, None | Some("None"))
+        && !applied.is_other_than(Role::None)
     {
         (
             "the running Sentinels and HAProxy are not prepared for a standby",

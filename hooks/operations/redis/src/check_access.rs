@@ -4,6 +4,8 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::connection::is_about_credentials;
 use midships_engine::remedy::Remedy::SkipHooks;
 use midships_engine::step::{PlanningOutcome, Problem};
+use midships_model::redis::authentication::PasswordSource;
+use midships_model::view::ReleaseValues;
 
 use crate::desired::{Desired, ProvidedPasswords, Server};
 use crate::planner::{PlanInput, Planner};
@@ -74,7 +76,8 @@ fn ready<'a>(job: &'a PlanInput, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> 
 fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
     let desired = &job.desired;
     let (_, first) = ready.first()?;
-    let applied = |pointer| view.applied(&desired.after_config_map(), pointer);
+    let applied = view.applied(&desired.after_config_map());
+    let applied = ReleaseValues::of(&applied);
     let errors: Option<Vec<_>> = ready
         .iter()
         .map(|(server, _)| view.program(server).err())
@@ -93,7 +96,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
             });
         }
         let (old, new) = (
-            applied("/tls/secretName")?,
+            applied.tls().secret_name()?,
             &desired.requirements.tls_secret,
         );
         let why = format!(
@@ -105,7 +108,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
         } else {
             format!("put both CAs into ca.crt if only the CA changes. Otherwise, {ACROSS_A_STOP}")
         };
-        return (old != *new).then(|| Problem::new("tls.secretName", why, remedy));
+        return (old != new).then(|| Problem::new("tls.secretName", why, remedy));
     }
     // Unless TLS is enforced, the Job reaches these servers on the plaintext port, which they do not use among themselves.
     let links: Vec<_> = ready
@@ -117,7 +120,10 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
         .map(|settings| settings.get(TLS_REPLICATION).is_some_and(|it| it == "yes"))
         .collect();
     let uses_tls = if links.is_empty() {
-        applied("/tls/secretName").is_none_or(|name| !name.is_empty())
+        applied
+            .tls()
+            .secret_name()
+            .is_none_or(|name| !name.is_empty())
     } else {
         !links.contains(&false)
     };
@@ -137,7 +143,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
     if !has_users
         && has_replicas
         && desired.shown != ProvidedPasswords::Nothing
-        && applied("/authentication/source").as_deref() == Some("None")
+        && applied.authentication().source().is(PasswordSource::None)
     {
         let why = format!(
             "a password cannot be rolled out on {}, because replication would stop",

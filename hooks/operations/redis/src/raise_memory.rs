@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use midships_engine::step::PlanningOutcome;
 use midships_model::fields::Bytes;
+use midships_model::view::ReleaseValues;
 
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
@@ -78,10 +79,8 @@ fn importing(job: &PlanInput, view: View<'_>) -> Vec<Server> {
 
 fn bytes(job: &PlanInput, view: View<'_>) -> Option<u64> {
     let wanted = u64::try_from(spelling::bytes(job.desired.settings.get(MAXMEMORY)?)?).ok()?;
-    let limit = Bytes(view.applied(
-        &job.desired.after_config_map(),
-        "/server/resources/limits/memory",
-    )?)
-    .mebibytes()?;
+    let applied = view.applied(&job.desired.after_config_map());
+    let limits = ReleaseValues::of(&applied).server().resources().limits();
+    let limit = Bytes(limits.memory().to_owned()).mebibytes()?;
     Some(wanted.min(limit.saturating_mul(MEBIBYTE) / 100 * HIGHEST_PERCENT))
 }

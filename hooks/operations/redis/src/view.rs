@@ -191,9 +191,11 @@ impl<'a> View<'a> {
             .is_ok_and(|pods| !pods.iter().any(|pod| pod.name == server.pod && pod.ready))
     }
 
-    /// A text value of the revision that Helm applied last, by its JSON pointer.
-    pub(crate) fn applied(self, config_map: &str, pointer: &str) -> Option<String> {
-        midships_model::input::text_value(&self.config_map(config_map).ok()??.data, pointer)
+    /// The values of the revision that Helm applied last, or null if they cannot be read.
+    pub(crate) fn applied(self, config_map: &str) -> serde_json::Value {
+        let map = self.config_map(config_map).ok().flatten();
+        map.map(|map| midships_model::input::stored_values(&map.data))
+            .unwrap_or_default()
     }
 
     /// The current values of the settings `names`. Unsupported settings are left out.

@@ -16,9 +16,6 @@ use crate::api::{DynApi, Place, Refusal, Result};
 use crate::details::component_of;
 use crate::places::PodRoutes;
 
-/// The values field that names the Secret with the CA certificate.
-pub(crate) const TLS_SECRET: &str = "/tls/secretName";
-
 /// A release with its pods and Secrets.
 pub struct Access {
     pub(crate) desired: Desired<Value>,
@@ -86,7 +83,7 @@ impl Access {
 
     /// The CA certificates, if the release uses TLS.
     pub(crate) fn authorities(&self) -> Result<Option<Authorities>> {
-        let name = text(&self.desired.values, TLS_SECRET);
+        let name = self.desired.view().tls_secret();
         if name.is_empty() {
             return Ok(None);
         }
@@ -112,11 +109,6 @@ pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
         .pointer(pointer)
         .and_then(Value::as_str)
         .unwrap_or_default()
-}
-
-/// The number in the values at a JSON pointer, or 0.
-pub(crate) fn count(values: &Value, pointer: &str) -> u64 {
-    values.pointer(pointer).and_then(Value::as_u64).unwrap_or(0)
 }
 
 /// Iterates over a JSON array. Any other JSON value yields no items.

@@ -7,6 +7,7 @@ pub mod rocketmq;
 use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use midships_model::desired::Desired;
+use midships_model::fields::network::ServiceType;
 use serde_json::Value;
 
 use crate::access::Access;
@@ -72,20 +73,18 @@ pub(crate) async fn reach(
     let chart = &desired.chart;
     let family = of_chart(chart)
         .ok_or_else(|| Refusal::absent(format!("chart {chart} has no servers to query")))?;
-    let entrance = (family.entrance)(&desired.values);
+    let entrance = (family.entrance)(desired.view());
     if let Some(neighbor) = (family.neighbor)(&desired) {
         let theirs = neighbor.objects::<Pod>(api).await?.into_iter();
         pods.extend(
             theirs.filter(|pod| component_of(&pod.metadata).as_deref() == Some(entrance.0)),
         );
     }
-    let outside = &desired.values["outside"];
+    let outside = desired.view().outside();
     let mut services = Vec::new();
-    if outside["type"]
-        .as_str()
-        .is_some_and(|kind| kind != "ClusterIP")
-        || outside["nodePorts"] == true
-        || outside["loadBalancers"] == true
+    if outside.r#type().is_other_than(ServiceType::ClusterIP)
+        || outside.node_ports()
+        || outside.load_balancers()
     {
         // Without permission to list Services, servers are still reached by their pod names.
         services = place.objects(api).await.unwrap_or_default();

@@ -3,6 +3,7 @@
 use futures::future::LocalBoxFuture;
 use midships_answers::{Problem, Told, with_problems};
 use midships_model::desired::Desired;
+use midships_model::view::ReleaseValues;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -29,18 +30,18 @@ pub struct Family {
     pub secrets: fn(&Desired<Value>) -> Vec<String>,
     /// The component and port that are probed to choose between direct connections and
     /// port-forwarding.
-    pub(crate) entrance: fn(&Value) -> (&'static str, u16),
+    pub(crate) entrance: fn(ReleaseValues<'_>) -> (&'static str, u16),
     /// Another release whose pods queries need too.
     pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
     /// The workloads of a chart with these values.
-    pub(crate) workloads: fn(&str, &Value) -> WorkloadSizes,
+    pub(crate) workloads: fn(&str, ReleaseValues<'_>) -> WorkloadSizes,
     /// The product and its version in the values.
-    pub(crate) version: fn(&Value) -> String,
+    pub(crate) version: fn(ReleaseValues<'_>) -> String,
     /// Returns why the version in the values should no longer be used, if it is unmaintained.
-    pub(crate) end_of_support: fn(&Value) -> Option<String>,
+    pub(crate) end_of_support: fn(ReleaseValues<'_>) -> Option<String>,
     /// Given a chart and its values, returns why the release has no automatic failover, if it has
     /// none.
-    pub(crate) lacks_failover: fn(&str, &Value) -> Option<&'static str>,
+    pub(crate) lacks_failover: fn(&str, ReleaseValues<'_>) -> Option<&'static str>,
     /// Whether a running server has all its data in memory, and can write its files again.
     pub(crate) is_in_memory: bool,
     /// Whether a release can be the standby of another one.

@@ -20,7 +20,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::access::{TLS_SECRET, text};
 use crate::api::{Api, DynApi, Place, labelled, resources};
 use crate::backup_jobs::BackupAction;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, state_of};
@@ -141,13 +140,13 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
     Box::pin(async move {
         let mut unknown = Vec::new();
         let releases = with_values(api, releases, &mut unknown).await;
-        let has_backups = |desired: &Desired<Value>| desired.values["backup"]["enabled"] == true;
+        let has_backups = |desired: &Desired<Value>| desired.view().backup().enabled();
         let backed_up = releases.iter().filter(|(_, desired)| has_backups(desired));
         let backed_up: Vec<_> = backed_up.map(|(release, _)| *release).collect();
         let schedules = objects_of::<CronJob>(api, OF_HOOKS, &backed_up, &mut unknown).await;
         let jobs = objects_of::<Job>(api, OF_HOOKS, &backed_up, &mut unknown).await;
         let facts = stream::iter(&releases).map(async |(release, desired)| {
-            let (full_name, secret) = (&release.full_name, text(&desired.values, TLS_SECRET));
+            let (full_name, secret) = (&release.full_name, desired.view().tls_secret());
             let template = BackupAction::Create.template(full_name);
             let schedule = own(&schedules, release)
                 .iter()
@@ -157,7 +156,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
                 namespace: release.namespace.clone(),
                 full_name: full_name.clone(),
                 version: families::of_chart(&desired.chart)
-                    .map(|family| (family.version)(&desired.values))
+                    .map(|family| (family.version)(desired.view()))
                     .unwrap_or_default(),
                 has_backups: has_backups(desired),
                 last_backup: backup.map(|time| time.to_string()),

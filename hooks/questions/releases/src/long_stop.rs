@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use midships_model::desired::Desired;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 /// The lease key with the time at which the release was stopped. It is empty while the release runs.
@@ -21,7 +22,7 @@ const TIMER_WHEEL: Duration = Duration::from_hours(7 * 24);
 /// How long the brokers of a RocketMQ release keep messages.
 #[must_use]
 pub fn retention(values: &Value) -> Duration {
-    let configured = &values["brokers"]["configuration"]["fileReservedTime"];
+    let configured = &ReleaseValues::of(values).brokers().configuration()["fileReservedTime"];
     let hours = configured
         .as_u64()
         .or_else(|| configured.as_str()?.parse().ok());
@@ -31,9 +32,9 @@ pub fn retention(values: &Value) -> Duration {
 /// The messages that a start at `now` would lose, if the release was stopped at `since`.
 #[must_use]
 pub fn losses(desired: &Desired<Value>, since: &str, now: Timestamp) -> Vec<String> {
-    let (values, mut losses) = (&desired.values, Vec::new());
+    let (brokers, mut losses) = (desired.view().brokers(), Vec::new());
     let has_brokers =
-        desired.chart == midships_model::rocketmq::CHART && values["brokers"]["enabled"] != false;
+        desired.chart == midships_model::rocketmq::CHART && brokers.enabled() != Some(false);
     let stopped = since
         .parse()
         .ok()
@@ -41,7 +42,7 @@ pub fn losses(desired: &Desired<Value>, since: &str, now: Timestamp) -> Vec<Stri
     let Some(stopped) = stopped.filter(|_| has_brokers) else {
         return losses;
     };
-    let (hours, retention) = (stopped.as_secs() / 3600, retention(values));
+    let (hours, retention) = (stopped.as_secs() / 3600, retention(&desired.values));
     if stopped > retention {
         losses.push(format!(
             "the release has been stopped for {hours} h, so the brokers will drop undecided transactions without checking them: they are \
@@ -49,9 +50,7 @@ pub fn losses(desired: &Desired<Value>, since: &str, now: Timestamp) -> Vec<Stri
             retention.as_secs() / 3600
         ));
     }
-    let is_version_4 = values["brokers"]["image"]["tag"]
-        .as_str()
-        .is_some_and(|tag| tag.starts_with("4."));
+    let is_version_4 = brokers.image().tag().starts_with("4.");
     if stopped > TIMER_WHEEL && !is_version_4 {
         losses.push(format!(
             "the release has been stopped for {hours} h, so timer messages that were due more than 7 days ago will never be delivered. \

@@ -3,9 +3,8 @@
 use k8s_openapi::api::core::v1::Pod;
 use midships_client_kubernetes::fields::{component_of, main_container};
 use midships_model::fields::Bytes;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
-
-use crate::access::text;
 
 /// A memory limit that is below the one for which a server's settings were chosen.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -32,7 +31,12 @@ impl LoweredLimit {
             _ => return None,
         };
         let mebibytes = |text: &str| Bytes(text.to_owned()).mebibytes();
-        let declared = mebibytes(text(values, &format!("/{section}/resources/limits/memory")))?;
+        let declared = mebibytes(
+            ReleaseValues::of(values)
+                .resources_of(section)
+                .limits()
+                .memory(),
+        )?;
         let resources = main_container(pod.spec.as_ref()?)?.resources.as_ref()?;
         let real = mebibytes(&resources.limits.as_ref()?.get("memory")?.0)?;
         (real < declared).then_some(Self {

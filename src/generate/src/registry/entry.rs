@@ -4,7 +4,7 @@ use midships_model::description::{Description, DescriptionError};
 use midships_model::model::Model;
 use serde_json::{Value, json};
 
-use super::facts::TemplateFacts;
+use super::facts::{ChartKind, TemplateFacts};
 use crate::own_image::OwnImage;
 
 /// Embeds template sources by name, each from the file of that name in a folder of `templates`. A
@@ -24,6 +24,8 @@ pub(crate) type TemplateSource = (&'static str, &'static str);
 pub(crate) struct ChartEntry {
     /// The chart's fields and validation rules.
     pub model: Model,
+    /// What the chart deploys, with its answers to the shared templates.
+    pub kind: ChartKind,
     /// The chart's display name.
     pub title: &'static str,
     /// The chart's one-sentence description.
@@ -50,7 +52,7 @@ macro_rules! shared {
     };
 }
 
-/// The template sources that all charts share. Those whose names begin with [`PART`] are only
+/// The template sources that all charts share. Those whose names begin with `shared/` are only
 /// included by other sources.
 pub(super) const SHARED: &[TemplateSource] = shared!(
     ".helmignore" = "helmignore",
@@ -84,8 +86,8 @@ pub(super) const SHARED: &[TemplateSource] = shared!(
     "about-offering.md"
 );
 
-/// The name prefix of shared sources that do not become chart files.
-const PART: &str = "shared/";
+/// The name prefixes of sources that do not become chart files. A shared template includes the chart's own text from `parts/`.
+const INCLUDED: [&str; 2] = ["shared/", "parts/"];
 /// The source of a chart README's introduction, which precedes the table of fields.
 pub(crate) const ABOUT: &str = "about.md";
 /// The source of the README's introduction for an offering.
@@ -102,13 +104,15 @@ impl ChartEntry {
     /// The names of the sources that become files of the chart.
     pub(crate) fn files(&self) -> impl Iterator<Item = &'static str> {
         let names = self.all_sources().map(|(name, _)| name);
-        names.filter(|name| !name.starts_with(PART) && !PARTS.contains(name))
+        names.filter(|name| {
+            !INCLUDED.iter().any(|prefix| name.starts_with(prefix)) && !PARTS.contains(name)
+        })
     }
 
     /// The groups whose `image` is a program of this project. In the `rocketmq` chart, `console` is a third-party dashboard.
     pub(crate) fn own_image_groups(&self, description: &Description) -> Vec<&'static str> {
         let hook = description.schema_at("hook.image").map(|_| "hook");
-        let is_console = self.model.chart == midships_model::midships_console::CHART;
+        let is_console = matches!(self.kind, ChartKind::Console);
         hook.into_iter()
             .chain(is_console.then_some("console"))
             .collect()

@@ -31,6 +31,85 @@ pub(crate) struct TemplateFacts {
     pub own: Value,
 }
 
+/// What a chart deploys. Shared templates read the answers as `serverFacts` and `operationFacts`, which are null for other kinds.
+#[derive(Debug)]
+pub(crate) enum ChartKind {
+    /// Servers that hook Jobs manage.
+    Servers(ServerFacts),
+    /// One Job that acts on another release.
+    Operation(OperationFacts),
+    /// This project's console.
+    Console,
+    /// A third-party program without hook Jobs.
+    Deployment,
+}
+
+/// The answers of a chart with servers. A condition is a list of Helm expressions.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools, reason = "the answers are independent")]
+pub(crate) struct ServerFacts {
+    /// The name suffixes of the Services that a certificate must cover.
+    pub services: &'static [&'static str],
+    /// The name suffixes of the headless Services, whose pods a certificate must cover.
+    pub pod_services: &'static [&'static str],
+    /// A pattern for the names of other charts that users replace with this one.
+    pub replaces_charts: &'static str,
+    /// The conditions of which any one means that a pod's data does not survive a restart.
+    pub is_volatile_if: &'static str,
+    /// The conditions under which, together, the pods of the first released charts must not restart. Empty if the chart is newer.
+    pub keeps_legacy_pods_if: &'static str,
+    /// The conditions of which any one means that the release has Deployments. Empty if the post-upgrade Job waits for none.
+    pub has_deployments_if: &'static str,
+    /// The quoted hook versions, 0.3 or later, that cannot run this chart's recorder.
+    pub hooks_without_recorder: &'static str,
+    /// Whether the data can have several copies, so that Cluster Autoscaler may evict a pod by default.
+    pub is_replicated: bool,
+    /// Whether a Job can generate the release's Secrets.
+    pub generates_secrets: bool,
+    /// Whether it generates one even if the user supplies the password.
+    pub always_generates_secrets: bool,
+    /// Whether the preflight check can be a container of the pre-install Job.
+    pub merges_preflight: bool,
+    /// Whether a startup probe waits until the server has registered with its peers.
+    pub probes_registration: bool,
+    /// Whether the chart has on-demand Jobs, which read their values from a pod annotation.
+    pub runs_jobs_on_demand: bool,
+    /// Whether clients check a server's host name against its certificate.
+    pub clients_verify_names: bool,
+    /// Whether only members of the image's own group can read the server's files.
+    pub needs_image_group: bool,
+    /// Whether backups and restores need no local disk, so that only the recorder does.
+    pub streams_backups: bool,
+    /// Whether clients are locked out until a restore has finished.
+    pub gates_clients: bool,
+    /// Whether a Job measures the data in a pod before it replaces the volume.
+    pub measures_volumes: bool,
+}
+
+/// The answers of an operation chart.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OperationFacts {
+    /// The name suffix of the Job.
+    pub job: &'static str,
+    /// Whether the Job's pods carry the `midships/cluster` label of the release `target`.
+    pub joins_target: bool,
+    /// Whether an uninstall must first stop the running Job.
+    pub stops_at_uninstall: bool,
+}
+
+impl ChartKind {
+    /// The template variables `serverFacts` and `operationFacts`.
+    pub(crate) fn answers(&self) -> (Option<&ServerFacts>, Option<&OperationFacts>) {
+        match self {
+            Self::Servers(facts) => (Some(facts), None),
+            Self::Operation(facts) => (None, Some(facts)),
+            Self::Console | Self::Deployment => (None, None),
+        }
+    }
+}
+
 /// Returns an image reference as the templates build it: `registry` is prepended unless the
 /// repository already names a registry.
 pub(super) fn reference(registry: &str, image: &Image) -> String {

@@ -5,10 +5,11 @@ use midships_model::model::Model;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{TemplateFacts, reference, requested, version};
+use super::facts::{ChartKind, TemplateFacts, reference, requested, version};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Console,
     title: "midships console",
     about: "Web console and HTTP API for midships releases and their operations, using each caller's RBAC permissions.",
     keywords: &["console", "rocketmq", "redis", "operations", "api"],

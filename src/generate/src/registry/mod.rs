@@ -13,12 +13,13 @@ mod redis_sentinel;
 mod rocketmq;
 mod rocketmq_topic_transfer;
 
+use midships_model::charts::CHART_COUNT;
 use midships_model::model::Model;
 
 pub(crate) use self::entry::{ABOUT, ABOUT_OFFERING, ChartEntry};
 
 /// Every built-in chart.
-pub(crate) const CHARTS: [&ChartEntry; 9] = [
+pub(crate) const CHARTS: [&ChartEntry; CHART_COUNT] = [
     &rocketmq::ENTRY,
     &nfs_storage::ENTRY,
     &rocketmq_topic_transfer::ENTRY,

@@ -5,10 +5,11 @@ use midships_model::nfs_storage::Values;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{TemplateFacts, reference, requested, version};
+use super::facts::{ChartKind, TemplateFacts, reference, requested, version};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Deployment,
     title: "NFS storage",
     about: "A StorageClass that provisions volumes on an existing NFS export and retains their data by default.",
     keywords: &["nfs", "storage", "storage class", "provisioner", "volumes"],

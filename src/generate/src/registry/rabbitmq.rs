@@ -9,7 +9,9 @@ use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPE
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
+use super::facts::{
+    ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
+};
 
 /// The repository of the official image.
 const REPOSITORY: &str = "library/rabbitmq";
@@ -18,6 +20,26 @@ const USER: u32 = 999;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Servers(ServerFacts {
+        services: &["", "-outside"],
+        pod_services: &["-nodes"],
+        replaces_charts: "rabbitmq",
+        is_volatile_if: r#"(eq $.Values.persistence.storage.mode "EmptyDir")"#,
+        keeps_legacy_pods_if: "",
+        has_deployments_if: "",
+        hooks_without_recorder: "",
+        is_replicated: true,
+        generates_secrets: true,
+        always_generates_secrets: true,
+        merges_preflight: false,
+        probes_registration: false,
+        runs_jobs_on_demand: false,
+        clients_verify_names: true,
+        needs_image_group: false,
+        streams_backups: false,
+        gates_clients: false,
+        measures_volumes: false,
+    }),
     title: "RabbitMQ",
     about: "RabbitMQ cluster with safe scale-in, checked version upgrades and declared topology.",
     keywords: &["rabbitmq", "amqp", "messaging", "queue", "middleware"],
@@ -34,6 +56,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/reconcile.yaml",
         "templates/receivers.yaml";
         "rabbitmq":
+        "parts/connection", "parts/install-checks", "parts/service-component", "parts/service-ports",
         "about.md",
         "Chart.yaml",
         "scripts/drain.sh",

@@ -11,7 +11,9 @@ use midships_model::redis::{
 use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
-use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
+use super::facts::{
+    ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
+};
 
 /// The UID and GID of the server in the official images.
 const USER: u32 = 999;
@@ -35,6 +37,7 @@ macro_rules! family_sources {
             "templates/recorder.yaml";
             "redis":
             "macros",
+            "parts/connection", "parts/install-checks", "parts/ports",
             "scripts/aof.sh",
             "scripts/certificates.sh",
             "scripts/cli.sh",
@@ -69,8 +72,31 @@ macro_rules! family_sources {
 }
 pub(super) use family_sources;
 
+/// The answers of this chart. The other Redis charts list only where they differ.
+pub(super) const STANDALONE: ServerFacts = ServerFacts {
+    services: &["", "-server", "-outside"],
+    pod_services: &["-server"],
+    replaces_charts: "redis|valkey",
+    is_volatile_if: r#"(eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None")"#,
+    keeps_legacy_pods_if: r#"(or (eq .Values.persistence.storage.mode "EmptyDir") (eq .Values.persistence.mode "None"))"#,
+    has_deployments_if: r#"$.Values.haproxy.enabled (include "redis.hasAgent" $)"#,
+    hooks_without_recorder: "",
+    is_replicated: false,
+    generates_secrets: true,
+    always_generates_secrets: false,
+    merges_preflight: true,
+    probes_registration: false,
+    runs_jobs_on_demand: false,
+    clients_verify_names: true,
+    needs_image_group: false,
+    streams_backups: false,
+    gates_clients: true,
+    measures_volumes: true,
+};
+
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Servers(STANDALONE),
     title: "Redis",
     about: "Standalone Redis or Valkey server with RDB or AOF persistence, TLS and metrics.",
     keywords: &[
@@ -84,6 +110,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     icon: include_str!("../templates/redis/icon.svg"),
     sources: family_sources!(
         "redis":
+        "parts/service-component", "parts/service-ports",
         "about.md",
         "Chart.yaml",
         "scripts/haproxy.sh",

@@ -7,11 +7,18 @@ use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
-use super::facts::TemplateFacts;
-use super::redis::{RedisChartInputs, family_sources};
+use super::facts::{ChartKind, ServerFacts, TemplateFacts};
+use super::redis::{RedisChartInputs, STANDALONE, family_sources};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Servers(ServerFacts {
+        services: &[""],
+        pod_services: &["-servers"],
+        has_deployments_if: "",
+        is_replicated: true,
+        ..STANDALONE
+    }),
     title: "Redis Cluster",
     about: "Sharded Redis Cluster or Valkey cluster with online resharding and rolling upgrades, without an operator.",
     keywords: &[
@@ -41,6 +48,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "scripts/absence.sh",
         "scripts/start-without.sh";
         "redis":
+        "parts/service-component", "parts/service-ports",
         "templates/nodes.yaml",
     ),
     read_by_the_hook: &[],

@@ -6,10 +6,17 @@ use midships_model::redis_restore::Values;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{TemplateFacts, reference, requested, secret_of_tls, version};
+use super::facts::{
+    ChartKind, OperationFacts, TemplateFacts, reference, requested, secret_of_tls, version,
+};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Operation(OperationFacts {
+        job: "run",
+        joins_target: true,
+        stops_at_uninstall: false,
+    }),
     title: "Redis restore",
     about: "Restores a backup or RDB files into a running Redis or Valkey release of any mode.",
     keywords: &["redis", "valkey", "backup", "restore", "operation"],

@@ -6,14 +6,21 @@ use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, 
 use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
-use super::facts::TemplateFacts;
-use super::redis::{RedisChartInputs, family_sources};
+use super::facts::{ChartKind, ServerFacts, TemplateFacts};
+use super::redis::{RedisChartInputs, STANDALONE, family_sources};
 
 /// Redis's default `replica-priority`. All replicas that may be promoted have the same priority.
 const REPLICA_PRIORITY: u32 = 100;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Servers(ServerFacts {
+        services: &["", "-server", "-sentinel", "-haproxy"],
+        pod_services: &["-server-pods", "-sentinel-pods"],
+        has_deployments_if: r#"$.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $)"#,
+        is_replicated: true,
+        ..STANDALONE
+    }),
     title: "Redis Sentinel",
     about: "Replicated Redis or Valkey with Sentinel failover and optional HAProxy, without an operator.",
     keywords: &[
@@ -28,6 +35,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     icon: include_str!("../templates/redis/icon.svg"),
     sources: family_sources!(
         "redis-sentinel":
+        "parts/service-component", "parts/service-ports",
         "about.md",
         "Chart.yaml",
         "scripts/election.sh",

@@ -10,11 +10,32 @@ use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
 use super::facts::{
-    TemplateFacts, administrator_and_accounts, reference, requested, secret_of_tls, version,
+    ChartKind, ServerFacts, TemplateFacts, administrator_and_accounts, reference, requested,
+    secret_of_tls, version,
 };
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Servers(ServerFacts {
+        services: &["-name-server", "-proxy"],
+        pod_services: &["-name-server", "-broker", "-controller"],
+        replaces_charts: "rocketmq",
+        is_volatile_if: r#"(eq $.Values.brokers.storage.mode "EmptyDir")"#,
+        keeps_legacy_pods_if: r#"(eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.enabled"#,
+        has_deployments_if: "$.Values.proxy.enabled $.Values.console.enabled",
+        hooks_without_recorder: r#""0.3" "0.4""#,
+        is_replicated: true,
+        generates_secrets: false,
+        always_generates_secrets: false,
+        merges_preflight: false,
+        probes_registration: true,
+        runs_jobs_on_demand: true,
+        clients_verify_names: false,
+        needs_image_group: true,
+        streams_backups: true,
+        gates_clients: false,
+        measures_volumes: true,
+    }),
     title: "RocketMQ",
     about: "Apache RocketMQ name servers and brokers, with scaling and rolling upgrades run by Helm hooks instead of an \
      operator.",
@@ -39,6 +60,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/receivers.yaml",
         "templates/recorder.yaml";
         "rocketmq":
+        "parts/connection", "parts/install-checks", "parts/service-component", "parts/service-ports",
         "macros",
         "about.md",
         "Chart.yaml",

@@ -6,10 +6,18 @@ use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{TemplateFacts, administrator, reference, requested, secret_of_tls, version};
+use super::facts::{
+    ChartKind, OperationFacts, TemplateFacts, administrator, reference, requested, secret_of_tls,
+    version,
+};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
+    kind: ChartKind::Operation(OperationFacts {
+        job: "transfer",
+        joins_target: false,
+        stops_at_uninstall: true,
+    }),
     title: "RocketMQ topic transfer",
     about: "Transfers a RocketMQ topic to other brokers without stopping producers or consumers.",
     keywords: &[

@@ -1,5 +1,6 @@
 //! The `backup` and `restore` sections, which are the same for every family.
 
+pub(crate) mod continuous;
 pub mod location;
 pub mod rules;
 

@@ -1,15 +1,21 @@
 //! Groups of fields that several charts and sections share: images, resources, storage, pods.
 
 pub mod certificates;
+pub(crate) mod claims;
 pub mod configuration;
 pub(crate) mod defaults;
 pub mod deployment;
 pub mod hook;
+pub(crate) mod kubernetes;
 pub mod monitoring;
 pub mod network;
+pub(crate) mod pod;
 pub mod quantity;
 pub(crate) mod restarts;
+pub(crate) mod root;
 pub mod self_healing;
+pub(crate) mod servers;
+pub(crate) mod volume_size;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -234,7 +240,7 @@ pub struct Requests {
     #[schemars(extend("x-title-zh" = "CPU 请求", "x-help-zh" = "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub cpu: Cpu,
     /// Memory reserved for the container.
-    #[schemars(title = "Memory request")]
+    #[schemars(title = "Memory request", extend("pattern" = quantity::BYTES_OR_ZERO_PATTERN))]
     #[schemars(extend("x-title-zh" = "内存请求", "x-help-zh" = "为容器预留的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub memory: Bytes,
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
-use crate::manifest::values::ManifestValues;
+use super::manifest_values::{ManifestValues, restore};
+use crate::desired::Desired;
 
 /// The name suffix of the Job that creates the generated Secrets during an install, and of its service account, Role and binding.
 pub const INIT_PASSWORD: &str = "init-password";
@@ -133,6 +134,13 @@ impl Rendering {
         Ok(rendering)
     }
 
+    /// The values of the same revision's `desired.json` together with those of `manifest.json`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn all_values(&self, desired: &Desired<Value>) -> Value {
+        restore(desired.values.clone(), &json!(self.manifest))
+    }
+
     /// Whether the values stop the release.
     #[must_use]
     pub fn is_stopped(&self) -> bool {
@@ -174,8 +182,6 @@ impl Rendering {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     fn leaves(path: &str, value: &Value, found: &mut Vec<(String, Value)>) {
@@ -228,28 +234,29 @@ mod tests {
     fn a_stored_value_changes_its_field_and_no_other() {
         let defaults = fields(&ManifestValues::default());
         for (index, (path, default)) in defaults.iter().enumerate() {
-            let value = match default {
-                Value::Bool(is_set) => json!(!is_set),
-                Value::Array(_) if path == "brokers.discardGroups" => json!([1]),
-                Value::Array(_) if path == "accessControl.users" => {
-                    let user = json!({"name": "shop", "secretName": "keys"});
-                    json!([
-                        serde_json::from_value::<crate::manifest::values::DeclaredUser>(user)
-                            .unwrap()
-                    ])
-                }
-                Value::String(_) if path == "brokers.naming" => json!("Roles"),
-                Value::Array(_) => json!(["host:9876"]),
-                Value::String(text) => match text.as_str() {
-                    "None" => json!("Primary"),
-                    "S3" => json!("PVC"),
-                    "Path" => json!("VirtualHost"),
-                    "Secret" => json!("WebIdentity"),
-                    "Auto" => json!("SHA256"),
-                    free => json!(format!("{free}x")),
-                },
-                number => json!(number.as_u64().unwrap() + 1),
-            };
+            let value =
+                match default {
+                    Value::Bool(is_set) => json!(!is_set),
+                    Value::Array(_) if path == "brokers.discardGroups" => json!([1]),
+                    Value::Array(_) if path == "accessControl.users" => {
+                        let user = json!({"name": "shop", "secretName": "keys"});
+                        json!([serde_json::from_value::<
+                            crate::rocketmq::access_control::DeclaredUser,
+                        >(user)
+                        .unwrap()])
+                    }
+                    Value::String(_) if path == "brokers.naming" => json!("Roles"),
+                    Value::Array(_) => json!(["host:9876"]),
+                    Value::String(text) => match text.as_str() {
+                        "None" => json!("Primary"),
+                        "S3" => json!("PVC"),
+                        "Path" => json!("VirtualHost"),
+                        "Secret" => json!("WebIdentity"),
+                        "Auto" => json!("SHA256"),
+                        free => json!(format!("{free}x")),
+                    },
+                    number => json!(number.as_u64().unwrap() + 1),
+                };
             let mut expected = defaults.clone();
             expected[index].1 = value.clone();
             assert_eq!(read(&Map::from_iter([(path.clone(), value)])), expected);

@@ -1,6 +1,9 @@
 //! The values of the `midships-console` chart: the web console for releases, and the Service, Ingress and route that expose it.
 
+pub(crate) mod definition;
 pub mod features;
+pub(crate) mod fleet;
+mod fleet_rules;
 pub mod rules;
 
 use std::collections::BTreeMap;

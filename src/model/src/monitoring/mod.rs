@@ -39,12 +39,7 @@ pub struct KeyMetric {
 /// The catalog of a chart's family, if the chart runs servers.
 #[must_use]
 pub fn catalog_of(chart: &str) -> Option<&'static Catalog> {
-    match chart {
-        "redis" | "redis-sentinel" | "redis-cluster" => Some(&redis::CATALOG),
-        "rocketmq" => Some(&rocketmq::CATALOG),
-        "rabbitmq" => Some(&rabbitmq::CATALOG),
-        _ => None,
-    }
+    Some(crate::definitions::servers(chart)?.catalog)
 }
 
 /// The key metrics of one release. The namespace and the name match literally, whatever they contain.

@@ -1,6 +1,7 @@
 //! The values of the `nfs-storage` chart: an NFS export, a StorageClass for it, and the provisioner that creates a directory for each PVC
 //! (`nfs-subdir-external-provisioner` from kubernetes-sigs).
 
+pub(crate) mod definition;
 pub mod rules;
 
 use std::collections::BTreeMap;

@@ -2,6 +2,7 @@
 
 pub mod arguments;
 pub mod configuration;
+pub(crate) mod definition;
 pub mod migration;
 pub mod operations;
 pub mod plugins;
@@ -21,32 +22,9 @@ pub use self::plugins::{
 };
 pub use self::rules::RESERVED_VARIABLES;
 pub use self::values::{CHART, MAX_REPLICAS, STOP_SECONDS, Values};
-use crate::model::ChartValues;
-use crate::risk::Assessment;
-use crate::rules::Rule;
 
 /// The content of `desired.json`.
 pub type Desired = crate::desired::Desired<Values>;
-
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-
-    fn managed_keys() -> Vec<(String, String)> {
-        configuration::REPLACEMENTS
-            .iter()
-            .map(|(key, field)| (format!("tuning.configuration.{key}"), (*field).to_owned()))
-            .collect()
-    }
-
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
-        risks::assess(self, new, assessment);
-    }
-
-    fn estimate(&self, _: &[String]) -> Option<u32> {
-        Some(self.estimate_seconds())
-    }
-}
 
 /// Describes a pattern of this chart's schema, for error messages.
 #[must_use]

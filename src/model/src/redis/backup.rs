@@ -30,7 +30,7 @@ impl Default for Drill {
     fn default() -> Self {
         Self {
             enabled: false,
-            schedule: crate::manifest::continuous::DRILL_SCHEDULE.to_owned(),
+            schedule: crate::backup::continuous::DRILL_SCHEDULE.to_owned(),
         }
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod access_rules;
 pub mod authentication;
 pub mod backup;
 pub mod cluster_standby;
+pub(crate) mod definition;
 pub mod directives;
 pub(crate) mod features;
 pub mod haproxy;

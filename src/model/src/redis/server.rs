@@ -184,3 +184,13 @@ pub struct Memory {
     #[schemars(extend("x-title-zh" = "淘汰策略", "x-help-zh" = "数据内存用满时的处理方式（maxmemory-policy）。", "x-level" = "basic", "x-mutability" = "online"))]
     pub policy: Eviction,
 }
+
+/// Fields of `server` in the Redis charts.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(crate) struct Resize {
+    /// Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on `pods/resize` to enable it.
+    #[schemars(title = "Resize in place")]
+    #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    resize_in_place: bool,
+}

@@ -1,9 +1,12 @@
 //! The values of the `redis-cluster` chart, a sharded Redis or Valkey cluster. The per-server fields are those of the `redis` chart.
 
+pub(crate) mod definition;
 pub mod outside;
+pub(crate) mod replication;
 mod risks;
 pub mod rules;
 pub mod shards;
+mod standby_rules;
 mod zone_rules;
 
 use std::collections::BTreeMap;

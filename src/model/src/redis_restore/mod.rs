@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 pub use self::live_source::LiveSource;
 use crate::backup::location::PATH_PATTERN;
 use crate::backup::{ID_PATTERN, Location, RELEASE_PATTERN, Restore};
+use crate::definition::ChartDefinition;
 use crate::fields::hook::Hook;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
@@ -19,6 +20,7 @@ use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The chart's name.
 pub const CHART: &str = "redis-restore";
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition::of_operation(CHART);
 
 /// What a restore may do to existing data.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]

@@ -2,6 +2,7 @@
 //!
 //! The per-server fields are those of the `redis` chart.
 
+pub(crate) mod definition;
 pub mod haproxy;
 pub mod outside;
 mod risks;

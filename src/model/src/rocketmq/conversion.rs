@@ -1,10 +1,10 @@
 //! Checks an upgrade that enables controllers: the changes that may accompany it, and the refused changes of broker names.
 
-use serde_json::Value;
-
+use super::brokers::Naming;
 use crate::change::{Change, Effect};
 use crate::description::is_within;
 use crate::risk::{Assessment, RiskKind};
+use crate::view::ReleaseValues;
 
 const ENABLED: &str = "controllers.enabled";
 const NAMING: &str = "brokers.naming";
@@ -41,9 +41,11 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
 }
 
 /// Adds the refusals and the downtime. `old` and `new` are complete values.
-pub(crate) fn assess(old: &Value, new: &Value, assessment: &mut Assessment) {
-    let is_elected = |values: &Value| values["controllers"]["enabled"] == true;
-    let is_numbered = |values: &Value| is_elected(values) && values["brokers"]["naming"] != "Roles";
+pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+    let is_elected = |values: ReleaseValues<'_>| values.controllers().enabled();
+    let is_numbered = |values: ReleaseValues<'_>| {
+        is_elected(values) && !values.brokers().naming().is(Naming::Roles)
+    };
     if is_elected(old) && !is_elected(new) {
         return assessment.refuse(
             &[ENABLED],
@@ -78,7 +80,7 @@ pub(crate) fn assess(old: &Value, new: &Value, assessment: &mut Assessment) {
             "请在启用 Controller 之外的另一次升级中进行此更改。",
         ),
     );
-    if new["brokers"]["allowRestart"] == false {
+    if new.brokers().allow_restart() == Some(false) {
         assessment.refuse(
             &[ENABLED],
             (

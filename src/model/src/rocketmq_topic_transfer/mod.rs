@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::definition::ChartDefinition;
 use crate::fields::hook::Hook;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
@@ -17,6 +18,7 @@ use crate::rocketmq::names::{Names, full_name};
 
 /// The chart's name.
 pub const CHART: &str = "rocketmq-topic-transfer";
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition::of_operation(CHART);
 /// Matches a user topic's name. Brokers accept at most 127 of these characters; names with `%` are reserved for RocketMQ's own topics.
 pub const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
 /// Matches `RELEASE` or `RELEASE/FULLNAME`, or the empty string.

@@ -46,6 +46,16 @@ fn operands_match_the_schema(rule: &RuleText, description: &Description) {
 }
 
 #[test]
+fn the_rules_about_manifest_fields_match_the_schema_too() {
+    for model in &crate::charts::MODELS {
+        let description = model.description().unwrap();
+        for rule in model.rules() {
+            operands_match_the_schema(&rule, &description);
+        }
+    }
+}
+
+#[test]
 #[should_panic(expected = "is never Emptydir")]
 fn a_misspelled_enum_value_is_detected() {
     use super::prelude::*;

@@ -111,12 +111,16 @@ impl WriteCommand {
                     Self::CloseConnection { name, .. } => Intervention::Close(name),
                     Self::Purge { queue, .. } => Intervention::Purge(&queue.vhost, &queue.name),
                     Self::Redrive { queue, to, .. } => {
-                        let values = place.applied(person).await?.desired.values;
+                        let desired = place.applied(person).await?.desired;
                         let release = Rabbitmq {
                             client,
                             addresses: scope.endpoints.into_iter().map(|it| it.address).collect(),
-                            plugins: serde_json::from_value(values["plugins"].clone())
-                                .unwrap_or_default(),
+                            plugins: desired
+                                .view()
+                                .plugins()
+                                .into_iter()
+                                .map(str::to_owned)
+                                .collect(),
                         };
                         let plan = Redrive::plan(&release, &queue.vhost, &queue.name, to)
                             .await

@@ -10,8 +10,11 @@ use midships_client_kubernetes::fields::has_condition;
 use midships_client_redis::CallError;
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
-use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
+use midships_model::redis::authentication::{
+    PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX, PasswordSource,
+};
 use midships_model::redis::replication::Role;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::Workload;
 use midships_operations_redis::{Desired, Server, Shown, cluster_standby, release};
 use serde_json::Value;
@@ -28,7 +31,7 @@ use crate::families::registration::{Release, RunContext};
 use crate::input::arguments::SecretMounts;
 use crate::input::certificates::{FIELD, ServerCertificate, check_client_usage};
 use crate::input::late_secrets;
-use crate::input::secrets::{SecretReference, text_at};
+use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
@@ -37,11 +40,11 @@ const BLANK_ORDINALS: &str = "cluster-announce-port";
 
 /// The user's password Secret, if the values name one.
 pub fn secret(values: &Value) -> Option<SecretReference> {
-    if text_at(values, "/authentication/source") != Some("Secret") {
+    let authentication = ReleaseValues::of(values).authentication();
+    let (name, key) = (authentication.secret_name(), authentication.secret_key()?);
+    if !authentication.source().is(PasswordSource::Secret) || name.is_empty() || key.is_empty() {
         return None;
     }
-    let name = text_at(values, "/authentication/secretName")?;
-    let key = text_at(values, "/authentication/secretKey")?;
     Some(
         SecretReference::new("authentication.secretName", name)
             .required(key, PASSWORD_KEY)
@@ -122,9 +125,8 @@ impl Release for Desired {
         else {
             return Ok(());
         };
-        let disabled: Vec<String> =
-            serde_json::from_value(values["tuning"]["disabledCommands"].clone())
-                .unwrap_or_default();
+        let disabled = ReleaseValues::of(values).tuning().disabled_commands();
+        let disabled: Vec<_> = disabled.into_iter().map(str::to_owned).collect();
         let refusal = block_on(preflight::refusal(&client, self, &disabled))?;
         refusal.map_or(Ok(()), |problem| Err(problem.into()))
     }

@@ -7,6 +7,7 @@ use midships_client_redis::{Client, Connection, Information};
 use midships_engine::step::Problem;
 use midships_model::redis::replication::{Replication, Role};
 use midships_model::redis::takeover::{SourceWrites, Takeover};
+use midships_model::view::ReleaseValues;
 use midships_operations_redis::Desired;
 use serde_json::Value;
 
@@ -45,9 +46,9 @@ struct SourceActivity {
 impl TakeoverSource {
     pub fn of(values: &Value) -> Option<Self> {
         // Read the raw values, because the effective settings of a primary have no host.
-        let replication: Replication =
-            serde_json::from_value(values["replication"].clone()).ok()?;
-        let settings: Takeover = serde_json::from_value(values["takeover"].clone()).ok()?;
+        let values = ReleaseValues::of(values);
+        let replication: Replication = values.replication().parse()?;
+        let settings: Takeover = values.takeover().parse()?;
         let is_standby = replication.role == Role::Standby;
         let has_ended =
             replication.role == Role::Primary && settings.source_writes == SourceWrites::Stop;
@@ -100,14 +101,11 @@ impl TakeoverSource {
     /// `values` are those of the release.
     pub async fn warnings(&self, values: &Value) -> Vec<String> {
         let mut warnings = Vec::new();
-        let declared = values["authentication"]["users"]
-            .as_array()
-            .cloned()
-            .unwrap_or_default();
+        let declared = ReleaseValues::of(values).authentication().users();
         let mut missing = self.users().await;
         missing.retain(|name| {
             !["default", RESTORE_USER].contains(&name.as_str())
-                && declared.iter().all(|user| user["name"] != *name)
+                && declared.iter().all(|user| user.name() != name)
         });
         if self.settings.enabled && !missing.is_empty() {
             warnings.push(format!(

@@ -40,7 +40,12 @@ pub const FAMILY: Registration = Registration {
                     path: "brokers.discardUnreadMessages",
                     covers_scale_in: true,
                     covers_loss: true,
-                    sizes: &["/brokers/groups", "/brokers/replicasPerGroup"],
+                    sizes: |values| {
+                        [
+                            values.brokers().groups(),
+                            values.brokers().replicas_per_group(),
+                        ]
+                    },
                 },
                 DiscardField::for_scale_in("brokers.discardDeadLetters"),
             ],

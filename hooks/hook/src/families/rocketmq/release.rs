@@ -10,6 +10,7 @@ use midships_model::change::Change;
 use midships_model::manifest::values::ManifestValues;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::conversion;
+use midships_model::view::ReleaseValues;
 use midships_operations_guards::Workload;
 use midships_operations_members::Request;
 use midships_operations_rocketmq::copies::Task;
@@ -37,18 +38,18 @@ use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
 use crate::families::registration::{Release, RunContext};
 use crate::input::arguments::{Phase, SecretMounts, job_name};
-use crate::input::secrets::{SecretReference, text_at};
+use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::{block_on, with_client};
 use crate::output::failure::Failure;
 
 /// The user's access control Secret, if the values name one.
 pub fn secret(values: &Value) -> Option<SecretReference> {
-    let name = text_at(values, "/accessControl/secretName")?;
-    Some(
+    let name = ReleaseValues::of(values).access_control().secret_name();
+    (!name.is_empty()).then(|| {
         SecretReference::new("accessControl.secretName", name)
             .required(ACCESS_KEY, ACCESS_KEY)
-            .required(SECRET_KEY, SECRET_KEY),
-    )
+            .required(SECRET_KEY, SECRET_KEY)
+    })
 }
 
 impl Release for DesiredRelease {

@@ -8,13 +8,11 @@ use midships_engine::remedy::Remedy::{Reapply, Upgrade};
 use midships_engine::step::Problem;
 use midships_model::change::{Change, Effect};
 use midships_model::description::Description;
-use midships_model::desired::Desired;
 use midships_model::fields::quantity::thousandths;
-use midships_model::input::Rendering;
 use midships_model::model::Model;
-use midships_model::{manifest, tls_change};
+use midships_model::tls_change;
 use midships_questions_releases::long_stop;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::probe;
 use crate::input::late_secrets;
@@ -103,13 +101,10 @@ fn loses_data(model: &Model, wanted: &Value, description: &Description) -> bool 
 /// Refuses a TLS change that is not possible across a stop. This release's servers all start with
 /// the new settings, but those of a linked release do not.
 fn check_tls(change: &Change, it: &Installation) -> Result<(), Problem> {
-    let complete = |desired: &Desired<Value>, rendering: &Rendering| {
-        manifest::restore(desired.values.clone(), &json!(rendering.manifest))
-    };
     let applied = it.rollout.applied.as_ref();
     let old =
-        applied.and_then(|applied| Some(complete(applied.desired.as_ref()?, &applied.rendering)));
-    let new = complete(&it.rollout.desired, &it.rollout.rendering);
+        applied.and_then(|applied| Some(applied.rendering.all_values(applied.desired.as_ref()?)));
+    let new = it.rollout.rendering.all_values(&it.rollout.desired);
     tls_change::obstacle(&old.unwrap_or_default(), &new).map_or(Ok(()), |(text, _)| {
         Err(Problem::new(
             &change.path,
@@ -240,6 +235,8 @@ pub fn wait(env: &impl Environment, cluster: &str) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

@@ -8,8 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_kubernetes::inventory::zones::PodZones;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
-use midships_model::zones::{Quorum, Zones, critical_zone};
-use serde::Deserialize;
+use midships_model::zones::{Quorum, critical_zone};
 
 use crate::output::failure::Failure;
 use crate::run::environment::Kubernetes;
@@ -21,8 +20,7 @@ const REPLICATED: [&str; 5] = ["server", "sentinel", "broker", "name-server", "c
 /// Refuses a release with `zones.enabled` that would not survive the loss of one zone. A rollback is never refused.
 pub fn check(env: &impl Kubernetes, it: &Installation) -> Result<(), Failure> {
     let desired = &it.rollout.desired;
-    let is_enabled = Zones::deserialize(&desired.values["zones"]).is_ok_and(|zones| zones.enabled);
-    if !is_enabled || it.is_rollback() {
+    if !desired.view().zones().enabled() || it.is_rollback() {
         return Ok(());
     }
     let (zones, selector) = (

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use midships_client_kubernetes::fields::main_container;
+use midships_model::fields::StorageMode;
 
 use super::revisions::SKIPPED_TEMPLATE;
 use crate::objects::{DIGEST, Object, spec};
@@ -15,8 +16,8 @@ use crate::steps::{Kind, Target};
 impl Rollout {
     /// Whether a restart would lose the only copy of the data.
     fn is_volatile(&self, workload: &Workload) -> bool {
-        let is_unsaved = self.storage(workload)["mode"] == "EmptyDir"
-            || self.desired.values[workload.section()]["mode"] == "None";
+        let is_unsaved = self.storage(workload).mode().is(StorageMode::EmptyDir)
+            || (workload.component == "server" && self.desired.view().persistence().is_volatile());
         is_unsaved && workload.replicas == 1 && matches!(workload.component, "server" | "broker")
     }
 

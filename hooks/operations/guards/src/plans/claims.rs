@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use midships_model::fields::Retention;
 
 use crate::objects::Object;
 use crate::rollout::{Rollout, Workload};
@@ -33,7 +34,10 @@ fn claims_with_removal_flag<'a>(
     live: &'a Snapshot,
 ) -> impl Iterator<Item = (&'a PersistentVolumeClaim, bool)> {
     of_members(rollout, live).map(|(workload, claim, ordinal)| {
-        let is_deleted = rollout.storage(workload)["onScaleIn"] == "Delete";
+        let is_deleted = rollout
+            .storage(workload)
+            .on_scale_in()
+            .is(Retention::Delete);
         (claim, is_deleted && ordinal >= workload.replicas)
     })
 }

@@ -117,7 +117,7 @@ pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
 /// Removes the deletion protection from the objects that the revision removes, so that the
 /// deployment tool can delete them.
 pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
-    let user_keeps = rollout.desired.values["commonAnnotations"][SYNC_OPTIONS]
+    let user_keeps = rollout.desired.view().common_annotations()[SYNC_OPTIONS]
         .as_str()
         .is_some_and(|options| options.contains(NO_PRUNE));
     let removed = objects(live).filter(|(_, object)| {

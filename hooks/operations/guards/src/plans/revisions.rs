@@ -3,6 +3,7 @@
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
 use midships_model::input::Legacy;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use crate::objects::{DIGEST, Object, REVISION, is_ready, template};
@@ -70,8 +71,8 @@ fn ignore_chart_version(spec: &mut PodSpec) {
 /// Removes the registry prefixes and pull Secrets that newer charts add through fully qualified
 /// image names and `global` values.
 fn ignore_new_defaults(spec: &mut PodSpec, legacy: &Legacy, values: &Value) {
-    let registry = values["imageRegistry"]
-        .as_str()
+    let registry = ReleaseValues::of(values)
+        .image_registry()
         .filter(|_| legacy.values.contains_key("/imageRegistry"));
     let prefix = format!("{}/", registry.unwrap_or("docker.io"));
     for image in containers(spec).filter_map(|container| container.image.as_mut()) {

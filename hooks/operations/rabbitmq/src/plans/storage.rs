@@ -4,6 +4,7 @@ use midships_client_kubernetes::growth::{GrownClaim, Resized};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::PlanningOutcome;
 use midships_model::fields::{Storage, StorageMode};
+use midships_model::view::ReleaseValues;
 use midships_operations_workloads::reset::Reset;
 use midships_operations_workloads::volumes::{self, Planner};
 use serde_json::json;
@@ -26,16 +27,26 @@ pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
     let is_original_domain = !cluster
         .matching(|report| report.record.node == cluster.names.node(report.ordinal))
         .is_empty();
-    for (field, wanted) in [
-        ("clusterDomain", &values.cluster_domain),
-        ("authentication.username", &values.authentication.username),
+    let applied = context.applied_values()?;
+    let applied = ReleaseValues::of(&applied);
+    for (field, old, wanted) in [
+        (
+            "clusterDomain",
+            applied.cluster_domain(),
+            &values.cluster_domain,
+        ),
+        (
+            "authentication.username",
+            applied.authentication().username(),
+            &values.authentication.username,
+        ),
     ] {
-        if let Some(old) = context.applied_value(field)?
-            && old != *wanted
+        if let Some(old) = old
+            && old != wanted
             && !(field == "clusterDomain" && is_original_domain)
             && context.has_served()
         {
-            return changed(field, &old);
+            return changed(field, old);
         }
     }
     let (Some(set), storage) = (cluster.set(), &values.persistence.storage) else {

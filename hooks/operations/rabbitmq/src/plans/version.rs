@@ -3,6 +3,7 @@
 use midships_client_rabbitmq::FeatureFlag;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
+use midships_model::view::ReleaseValues;
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::Read;
@@ -153,11 +154,7 @@ pub(crate) fn enable_flags(context: &PlanContext<'_>) -> Plan {
         if context.run != JobKind::Before || !context.has_served() {
             return NOTHING;
         }
-        return match context
-            .applied_value("version")?
-            .as_deref()
-            .and_then(Version::of)
-        {
+        return match Version::of(ReleaseValues::of(&context.applied_values()?).version()) {
             Some(applied) if applied < values.version => refuse(
                 "version",
                 "feature flags cannot be checked, because the cluster is down or partly upgraded",

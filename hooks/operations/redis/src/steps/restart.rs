@@ -80,9 +80,9 @@ pub(crate) fn stage<'a>(
             restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
                 RestartStage::Outdated { pod, pods }
             }
-            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(
-                format!("pod {name} is on an outdated revision"),
-            )),
+            restart::Stage::Outdated(_) => RestartStage::Waiting(wait_for_confirmation(format!(
+                "pod {name} is on an outdated revision"
+            ))),
             restart::Stage::Replacing(why) => RestartStage::Waiting(wait(why)),
             restart::Stage::Ready => RestartStage::Newest,
         },

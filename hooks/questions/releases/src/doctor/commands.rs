@@ -5,6 +5,8 @@ use std::path::Path;
 use kube::ResourceExt;
 use midships_client_kubernetes::nodes::data_claim;
 use midships_client_kubernetes::{Claim, Selection};
+use midships_model::condition::at;
+use midships_model::fields::StorageMode;
 use midships_model::fields::quantity::thousandths;
 use midships_model::model::release_reference;
 
@@ -268,7 +270,8 @@ impl Observation {
 
     /// Doubles the larger of a quantity in the values and the `actual` one.
     fn double_from(&self, advice: &str, field: &str, actual: Option<u64>) -> Remedy {
-        let bytes = thousandths(self.text(&format!("/{}", field.replace('.', "/"))))
+        let bytes = at(&self.desired.values, field)
+            .and_then(|value| thousandths(value.as_str()?))
             .map(|amount| amount / 1000)
             .max(actual.map(u128::from));
         match bytes.map(|bytes| (2 * bytes).div_ceil(1 << 20)) {
@@ -284,7 +287,12 @@ impl Observation {
     /// autoscaler may have expanded the PVC beyond the size in the values.
     pub fn expand(&self, pod: &str) -> Remedy {
         let section = self.section(pod);
-        if self.text(&format!("/{section}/storage/mode")) == "StorageClass" {
+        if self
+            .values()
+            .storage_of(section)
+            .mode()
+            .is(StorageMode::StorageClass)
+        {
             let actual =
                 data_claim(pod, &self.claims).and_then(|it| Claim::from(it.clone()).requested);
             self.double_from(

@@ -15,6 +15,7 @@ use midships_client_kubernetes::nodes::data_claim;
 use midships_model::fields::Bytes;
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::monitoring::forecast::Forecast;
+use midships_model::view;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
@@ -107,7 +108,7 @@ fn parse(output: &str, path: &str) -> Option<Disk> {
 
 /// The usage in percent above which a broker rejects messages.
 pub(super) fn broker_limit(seen: &Observation) -> u32 {
-    let configured = &seen.desired.values["brokers"]["configuration"]["diskSpaceWarningLevelRatio"];
+    let configured = &seen.values().brokers().configuration()["diskSpaceWarningLevelRatio"];
     let text = configured
         .as_str()
         .map_or_else(|| configured.to_string(), str::to_owned);
@@ -134,7 +135,10 @@ pub(super) fn examine(seen: &Observation, usages: Vec<PodDiskUsage>, found: &mut
 }
 
 fn usage_now(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis) {
-    let limit = seen.threshold("volumePercent", CommonThresholds::default().volume_percent);
+    let limit = seen.threshold(
+        view::Thresholds::volume_percent,
+        CommonThresholds::default().volume_percent,
+    );
     let (used, available) = (disk.used, disk.available);
     let kind = match available {
         ..FULL => Kind::DiskFull,
@@ -154,7 +158,7 @@ fn usage_soon(seen: &Observation, pod: &str, disk: &Disk, found: &mut Diagnosis)
     let limit = if seen.section(pod) == "brokers" {
         capacity * u64::from(broker_limit(seen)) / 100
     } else {
-        let reserve = Bytes(seen.text("/tuning/diskFreeLimit").to_owned()).mebibytes();
+        let reserve = Bytes(seen.values().tuning().disk_free_limit().to_owned()).mebibytes();
         capacity.saturating_sub(reserve.unwrap_or(0) << 10)
     };
     let product = Forecast::of(&seen.desired.chart);
@@ -209,7 +213,10 @@ pub(super) fn examine_claims(seen: &Observation, found: &mut Diagnosis) {
             .and_then(|spec| spec.storage_class_name.as_deref());
         let (class, wanted) = (
             class.unwrap_or_default(),
-            seen.text(&format!("/{section}/storage/className")),
+            seen.values()
+                .storage_of(section)
+                .class_name()
+                .unwrap_or_default(),
         );
         let (evidence, advice) = if !wanted.is_empty() && wanted.trim_start_matches('-') != class {
             (

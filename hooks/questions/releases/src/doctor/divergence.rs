@@ -47,7 +47,7 @@ pub(super) async fn query(
     client: Option<&Client>,
 ) -> Result<Vec<ReplicaComparison>> {
     // With controllers, a replica truncates any data that its master lacks, so it cannot diverge.
-    if seen.desired.values["controllers"]["enabled"] == true {
+    if seen.values().controllers().enabled() {
         return Ok(Vec::new());
     }
     let ((pods, _), places) = (connect(access)?, access.places());

@@ -109,14 +109,8 @@ fn give_up_host_path(seen: &Observation, pod: &Pod) -> Option<(String, Remedy)> 
         "sentinel" => "sentinels",
         _ => "persistence",
     };
-    let listed = seen.desired.values[section]["storage"]["lostNodes"]
-        .as_array()
-        .into_iter()
-        .flatten();
-    let lost: Vec<_> = listed
-        .filter_map(|node| node.as_str())
-        .chain([name])
-        .collect();
+    let listed = seen.values().storage_of(section).lost_nodes();
+    let lost: Vec<_> = listed.into_iter().flatten().chain([name]).collect();
     let remedy = seen.set_value(
         "If the node will not return, give up the data on it.",
         &format!("{section}.storage.lostNodes"),

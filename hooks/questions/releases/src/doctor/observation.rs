@@ -17,6 +17,7 @@ use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
 use midships_model::manifest::values::{ClusterReplication, Naming, Redirects};
+use midships_model::view::{Account, ReleaseValues, Thresholds, User};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -24,7 +25,7 @@ use super::finding::Diagnosis;
 use super::mounts::{self, SecretMount};
 use super::rendered::{self, RenderedObject};
 use super::unready::{self, UnreadyReasons};
-use crate::access::{Access, TLS_SECRET, items, text};
+use crate::access::Access;
 use crate::api::{DynApi, Place, Refusal, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
@@ -139,7 +140,7 @@ impl Observation {
         );
         let client = api.client(&place.namespace);
         let tls = async {
-            match text(&desired.values, TLS_SECRET) {
+            match desired.view().tls_secret() {
                 "" => Ok(None),
                 name => place.resources(api).about(name).find(name).await,
             }
@@ -212,11 +213,20 @@ impl Observation {
             None => rendered::of_live(&place.objects(api).await.unwrap_or_default()),
         };
         self.mounts = self.pods.iter().flat_map(mounts::of).collect();
-        let users =
-            ["topology", "authentication"].map(|group| items(&self.desired.values[group]["users"]));
-        let users = users.into_iter().flatten();
-        let users = users
-            .filter_map(|user| user["secretName"].as_str())
+        let values = self.desired.view();
+        let accounts = values
+            .topology()
+            .users()
+            .into_iter()
+            .map(Account::secret_name);
+        let users = values
+            .authentication()
+            .users()
+            .into_iter()
+            .map(User::secret_name);
+        let users = accounts
+            .chain(users)
+            .filter(|name| !name.is_empty())
             .take(MAX_USERS);
         let connection = self.object("connection");
         let names = self
@@ -411,20 +421,14 @@ impl Observation {
         families::of_chart(&self.desired.chart)
     }
 
-    /// Returns the string in the values at a JSON pointer, or an empty string if there is none.
-    pub fn text(&self, pointer: &str) -> &str {
-        text(&self.desired.values, pointer)
-    }
-
-    /// The number in the values at a JSON pointer.
-    pub fn number(&self, pointer: &str) -> Option<u64> {
-        self.desired.values.pointer(pointer)?.as_u64()
+    /// The typed view of the applied values.
+    pub fn values(&self) -> ReleaseValues<'_> {
+        self.desired.view()
     }
 
     /// A field of `alerts.thresholds`, which findings share with the alerts. Older releases lack the group.
-    pub fn threshold(&self, name: &str, default: u32) -> u64 {
-        self.number(&format!("/alerts/thresholds/{name}"))
-            .unwrap_or(default.into())
+    pub fn threshold<'a>(&'a self, field: fn(Thresholds<'a>) -> Option<u64>, default: u32) -> u64 {
+        field(self.values().alerts().thresholds()).unwrap_or(default.into())
     }
 
     /// The name `FULLNAME-SUFFIX`.

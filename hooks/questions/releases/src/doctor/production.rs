@@ -17,14 +17,14 @@ fn remedy(seen: &Observation, command: &str) -> Remedy {
 }
 
 pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
-    let (Some(family), values) = (seen.family(), &seen.desired.values) else {
+    let (Some(family), values) = (seen.family(), seen.values()) else {
         return;
     };
     if let Some(why) = (family.lacks_failover)(&seen.desired.chart, values) {
         found.add(Kind::NoFailover, why, remedy(seen, "topology"));
     }
-    let has_data = values["brokers"]["enabled"] != false && !cluster_standby::is_standby(seen);
-    if has_data && values["backup"]["enabled"] != true {
+    let has_data = values.brokers().enabled() != Some(false) && !cluster_standby::is_standby(seen);
+    if has_data && !values.backup().enabled() {
         found.add(
             Kind::NoBackup,
             "backup.enabled is false",
@@ -51,7 +51,7 @@ fn redirects_to_pod_ips(seen: &Observation) -> bool {
 
 /// Reports the durable classic queues of a multi-node cluster, which are not replicated.
 pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
-    if seen.number("/replicas") < Some(2) {
+    if seen.values().replicas() < Some(2) {
         return;
     }
     for queue in queues

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use midships_answers::ProblemKind;
 use midships_client_rabbitmq::Client;
 use midships_model::monitoring::rabbitmq::Thresholds;
+use midships_model::view;
 use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::status::Member;
 use midships_questions_rabbitmq::{Queues, Status};
@@ -106,7 +107,11 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
         );
     } else if limit > 0
         && used * 100
-            > limit * seen.threshold("memoryPercent", Thresholds::default().common.memory_percent)
+            > limit
+                * seen.threshold(
+                    view::Thresholds::memory_percent,
+                    Thresholds::default().common.memory_percent,
+                )
     {
         found.add(
             Kind::MemoryHigh,

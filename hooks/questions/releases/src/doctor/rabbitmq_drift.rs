@@ -5,6 +5,8 @@ use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::passwords;
 use midships_model::monitoring::rabbitmq::Thresholds;
 use midships_model::rabbitmq::{Values, small_node};
+use midships_model::redis::authentication::PasswordSource;
+use midships_model::view;
 use midships_operations_rabbitmq::topology::{self, MATCHES_SECRET};
 use serde_json::Value;
 
@@ -219,18 +221,18 @@ fn definition(
 
 /// The password in the Secret of the administrator or of a declared user.
 fn password<'a>(seen: &'a Observation, user: &str) -> Option<&'a str> {
-    let administrator = &seen.desired.values["authentication"];
-    if administrator["username"] == user && administrator["source"] == "Generated" {
+    let administrator = seen.values().authentication();
+    let is_administrator = administrator.username() == Some(user);
+    if is_administrator && administrator.source().is(PasswordSource::Generated) {
         return seen.secret(&seen.object("password"), "password");
     }
-    let mut users = items(&seen.desired.values["topology"]["users"]);
-    let own = users
-        .find(|own| own["name"] == user)
-        .or((administrator["username"] == user).then_some(administrator))?;
-    seen.secret(
-        text(own, "/secretName"),
-        own["secretKey"].as_str().unwrap_or("password"),
-    )
+    let users = seen.values().topology().users();
+    let (secret, key) = match users.iter().find(|own| own.name() == user) {
+        Some(own) => (own.secret_name(), own.secret_key()),
+        None if is_administrator => (administrator.secret_name(), administrator.secret_key()),
+        None => return None,
+    };
+    seen.secret(secret, key.unwrap_or("password"))
 }
 
 fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
@@ -270,7 +272,7 @@ fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
         }
     }
     let percent = seen.threshold(
-        "fileDescriptorsPercent",
+        view::Thresholds::file_descriptors_percent,
         Thresholds::default().file_descriptors_percent,
     );
     if let Some((used, limit)) = node["fd_used"].as_u64().zip(node["fd_total"].as_u64())

@@ -6,6 +6,7 @@ use futures::future::join_all;
 use midships_client_rabbitmq::Client;
 use midships_client_rabbitmq::export::without_uris;
 use midships_model::monitoring::rabbitmq::Thresholds;
+use midships_model::view;
 use serde_json::Value;
 
 use super::catalog::{Kind, Severity};
@@ -175,7 +176,10 @@ fn is_unattended(queue: &Value) -> bool {
 
 pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
-    let limit = seen.threshold("backlogMessages", Thresholds::default().backlog_messages);
+    let limit = seen.threshold(
+        view::Thresholds::backlog_messages,
+        Thresholds::default().backlog_messages,
+    );
     let has_consumers = flow
         .queues
         .iter()
@@ -314,11 +318,7 @@ fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) 
 }
 
 fn shovels(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
-    if flow.shovels.is_null()
-        && items(&seen.desired.values["topology"]["shovels"])
-            .next()
-            .is_some()
-    {
+    if flow.shovels.is_null() && !seen.values().topology().shovels().is_empty() {
         let why = "their state needs rabbitmq_shovel_management in plugins";
         found.value_or_record::<()>("shovels", Err(Refusal::absent(why)));
     }

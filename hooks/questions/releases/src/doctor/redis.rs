@@ -7,6 +7,9 @@ use midships_actions::stop_risk::StopRisk;
 use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{CallError, Information, SLOTS};
 use midships_model::monitoring::redis::Thresholds;
+use midships_model::redis::persistence::PersistenceMode;
+use midships_model::redis::replication::Role;
+use midships_model::view;
 use midships_questions_redis::topology::{Part, Server};
 use midships_questions_redis::{Query, Servers, Topology};
 
@@ -44,7 +47,7 @@ pub(super) async fn query(
         let pod = address.rsplit_once(':').unwrap_or_default().0.to_owned();
         (pod, redis_inspection::query(&pods, address, settings).await)
     });
-    let (sentinels, master) = (sentinels(access), seen.text("/masterName"));
+    let (sentinels, master) = (sentinels(access), seen.values().master_name());
     let quorums = stream::iter(&sentinels).map(async |address| {
         let answers = pods.ask(address, &[Query::Quorum(master.to_owned())]).await;
         answers.map(|mut answers| answers.pop())
@@ -78,7 +81,7 @@ pub(super) async fn query(
 }
 
 pub(super) fn is_standby(seen: &Observation) -> bool {
-    seen.text("/replication/role") == "Standby" || cluster_standby::is_standby(seen)
+    seen.values().replication().role().is(Role::Standby) || cluster_standby::is_standby(seen)
 }
 
 pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
@@ -180,9 +183,9 @@ fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagno
 fn connections(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
     let limit = information
         .value::<u64>("maxclients")
-        .or(seen.number("/tuning/maxClients"));
+        .or(seen.values().tuning().max_clients());
     let percent = seen.threshold(
-        "connectionsPercent",
+        view::Thresholds::connections_percent,
         Thresholds::default().connections_percent,
     );
     if let Some((used, limit)) = information.value::<u64>("connected_clients").zip(limit)
@@ -213,7 +216,7 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
             remedy,
         );
     } else if error.is_connection_limit() {
-        let limit = seen.number("/tuning/maxClients").unwrap_or_default();
+        let limit = seen.values().tuning().max_clients().unwrap_or_default();
         found.add(
             Kind::ConnectionsFull,
             error,
@@ -245,7 +248,11 @@ fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut 
     if limit == 0
         || policy.starts_with("allkeys")
         || used * 100
-            < limit * seen.threshold("memoryPercent", Thresholds::default().common.memory_percent)
+            < limit
+                * seen.threshold(
+                    view::Thresholds::memory_percent,
+                    Thresholds::default().common.memory_percent,
+                )
     {
         return;
     }
@@ -279,13 +286,16 @@ fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut 
 fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
     let is_master = information.text("role") == Some("master");
     let has_failed = |field| information.text(field) == Some("err");
-    let has_save_points = ["Snapshots", "Both"].contains(&seen.text("/persistence/mode"));
+    let persistence = seen.values().persistence();
+    let has_save_points = matches!(
+        persistence.mode().known(),
+        Some(PersistenceMode::Snapshots | PersistenceMode::Both)
+    );
     let is_blocking = is_master
         && (has_failed("aof_last_write_status")
             || (has_failed("rdb_last_bgsave_status") && has_save_points));
-    let is_persistent = seen.text("/persistence/mode") != "None"
-        && seen.text("/persistence/storage/mode") != "EmptyDir";
-    let advice = if is_persistent && StopRisk::of_redis_restart(information).is_some() {
+    let advice = if !persistence.is_volatile() && StopRisk::of_redis_restart(information).is_some()
+    {
         "Do not restart it: recent data may exist only in memory. Its log gives the cause."
     } else {
         "Its log gives the cause."
@@ -311,10 +321,8 @@ fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut 
             }
         }
     }
-    let needed = seen
-        .number("/servers/minReplicas")
-        .unwrap_or(0)
-        .min(seen.number("/servers/replicas").unwrap_or(0));
+    let servers = seen.values().servers();
+    let needed = servers.min_replicas().min(servers.replicas()).unwrap_or(0);
     if let Some(good) = information
         .value::<u64>("min_slaves_good_slaves")
         .filter(|good| is_master && *good < needed)
@@ -336,7 +344,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
         server.master.as_deref().unwrap_or("its master"),
     );
     let limit = seen.threshold(
-        "replicationLagSeconds",
+        view::Thresholds::replication_lag_seconds,
         Thresholds::default().replication_lag_seconds,
     );
     if server.is_linked == Some(false) && server.is_synchronizing != Some(true) {
@@ -404,7 +412,7 @@ fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
                 );
             }
         }
-        None if is_standby(seen) || seen.desired.values["takeover"]["enabled"] == true => {}
+        None if is_standby(seen) || seen.values().takeover().enabled() => {}
         None if masters.is_empty() => {
             found.add(
                 Kind::NoMaster,

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::nodes::data_claim;
 use midships_engine::journal::hash;
+use midships_model::redis::authentication::PasswordSource;
 use midships_model::redis::replication::Role;
 use midships_model::redis::settings::field;
+use midships_model::view::User;
 use midships_model::{redis, redis_cluster};
 use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::{Desired, readiness, spelling};
-use serde_json::Value;
 
 use super::catalog::Kind;
 use super::cluster_standby;
@@ -17,7 +18,6 @@ use super::finding::{Diagnosis, Remedy, UNDO};
 use super::observation::Observation;
 use super::redis::{ServerReports, is_standby};
 use super::redis_inspection::ServerInspection;
-use crate::access::{items, text};
 use crate::api::Result;
 use crate::memory_limits::LoweredLimit;
 
@@ -46,7 +46,7 @@ impl WantedSettings {
         if let Some(limit) = LoweredLimit::lowest(&seen.desired.values, seen.current_pods()) {
             desired.reduce_memory(limit.real, limit.declared);
         }
-        let configured = &seen.desired.values["tuning"]["configuration"];
+        let configured = seen.values().tuning().configuration();
         // Compare only sizes and booleans, because servers rewrite other values. The recorder sets
         // `repl-backlog-size` itself.
         let named = desired
@@ -62,7 +62,7 @@ impl WantedSettings {
         let mut others: BTreeMap<_, _> = named.collect();
         let enforced = enforced_settings(&desired);
         if !enforced.contains_key(MIN_REPLICAS)
-            && ["", "None"].contains(&seen.text("/replication/role"))
+            && !seen.values().replication().role().is_other_than(Role::None)
             && seen.replication.role == Role::None
         {
             others
@@ -191,7 +191,7 @@ fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mu
     if let Some(master) = inspection.information.text("master_host")
         && seen.desired.chart == redis::CHART
         && !is_standby(seen)
-        && seen.desired.values["takeover"]["enabled"] != true
+        && !seen.values().takeover().enabled()
     {
         let evidence =
             format!("pod {pod} is a replica of {master}, but the values make it a master");
@@ -210,20 +210,23 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
     let is_open = live
         .get("default")
         .is_some_and(|rules| rules.split(' ').any(|rule| rule == "nopass"));
-    if is_open && ["Generated", "Secret"].contains(&seen.text("/authentication/source")) {
+    let authentication = seen.values().authentication();
+    if is_open && authentication.source().is_other_than(PasswordSource::None) {
         found.add_fix(
             Kind::ServerDrift,
             format!("pod {pod} requires no password"),
             seen.reconcile(UNDO),
         );
     }
-    for user in items(&seen.desired.values["authentication"]["users"]) {
-        if let Some(own) = live.get(text(user, "/name")) {
+    for user in authentication.users() {
+        if let Some(own) = live.get(user.name()) {
             password(seen, pod, user, own, found);
         }
     }
-    let declared = items(&seen.desired.values["authentication"]["users"])
-        .map(|user| (text(user, "/name"), text(user, "/rules")));
+    let declared = authentication
+        .users()
+        .into_iter()
+        .map(|user| (user.name(), user.rules()));
     for (name, rules) in declared.chain([("default", "~* +@all")]) {
         let Some(own) = live.get(name) else {
             let remedy = Remedy::fix(
@@ -251,11 +254,10 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
 }
 
 /// Compares a declared user's password with its Secret. Pods mount that Secret as optional, so they start without it.
-fn password(seen: &Observation, pod: &str, user: &Value, live: &str, found: &mut Diagnosis) {
-    let [name, secret, key] = ["/name", "/secretName", "/secretKey"].map(|field| text(user, field));
+fn password(seen: &Observation, pod: &str, user: User<'_>, live: &str, found: &mut Diagnosis) {
+    let [name, secret, key] = [user.name(), user.secret_name(), user.secret_key()];
     let has = |rules: &str, wanted: &str| rules.split_whitespace().any(|rule| rule == wanted);
-    if !seen.secrets.contains_key(secret) || has(text(user, "/rules"), "off") || has(live, "nopass")
-    {
+    if !seen.secrets.contains_key(secret) || has(user.rules(), "off") || has(live, "nopass") {
         return;
     }
     match seen.secret(secret, key) {
@@ -313,12 +315,14 @@ fn lost_permissions(declared: &str, live: &str) -> Option<String> {
 }
 
 fn quorum(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
-    let majority = seen.number("/sentinels/count").unwrap_or(0) / 2 + 1;
+    let majority = seen.values().sentinels().count().unwrap_or(0) / 2 + 1;
     let wanted = seen
-        .number("/sentinels/quorum")
+        .values()
+        .sentinels()
+        .quorum()
         .filter(|quorum| *quorum > 0)
         .unwrap_or(majority);
-    let master = seen.text("/masterName");
+    let master = seen.values().master_name();
     for sentinel in reports
         .topology
         .sentinels

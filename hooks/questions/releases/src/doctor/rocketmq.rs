@@ -8,6 +8,8 @@ use kube::ResourceExt;
 use midships_answers::ProblemKind;
 use midships_client_rocketmq::credentials::is_about_credentials;
 use midships_model::monitoring::rocketmq::Thresholds;
+use midships_model::rocketmq::Timing;
+use midships_model::view;
 use midships_questions_rocketmq::clusters::BrokerState;
 use midships_questions_rocketmq::groups::Group;
 use midships_questions_rocketmq::offsets::QueueOffset;
@@ -94,8 +96,8 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
         .name_servers
         .iter()
         .any(|server| server.version.is_some());
-    if has_answer && !is_operating && seen.desired.values["brokers"]["enabled"] != false {
-        for group in 0..seen.number("/brokers/groups").unwrap_or(0) {
+    if has_answer && !is_operating && seen.values().brokers().enabled() != Some(false) {
+        for group in 0..seen.values().brokers().groups().unwrap_or(0) {
             broker_group(seen, clusters, &group.to_string(), found);
         }
     }
@@ -119,9 +121,11 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
         return;
     };
     let full = f64::from(disks::broker_limit(seen));
-    let filling =
-        u32::try_from(seen.threshold("volumePercent", Thresholds::default().common.volume_percent))
-            .unwrap_or(100);
+    let filling = u32::try_from(seen.threshold(
+        view::Thresholds::volume_percent,
+        Thresholds::default().common.volume_percent,
+    ))
+    .unwrap_or(100);
     let (pod, remedy) = (&broker.address, seen.expand(&broker.address));
     if percent > full + 0.5 {
         found.add(Kind::DiskFull, format!("the disk of pod {pod} is {percent:.0}% full, and it rejects messages above {full:.0}%"), remedy);
@@ -180,8 +184,12 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
     }
     let has_no_copy = brokers.len() == 1 || master.replicas_in_sync == Some(0);
     if has_no_copy
-        && seen.text("/brokers/replication") == "Synchronous"
-        && seen.desired.values["controllers"]["enabled"] != true
+        && seen
+            .values()
+            .brokers()
+            .replication()
+            .is(Timing::Synchronous)
+        && !seen.values().controllers().enabled()
     {
         let evidence =
             format!("synchronous master {pod} has no replica in sync, so no send is confirmed");
@@ -212,7 +220,7 @@ pub(super) async fn query_consumers(
         .map(|group| &group.group)
         .collect();
     let delay = seen.threshold(
-        "consumerDelaySeconds",
+        view::Thresholds::consumer_delay_seconds,
         Thresholds::default().consumer_delay_seconds,
     );
     let is_old = |time: &String| {
@@ -287,7 +295,7 @@ pub(super) fn examine_consumers(
         );
     }
     let limit = seen.threshold(
-        "consumerLagMessages",
+        view::Thresholds::consumer_lag_messages,
         Thresholds::default().consumer_lag_messages,
     );
     for Group {

@@ -7,6 +7,7 @@ use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use midships_client_rocketmq::{SubscriptionGroup, TopicConfiguration};
 use midships_model::monitoring::rocketmq::Thresholds;
 use midships_model::rocketmq::topics::Permission;
+use midships_model::view;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::metadata::{is_system_group, is_system_topic};
 
@@ -326,7 +327,7 @@ fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &
         .ok()
         .and_then(|table| table.get("remainHowManyDataToFlush"));
     let limit = seen.threshold(
-        "flushBehindMegabytes",
+        view::Thresholds::flush_behind_megabytes,
         Thresholds::default().flush_behind_megabytes,
     );
     if let Some(amount) = unflushed.filter(|amount| mebibytes(amount) > limit) {

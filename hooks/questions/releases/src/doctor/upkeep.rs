@@ -6,13 +6,13 @@ use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use midships_model::monitoring::common::CommonThresholds;
+use midships_model::view;
 
 use super::catalog::{Kind, Severity};
 use super::cluster_standby;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use crate::access::TLS_SECRET;
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, state_of};
 use crate::inventory::{self, last_backup, validities};
@@ -45,7 +45,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     }
     if let Some(evidence) = seen
         .family()
-        .and_then(|family| (family.end_of_support)(&seen.desired.values))
+        .and_then(|family| (family.end_of_support)(seen.values()))
     {
         found.add(
             Kind::VersionUnmaintained,
@@ -88,7 +88,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
         .spec
         .as_ref()
         .is_some_and(|spec| spec.suspend == Some(true))
-        && !seen.text("/backup/schedule").is_empty()
+        && !seen.values().backup().schedule().is_empty()
     {
         let command = seen.kubectl(&format!(
             r#"patch cronjob {name} -p '{{"spec":{{"suspend":false}}}}'"#
@@ -100,7 +100,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
         );
     }
     let limit = seen.threshold(
-        "backupAgeHours",
+        view::Thresholds::backup_age_hours,
         CommonThresholds::default().backup_age_hours,
     );
     let since = success
@@ -176,7 +176,7 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
 }
 
 fn certificates(seen: &Observation, found: &mut Diagnosis) {
-    let name = seen.text(TLS_SECRET);
+    let name = seen.values().tls_secret();
     let Some(secret) = &seen.tls else { return };
     let remedy =
         if let Some(certificate) = secret.annotations().get("cert-manager.io/certificate-name") {
@@ -226,7 +226,7 @@ fn examine_ca(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
     let [(_, Some(own)), (_, Some(authority))] = validities(secret) else {
         return;
     };
-    let name = seen.text(TLS_SECRET);
+    let name = seen.values().tls_secret();
     let [chain, authorities] =
         [CERTIFICATE_KEY, AUTHORITIES_KEY].map(|key| inventory::certificates(secret, key));
     let evidence = if authority.end < own.renewal() {

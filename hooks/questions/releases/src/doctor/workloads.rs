@@ -127,7 +127,7 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
 /// The number of StatefulSets and of pods in each that the values ask for, by component.
 fn wanted(seen: &Observation) -> Vec<(&'static str, u64, u64)> {
     seen.family()
-        .map(|family| (family.workloads)(&seen.desired.chart, &seen.desired.values))
+        .map(|family| (family.workloads)(&seen.desired.chart, seen.values()))
         .unwrap_or_default()
 }
 

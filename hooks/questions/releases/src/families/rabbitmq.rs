@@ -9,10 +9,9 @@ use midships_model::rabbitmq::version::Version;
 use midships_questions_rabbitmq::lists::{Kind, List};
 use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
-use serde::Deserialize;
 use serde_json::Value;
 
-use crate::access::{Access, count, text};
+use crate::access::Access;
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Listing, Report};
 
@@ -28,19 +27,19 @@ pub(crate) const FAMILY: Family = Family {
     secrets: |desired| vec![secret(desired)],
     entrance: |_| ("server", MANAGEMENT_PORT),
     neighbor: |_| None,
-    workloads: |_, values| vec![("server", 1, count(values, "/replicas"))],
+    workloads: |_, values| vec![("server", 1, values.replicas().unwrap_or(0))],
     version: |values| {
-        let number = text(values, "/version").trim_start_matches("RabbitMQ ");
+        let number = values.version().trim_start_matches("RabbitMQ ");
         format!("RabbitMQ {number}")
     },
     end_of_support: |values| {
-        let version = Version::deserialize(&values["version"]).ok()?;
+        let version: Version = values.known_version()?;
         let name = version.name();
         (version < Version::V4_3)
             .then(|| format!("community support for RabbitMQ {name} has ended"))
     },
     lacks_failover: |_, values| {
-        (values["replicas"].as_u64() < Some(3))
+        (values.replicas() < Some(3))
             .then_some("fewer than three nodes keep no majority when one fails")
     },
     is_in_memory: false,
@@ -90,12 +89,7 @@ fn secret(desired: &Desired<Value>) -> String {
 /// # Errors
 /// When the release is not RabbitMQ, its password is unusable, or no server pod has an IP address.
 pub fn connect(access: &Access) -> Result<(Client, Scope)> {
-    let Desired {
-        chart,
-        release,
-        values,
-        ..
-    } = &access.desired;
+    let Desired { chart, release, .. } = &access.desired;
     if chart != CHART {
         return Err(Refusal::absent(format!(
             "release {release} uses chart {chart}, not {CHART}"
@@ -120,8 +114,10 @@ pub fn connect(access: &Access) -> Result<(Client, Scope)> {
             "no server pod has started yet; check the release's Events",
         ));
     }
-    let expected_members = values["replicas"]
-        .as_u64()
+    let expected_members = access
+        .desired
+        .view()
+        .replicas()
         .and_then(|count| count.try_into().ok());
     // Node names come from the servers, so following them could lead outside the release.
     Ok((

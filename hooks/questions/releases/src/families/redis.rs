@@ -4,16 +4,17 @@ use std::time::Duration;
 
 use midships_client_redis as redis;
 use midships_model::desired::Desired;
-use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY};
+use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PasswordSource};
 use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE};
+use midships_model::redis::replication::Role;
 use midships_model::redis::version::Version;
 use midships_model::redis::{CHART, PORT, TLS_PORT};
+use midships_model::view::ReleaseValues;
 use midships_model::{redis_cluster, redis_restore, redis_sentinel};
 use midships_questions_redis as of_redis;
-use serde::Deserialize;
 use serde_json::Value;
 
-use crate::access::{Access, TLS_SECRET, count, text};
+use crate::access::Access;
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Report, WorkloadSizes};
 use crate::places::PodRoutes;
@@ -34,20 +35,20 @@ pub(crate) const FAMILY: Family = Family {
     operation_charts: &[redis_restore::CHART],
     secrets: |desired| {
         vec![
-            text(&desired.values, TLS_SECRET).to_owned(),
+            desired.view().tls_secret().to_owned(),
             password(desired).unwrap_or_default().0,
         ]
     },
     entrance: |values| ("server", port(values)),
     neighbor: |_| None,
     workloads,
-    version: |values| text(values, "/version").to_owned(),
+    version: |values| values.version().to_owned(),
     end_of_support: |values| {
-        let version = Version::deserialize(&values["version"]).ok()?;
+        let version: Version = values.known_version()?;
         Some(version.end_of_life_warning()?.found)
     },
     lacks_failover: |chart, values| {
-        (chart == midships_model::redis::CHART || values["shards"]["replicasPerShard"] == 0)
+        (chart == midships_model::redis::CHART || values.shards().replicas_per_shard() == Some(0))
             .then_some("a master has no replica that could take over")
     },
     is_in_memory: true,
@@ -57,16 +58,15 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(chart: &str, values: &Value) -> WorkloadSizes {
-    let count = |pointer| count(values, pointer);
+fn workloads(chart: &str, values: ReleaseValues<'_>) -> WorkloadSizes {
     match chart {
         redis_sentinel::CHART => vec![
-            ("server", 1, count("/servers/replicas") + 1),
-            ("sentinel", 1, count("/sentinels/count")),
+            ("server", 1, values.servers().replicas().unwrap_or(0) + 1),
+            ("sentinel", 1, values.sentinels().count().unwrap_or(0)),
         ],
         redis_cluster::CHART => {
-            let servers = count("/shards/replicasPerShard") + 1;
-            vec![("server", count("/shards/count"), servers)]
+            let servers = values.shards().replicas_per_shard().unwrap_or(0) + 1;
+            vec![("server", values.shards().count().unwrap_or(0), servers)]
         }
         _ => vec![("server", 1, 1)],
     }
@@ -157,24 +157,22 @@ impl of_redis::Changing for RedisPods {
 }
 
 /// Returns the client port of the servers, which depends on whether TLS is enabled.
-fn port(values: &Value) -> u16 {
-    if text(values, TLS_SECRET).is_empty() {
-        PORT
-    } else {
-        TLS_PORT
-    }
+fn port(values: ReleaseValues<'_>) -> u16 {
+    if values.has_tls() { TLS_PORT } else { PORT }
 }
 
 /// The Secret and key that hold the password.
 fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
-    let field = |pointer| text(&desired.values, pointer);
-    match field("/authentication/source") {
-        "Generated" => Some((format!("{}-password", desired.full_name), PASSWORD_KEY)),
-        "Secret" => Some((
-            field("/authentication/secretName").to_owned(),
-            field("/authentication/secretKey"),
+    let authentication = desired.view().authentication();
+    match authentication.source().known()? {
+        PasswordSource::Generated => {
+            Some((format!("{}-password", desired.full_name), PASSWORD_KEY))
+        }
+        PasswordSource::Secret => Some((
+            authentication.secret_name().to_owned(),
+            authentication.secret_key().unwrap_or_default(),
         )),
-        _ => None,
+        PasswordSource::None => None,
     }
 }
 
@@ -202,7 +200,7 @@ pub fn connect_with(
         .transpose()
         .map_err(|error| Refusal::conflict(error.to_string()))?;
     let scope = of_redis::Scope {
-        servers: access.addresses("server", port(&access.desired.values))?,
+        servers: access.addresses("server", port(access.desired.view()))?,
         set: None,
     };
     let credentials = match password(&access.desired) {
@@ -228,15 +226,15 @@ pub fn connect_with(
 /// Returns `POD:PORT` for each Sentinel. A standby's Sentinels monitor nothing, so none is
 /// returned.
 pub(crate) fn sentinels(access: &Access) -> Vec<String> {
-    let values = &access.desired.values;
-    let port = if text(values, TLS_SECRET).is_empty() {
-        redis_sentinel::SENTINEL_PORT
-    } else {
+    let values = access.desired.view();
+    let port = if values.has_tls() {
         redis_sentinel::SENTINEL_TLS_PORT
+    } else {
+        redis_sentinel::SENTINEL_PORT
     };
     let addresses = access.addresses("sentinel", port).ok();
     addresses
-        .filter(|_| text(values, "/replication/role") != "Standby")
+        .filter(|_| !values.replication().role().is(Role::Standby))
         .unwrap_or_default()
 }
 

@@ -5,39 +5,39 @@ use midships_client_rocketmq as rocketmq;
 use midships_model::desired::Desired;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_model::rocketmq::names::full_name;
-use midships_model::rocketmq::{CHART, NAME_SERVER_PORT};
+use midships_model::rocketmq::{CHART, NAME_SERVER_PORT, NameServerSource};
 use midships_model::rocketmq_topic_transfer;
+use midships_model::view::ReleaseValues;
 use midships_questions_rocketmq as of_rocketmq;
 use midships_questions_rocketmq::masters::Brokers;
 use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
-use crate::access::{Access, TLS_SECRET, count, text};
+use crate::access::Access;
 use crate::api::{Place, Refusal, Result};
 use crate::family::{Family, Report, WorkloadSizes};
 use crate::places::PodRoutes;
-
-const ACL_SECRET: &str = "/accessControl/secretName";
 
 pub(crate) const FAMILY: Family = Family {
     name: "RocketMQ",
     charts: &[CHART],
     operation_charts: &[rocketmq_topic_transfer::CHART],
     secrets: |desired| {
-        [TLS_SECRET, ACL_SECRET]
-            .map(|field| text(&desired.values, field).to_owned())
+        let values = desired.view();
+        [values.tls_secret(), values.access_control().secret_name()]
+            .map(str::to_owned)
             .into()
     },
     entrance: |_| ("name-server", NAME_SERVER_PORT),
     neighbor: name_server_release,
     workloads,
     version: |values| {
-        let tag = text(values, "/brokers/image/tag");
+        let tag = values.brokers().image().tag();
         format!("RocketMQ {}", tag.split('@').next().unwrap_or(tag))
     },
     end_of_support,
     lacks_failover: |_, values| {
-        (values["brokers"]["enabled"] == true && values["controllers"]["enabled"] != true)
+        (values.brokers().enabled() == Some(true) && !values.controllers().enabled())
             .then_some("without controllers, a group accepts no messages while its master is down")
     },
     is_in_memory: false,
@@ -47,21 +47,29 @@ pub(crate) const FAMILY: Family = Family {
     restart_refusal: midships_actions::restart::refusal,
 };
 
-fn workloads(_: &str, values: &Value) -> WorkloadSizes {
-    let count = |pointer| count(values, pointer);
-    let name_servers = u64::from(values["nameServers"]["source"] == "Own");
-    let controllers = u64::from(values["controllers"]["enabled"] == true);
-    let groups = u64::from(values["brokers"]["enabled"] != false) * count("/brokers/groups");
-    let brokers = groups * (count("/brokers/replicasPerGroup") + 1);
+fn workloads(_: &str, values: ReleaseValues<'_>) -> WorkloadSizes {
+    let name_servers = u64::from(values.name_servers().source().is(NameServerSource::Own));
+    let controllers = u64::from(values.controllers().enabled());
+    let groups = u64::from(values.brokers().enabled() != Some(false))
+        * values.brokers().groups().unwrap_or(0);
+    let brokers = groups * (values.brokers().replicas_per_group().unwrap_or(0) + 1);
     vec![
-        ("name-server", name_servers, count("/nameServers/count")),
-        ("controller", controllers, count("/controllers/count")),
+        (
+            "name-server",
+            name_servers,
+            values.name_servers().count().unwrap_or(0),
+        ),
+        (
+            "controller",
+            controllers,
+            values.controllers().count().unwrap_or(0),
+        ),
         ("broker", brokers, 1),
     ]
 }
 
-fn end_of_support(values: &Value) -> Option<String> {
-    let tag = text(values, "/brokers/image/tag");
+fn end_of_support(values: ReleaseValues<'_>) -> Option<String> {
+    let tag = values.brokers().image().tag();
     let numbers: Vec<u32> = tag
         .split(['.', '-'])
         .map_while(|part| part.parse().ok())
@@ -167,19 +175,22 @@ impl Brokers for RocketmqPods {
 
 /// The release whose name servers the brokers use, if it is another one.
 fn name_server_release(desired: &Desired<Value>) -> Option<Place> {
-    let field = |pointer| text(&desired.values, pointer);
-    (field("/nameServers/source") == "Release").then(|| Place {
-        namespace: match field("/nameServers/release/namespace") {
-            "" => desired.namespace.clone(),
-            namespace => namespace.to_owned(),
-        },
-        full_name: full_name(field("/nameServers/release/name")),
-    })
+    let name_servers = desired.view().name_servers();
+    name_servers
+        .source()
+        .is(NameServerSource::Release)
+        .then(|| Place {
+            namespace: match name_servers.release().namespace() {
+                "" => desired.namespace.clone(),
+                namespace => namespace.to_owned(),
+            },
+            full_name: full_name(name_servers.release().name()),
+        })
 }
 
 /// The `brokerClusterName` of a release.
 pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
-    match text(&desired.values, "/brokers/clusterName") {
+    match desired.view().brokers().cluster_name() {
         "" => &desired.full_name,
         name => name,
     }
@@ -197,7 +208,7 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
                 "{refusal}; if it lists name servers by address, run `midships-hook rocketmq` with --name-servers"
             ))
         })?;
-    let credentials = match text(&access.desired.values, ACL_SECRET) {
+    let credentials = match access.desired.view().access_control().secret_name() {
         "" => None,
         name => Some(rocketmq::Credentials::new(
             access.secret(name, ACCESS_KEY)?,
@@ -220,10 +231,10 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
             .map(|_| cluster_name(&access.desired).to_owned()),
         ..of_rocketmq::Scope::default()
     };
-    let brokers = &access.desired.values["brokers"];
-    let groups = brokers["groups"]
-        .as_u64()
-        .filter(|_| brokers["enabled"] != false);
+    let brokers = access.desired.view().brokers();
+    let groups = brokers
+        .groups()
+        .filter(|_| brokers.enabled() != Some(false));
     let groups = groups.and_then(|count| count.try_into().ok()).unwrap_or(1);
     Ok((
         RocketmqPods {

@@ -37,7 +37,7 @@ async fn presents_release_certificate(
     desired: &Desired<Value>,
     addresses: &[SocketAddr],
 ) -> Option<bool> {
-    let name = desired.values["tls"]["secretName"].as_str();
+    let name = desired.view().tls().secret_name();
     let name = name.filter(|name| !name.is_empty())?;
     let secret: Secret = resources(api, Some(&desired.namespace))
         .get(name)
@@ -67,7 +67,7 @@ async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Op
         (spec.cluster_ip?, spec.ports?.first()?.port.try_into().ok()?)
     } else {
         // Most users may read only their own namespace.
-        let domain = desired.values["clusterDomain"].as_str();
+        let domain = desired.view().cluster_domain();
         let domain = domain.unwrap_or("cluster.local");
         (format!("kubernetes.default.svc.{domain}"), 443)
     };

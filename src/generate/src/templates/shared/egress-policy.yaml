@@ -1,13 +1,13 @@
 {{/* Egress rules for namespaces that deny egress by default. */}}
 <% from "shared/macros" import metadata %>
 <% from "shared/hooks" import object %>
-<% set has_jobs = chart not in ["midships-console", "nfs-storage"] %>
+<% set has_jobs = "hook.image.tag" in fields %>
 <% macro rules(is_for_jobs=false) %>
 <% filter helper("network", "egressRules", "The pods of an egress policy, and what all of them may reach.", isForJobs=is_for_jobs) %>
   policyTypes:
     - Egress
   podSelector:
-<% if chart in ["redis", "redis-sentinel", "redis-cluster", "rocketmq", "rabbitmq"] %>
+<% if hasServers %>
     # Not the chart's name, because nameLabel can change while pods with the old label still run.
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
@@ -16,7 +16,7 @@
     matchLabels:
       app.kubernetes.io/name: << chart >>
 <% endif %>
-      midships/cluster: {{ << ".Values.target" if chart == "redis-restore" else "$name" >> | quote }}
+      midships/cluster: {{ << ".Values.target" if operationFacts and operationFacts.joinsTarget else "$name" >> | quote }}
       {{- if $.isForJobs }}
       midships/component: hook
       {{- end }}
@@ -60,7 +60,7 @@ spec:
 <% if not has_jobs %>
 << api_server() >>
 <% else %>
-<% if chart == "rocketmq" %>
+<% if "outside.advertise" in fields %>
     {{- if eq (toString .Values.outside.advertise) "LoadBalancer" }}
     # Brokers read their address from their Service.
 << api_server() >>

@@ -13,7 +13,7 @@ spec:
     matchExpressions:
       - key: midships/component
         operator: NotIn
-        values: [hook<% if chart != "midships-console" %>, console<% endif %>]
+        values: [hook<% if "console" not in ownImageGroups %>, console<% endif %>]
   policyTypes:
     - Ingress
   ingress:

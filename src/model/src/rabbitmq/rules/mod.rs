@@ -8,9 +8,11 @@ mod routing;
 mod topology;
 mod zones;
 
-use super::values::Values;
+use super::values::{CHART, Values};
 use crate::backup::rules as backup_rules;
+use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
+use crate::risk::Assessment;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, pods, schedule, shared};
@@ -221,3 +223,23 @@ pub(super) const RULES: &[Rule<Values>] = &[
 
 const EXTRA_MOUNT: &str = r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir":{}}],
     "volumeMounts":[{"name":"a","mountPath":"/a"}]}}}"#;
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = RULES;
+
+    fn managed_keys() -> Vec<(String, String)> {
+        super::configuration::REPLACEMENTS
+            .iter()
+            .map(|(key, field)| (format!("tuning.configuration.{key}"), (*field).to_owned()))
+            .collect()
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        super::risks::assess(self, new, assessment);
+    }
+
+    fn estimate(&self, _: &[String]) -> Option<u32> {
+        Some(self.estimate_seconds())
+    }
+}

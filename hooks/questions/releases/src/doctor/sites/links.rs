@@ -2,10 +2,11 @@
 
 use futures::future::LocalBoxFuture;
 use midships_model::desired::Desired;
+use midships_model::fields::network::ServiceType;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use super::site::Site;
-use crate::access::text;
 use crate::api::{DynApi, Place, Result};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::observation::Observation;
@@ -16,7 +17,7 @@ pub(super) type StandbyServicePort = (String, &'static str);
 /// The functions that discover the links of one product family.
 pub(in crate::doctor) struct LinkDiscovery {
     /// Whether the values suggest a link. Only then are the servers queried.
-    pub(super) is_active: fn(&Value) -> bool,
+    pub(super) is_active: fn(ReleaseValues<'_>) -> bool,
     /// Adds the role, identity and peers that follow from the values.
     pub(super) describe: fn(&Desired<Value>, &mut Site),
     /// Returns the Services and ports through which a standby reaches the release.
@@ -35,10 +36,14 @@ pub(super) struct LinkedRelease<'a> {
 }
 
 /// Whether a Service can be reached from outside the cluster.
-pub(super) fn is_exposed(values: &Value) -> bool {
-    let has_type = |pointer| !matches!(text(values, pointer), "" | "ClusterIP" | "None");
-    has_type("/outside/type")
-        || (values["haproxy"]["enabled"] == true && has_type("/haproxy/service/type"))
-        || values["outside"]["loadBalancers"] == true
-        || values["outside"]["nodePorts"] == true
+pub(super) fn is_exposed(values: ReleaseValues<'_>) -> bool {
+    let (outside, haproxy) = (values.outside(), values.haproxy());
+    outside.r#type().is_other_than(ServiceType::ClusterIP)
+        || (haproxy.enabled()
+            && haproxy
+                .service()
+                .r#type()
+                .is_other_than(ServiceType::ClusterIP))
+        || outside.load_balancers()
+        || outside.node_ports()
 }

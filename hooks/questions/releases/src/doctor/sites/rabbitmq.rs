@@ -2,74 +2,67 @@
 
 use k8s_openapi::api::core::v1::Secret;
 use midships_model::desired::Desired;
+use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use super::addresses::amqp_peer;
 use super::links::{LinkDiscovery, LinkedRelease};
 use super::site::{Follower, LinkKind, Peer, Site};
-use crate::access::text;
+use crate::access::{items, text};
 use crate::api::{DynApi, Refusal, Result, resources};
 use crate::families;
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     is_active: |values| {
-        items(values, "/plugins").contains(&"rabbitmq_federation".into())
-            || !items(values, "/topology/shovels").is_empty()
+        values.plugins().contains(&"rabbitmq_federation") || !values.topology().shovels().is_empty()
     },
     describe,
     entrances: |_| Vec::new(),
     query: |linked, site| Box::pin(query(linked, site)),
 };
 
-fn items<'a>(values: &'a Value, pointer: &str) -> &'a [Value] {
-    values
-        .pointer(pointer)
-        .and_then(Value::as_array)
-        .map_or(&[], Vec::as_slice)
-}
-
 /// Derives the cluster name from the values. An upstream's backlog matters most while the
 /// downstream is down and cannot report that name itself.
 fn describe(desired: &Desired<Value>, site: &mut Site) {
-    site.identity = match text(&desired.values, "/tuning/configuration/cluster_name") {
+    let configuration = desired.view().tuning().configuration();
+    site.identity = match text(configuration, "/cluster_name") {
         "" => format!("{}.{}", site.full_name, site.namespace),
         name => name.to_owned(),
     };
 }
 
 /// The servers in the URIs of the declared upstreams and shovels.
-async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<Peer>> {
+async fn peers(api: &dyn DynApi, namespace: &str, values: ReleaseValues<'_>) -> Result<Vec<Peer>> {
+    let (upstreams, shovels) = (
+        values.topology().federation_upstreams(),
+        values.topology().shovels(),
+    );
+    let upstreams = upstreams
+        .iter()
+        .map(|it| (LinkKind::Federation, it.secret_name(), it.secret_key()));
+    let sources = shovels.iter().map(|it| {
+        (
+            LinkKind::Shovel,
+            it.source_secret_name(),
+            it.source_secret_key(),
+        )
+    });
+    let destinations = shovels.iter().map(|it| {
+        (
+            LinkKind::Shovel,
+            it.destination_secret_name(),
+            it.destination_secret_key(),
+        )
+    });
+    let mut references: Vec<_> = upstreams.chain(sources).chain(destinations).collect();
+    references.retain(|(_, name, _)| !name.is_empty());
     let mut peers = Vec::new();
-    for (kind, pointer, [name, key]) in [
-        (
-            LinkKind::Federation,
-            "/topology/federationUpstreams",
-            ["secretName", "secretKey"],
-        ),
-        (
-            LinkKind::Shovel,
-            "/topology/shovels",
-            ["sourceSecretName", "sourceSecretKey"],
-        ),
-        (
-            LinkKind::Shovel,
-            "/topology/shovels",
-            ["destinationSecretName", "destinationSecretKey"],
-        ),
-    ] {
-        for item in items(values, pointer) {
-            let Some(name) = item[name].as_str().filter(|name| !name.is_empty()) else {
-                continue;
-            };
-            let secret: Secret = resources(api, Some(namespace)).get(name).await?;
-            let uri = secret
-                .data
-                .unwrap_or_default()
-                .remove(item[key].as_str().unwrap_or("uri"));
-            let found = uri.and_then(|uri| amqp_peer(kind, &String::from_utf8_lossy(&uri.0)));
-            if let Some(found) = found.filter(|found| !peers.contains(found)) {
-                peers.push(found);
-            }
+    for (kind, name, key) in references {
+        let secret: Secret = resources(api, Some(namespace)).get(name).await?;
+        let uri = secret.data.unwrap_or_default().remove(key.unwrap_or("uri"));
+        let found = uri.and_then(|uri| amqp_peer(kind, &String::from_utf8_lossy(&uri.0)));
+        if let Some(found) = found.filter(|found| !peers.contains(found)) {
+            peers.push(found);
         }
     }
     Ok(peers)
@@ -77,7 +70,7 @@ async fn peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<
 
 async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
     let (api, observed) = (linked.api, linked.observed);
-    site.peers = peers(api, &linked.place.namespace, &observed.desired.values).await?;
+    site.peers = peers(api, &linked.place.namespace, observed.values()).await?;
     let access = observed.reach(api, &linked.place).await?;
     let (client, scope) = families::rabbitmq::connect(&access)?;
     let failed = |error: midships_client_rabbitmq::Error| Refusal::unusable(error.to_string());
@@ -98,8 +91,7 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
         .await
         .map_err(failed)?;
     site.followers = Some(
-        items(&queues, "/items")
-            .iter()
+        items(&queues["items"])
             .filter_map(federation_queue)
             .collect(),
     );

@@ -14,7 +14,6 @@ use serde_json::Value;
 use super::addresses::of_services;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{FLAGS, Site};
-use crate::access::text;
 use crate::api::{Api, DynApi, Place, Refusal, Result, resources};
 use crate::details::CLUSTER;
 use crate::doctor::examiners;
@@ -48,8 +47,8 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
         let releases = with_values(api, releases, &mut unknown).await.into_iter();
         let releases = releases.filter_map(|(release, desired)| {
             let links = &examiners::of_chart(&desired.chart)?.links;
-            let is_active = (links.is_active)(&desired.values);
-            (is_active || is_exposed(&desired.values)).then_some((release, desired, links))
+            let is_active = (links.is_active)(desired.view());
+            (is_active || is_exposed(desired.view())).then_some((release, desired, links))
         });
         let releases: Vec<_> = releases.collect();
         let listed: Vec<_> = releases.iter().map(|(release, ..)| *release).collect();
@@ -63,7 +62,7 @@ fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, 
             let mut site = describe(api.context(), links, release, desired);
             let mut nodes = nodes.clone();
             let mut result = Ok(());
-            if (links.is_active)(&desired.values) {
+            if (links.is_active)(desired.view()) {
                 let late = |_| {
                     Err(Refusal::unusable(format!(
                         "no response within {} s",
@@ -130,7 +129,7 @@ fn describe(
         full_name: release.full_name.clone(),
         chart: release.chart.clone(),
 
-        version: text(&desired.values, "/version").to_owned(),
+        version: desired.view().version().to_owned(),
         ..Site::default()
     };
     (links.describe)(desired, &mut site);

@@ -4,11 +4,10 @@ use midships_model::backup::Location;
 use midships_model::backup::location::StoreType;
 use midships_model::desired::Desired;
 use midships_model::manifest::values::ClusterReplication;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::site::{LinkKind, Peer, Recordings, Role, Site};
-use crate::access::{items, text};
+use crate::access::text;
 use crate::doctor::cluster_standby;
 use crate::doctor::observation::Observation;
 
@@ -61,14 +60,13 @@ fn assignments(fields: &[&str], location: &Location, keeps_default: bool) -> Vec
 
 /// Adds the recording locations and the peer that follow from a Redis Cluster's values.
 pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
-    let backup = &desired.values["backup"];
-    let replication =
-        ClusterReplication::deserialize(&desired.values["replication"]).unwrap_or_default();
-    let destination = Location::deserialize(&backup["destination"]).unwrap_or_default();
+    let (values, backup) = (desired.view(), desired.view().backup());
+    let replication: ClusterReplication = values.replication().parse().unwrap_or_default();
+    let destination = backup.destination().unwrap_or_default();
     let own = format!("{}/{}", desired.namespace, desired.full_name);
     let has_source = replication.source != Location::default();
     let mut recordings = Recordings {
-        own: if backup["enabled"] == true {
+        own: if backup.enabled() {
             place(&destination, &own)
         } else {
             String::new()
@@ -78,9 +76,9 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
             &replication.release(&desired.namespace, &desired.full_name),
         ),
         location: assignments(&PLACE, &destination, true),
-        is_encrypted: items(&backup["encryption"]["recipients"]).next().is_some(),
+        is_encrypted: !backup.encryption().recipients().is_empty(),
         has_key: !replication.identity_secret_name.is_empty(),
-        shards: desired.values["shards"]["count"].as_u64().unwrap_or(0),
+        shards: values.shards().count().unwrap_or(0),
         ..Recordings::default()
     };
     recordings
@@ -90,7 +88,7 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
     if !has_source {
         recordings.credentials = assignments(&LOGIN, &destination, false);
     }
-    let key = text(backup, "/encryption/identitySecretName");
+    let key = backup.encryption().identity_secret_name();
     if !recordings.has_key && !key.is_empty() {
         recordings
             .credentials

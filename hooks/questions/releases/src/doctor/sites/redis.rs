@@ -2,6 +2,7 @@
 
 use midships_client_redis::Information;
 use midships_model::desired::Desired;
+use midships_model::redis::replication::Role as DeclaredRole;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde_json::Value;
 
@@ -9,7 +10,6 @@ use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, StandbyServicePort};
 use super::recordings;
 use super::site::{LinkKind, Replication, Role, Site};
-use crate::access::{TLS_SECRET, text};
 use crate::api::Result;
 use crate::doctor::catalog::{Kind, Severity};
 use crate::doctor::finding::Diagnosis;
@@ -19,7 +19,12 @@ use crate::doctor::{cluster_standby, redis as servers, rollout, workloads};
 const STANDBY: &str = "ip=127.0.0.1,";
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
-    is_active: |values| matches!(text(values, "/replication/role"), "Primary" | "Standby"),
+    is_active: |values| {
+        matches!(
+            values.replication().role().known(),
+            Some(DeclaredRole::Primary | DeclaredRole::Standby)
+        )
+    },
     describe,
     entrances,
     query: |linked, site| Box::pin(query(linked, site)),
@@ -27,10 +32,10 @@ pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
 
 /// The Services and the port that lead to a Redis release's master.
 fn entrances(desired: &Desired<Value>) -> Vec<StandbyServicePort> {
-    let port = if text(&desired.values, TLS_SECRET).is_empty() {
-        "redis"
-    } else {
+    let port = if desired.view().has_tls() {
         "tls"
+    } else {
+        "redis"
     };
     let suffixes: &[&str] = match desired.chart.as_str() {
         redis::CHART => &["-outside", "-haproxy", ""],
@@ -44,12 +49,14 @@ fn entrances(desired: &Desired<Value>) -> Vec<StandbyServicePort> {
 }
 
 fn describe(desired: &Desired<Value>, site: &mut Site) {
-    let (values, replication) = (&desired.values, &desired.values["replication"]);
-    site.role = serde_json::from_value(replication["role"].clone()).unwrap_or_default();
-    let port = replication["primaryPort"]
-        .as_u64()
-        .and_then(|port| port.try_into().ok());
-    let primary = Some(text(values, "/replication/primaryHost")).filter(|host| !host.is_empty());
+    let (values, replication) = (desired.view(), desired.view().replication());
+    site.role = match replication.role().known() {
+        Some(DeclaredRole::Primary) => Role::Primary,
+        Some(DeclaredRole::Standby) => Role::Standby,
+        Some(DeclaredRole::None) | None => Role::None,
+    };
+    let port = replication.primary_port();
+    let primary = Some(replication.primary_host()).filter(|host| !host.is_empty());
     let primary = primary.map(|host| {
         peer(
             LinkKind::Replication,
@@ -61,16 +68,19 @@ fn describe(desired: &Desired<Value>, site: &mut Site) {
         Role::Standby => site.peers.extend(primary),
         _ => site.former_primary = primary,
     }
-    let confirmations = ["forcePromotion", "discardLocalData"]
-        .into_iter()
-        .filter(|name| replication[name] == true);
+    let confirmations = [
+        ("forcePromotion", replication.force_promotion()),
+        ("discardLocalData", replication.discard_local_data()),
+    ];
     site.confirmations = confirmations
-        .map(|name| format!("replication.{name}"))
+        .into_iter()
+        .filter(|(_, is_set)| *is_set)
+        .map(|(name, _)| format!("replication.{name}"))
         .collect();
     if desired.chart == redis_cluster::CHART && site.role != Role::None {
         recordings::describe(desired, site);
     }
-    if values["takeover"]["enabled"] == true {
+    if values.takeover().enabled() {
         site.obstacles
             .push("takeover.enabled is true; finish the migration first".to_owned());
     }

@@ -4,31 +4,42 @@ use std::collections::BTreeMap;
 
 use midships_client_rocketmq::{Reply, Request};
 use midships_model::desired::Desired;
-use midships_model::rocketmq;
+use midships_model::rocketmq::{self, NameServerSource};
 use midships_questions_rocketmq::Servers;
 use serde_json::Value;
 
 use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{Follower, LinkKind, Site};
-use crate::access::{Access, items, text};
+use crate::access::Access;
 use crate::api::{Refusal, Result};
 use crate::families;
 
 pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
-    is_active: |values| text(values, "/nameServers/source") == "Addresses" || is_exposed(values),
+    is_active: |values| {
+        values
+            .name_servers()
+            .source()
+            .is(NameServerSource::Addresses)
+            || is_exposed(values)
+    },
     describe,
     entrances: |_| Vec::new(),
     query: |linked, site| Box::pin(query(linked, site)),
 };
 
 fn describe(desired: &Desired<Value>, site: &mut Site) {
-    let values = &desired.values;
-    if text(values, "/nameServers/source") == "Addresses" && values["brokers"]["enabled"] != false {
-        let addresses = items(&values["nameServers"]["addresses"]).filter_map(Value::as_str);
+    let values = desired.view();
+    if values
+        .name_servers()
+        .source()
+        .is(NameServerSource::Addresses)
+        && values.brokers().enabled() != Some(false)
+    {
+        let addresses = values.name_servers().addresses().into_iter().flatten();
         site.peers
             .extend(addresses.map(|it| peer(LinkKind::NameServer, it, rocketmq::NAME_SERVER_PORT)));
-        site.identity = match text(values, "/brokers/namePrefix") {
+        site.identity = match values.brokers().name_prefix() {
             "" => format!("{}_{}-broker", site.namespace, site.full_name),
             prefix => prefix.to_owned(),
         };

@@ -1,12 +1,6 @@
 {{/* The cert-manager Certificate. Pods are covered by wildcards, so that scaling needs no new one. */}}
 <% from "shared/macros" import metadata %>
-<% set services, pods = {
-  "redis": (["", "-server", "-outside"], ["-server"]),
-  "redis-sentinel": (["", "-server", "-sentinel", "-haproxy"], ["-server-pods", "-sentinel-pods"]),
-  "redis-cluster": ([""], ["-servers"]),
-  "rabbitmq": (["", "-outside"], ["-nodes"]),
-  "rocketmq": (["-name-server", "-proxy"], ["-name-server", "-broker", "-controller"])
-}[chart] %>
+<% set services, pods = (serverFacts.services, serverFacts.podServices) %>
 {{- if .Values.tls.issuerRef.name }}
 {{- if and .midships.isLive (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
 {{- fail "tls.issuerRef.name: cert-manager is not installed in this cluster. Install it, or clear this field and provide a certificate in tls.secretName." }}
@@ -27,7 +21,7 @@
 {{- $names := $services }}
 {{- range concat $services (list<% for suffix in pods %> (print "*." $name "<< suffix >>")<% endfor %>) }}
 {{- $short := print . "." $.Release.Namespace }}
-{{- $names = concat $names (list $short (print $short ".svc") (print $short ".svc." << '"cluster.local"' if chart == "redis" else "$.Values.clusterDomain" >>)) }}
+{{- $names = concat $names (list $short (print $short ".svc") (print $short ".svc." << "$.Values.clusterDomain" if "clusterDomain" in fields else '"cluster.local"' >>)) }}
 {{- end }}
 {{- $addresses := list }}
 {{- range .Values.tls.extraNames }}

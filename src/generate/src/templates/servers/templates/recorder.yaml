@@ -2,7 +2,7 @@
 <% from "shared/macros" import bind, exporter_policy, metadata, metrics, scraped %>
 <% from "shared/pods" import service_account %>
 {{- if and .Values.backup.enabled .Values.backup.continuous.enabled }}
-{{- if <% if chart == "rocketmq" %>or (has .midships.hookVersion (list "0.3" "0.4")) <% endif %>.midships.hasOlderHook }}
+{{- if <% if serverFacts.hooksWithoutRecorder %>or (has .midships.hookVersion (list << serverFacts.hooksWithoutRecorder >>)) <% endif %>.midships.hasOlderHook }}
 {{- fail "backup.continuous.enabled: the hook image is too old to record. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 {{- /* The fields that version 0.5.0 lacks count only where they differ from its behavior. */}}
@@ -42,13 +42,13 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $fullName }}-journal"]
     verbs: [get]
-<% if chart == "rocketmq" %>
+<% if "brokers.groups" in fields %>
   # To learn of a new broker group before it takes messages.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $fullName }}-after"]
     verbs: [get]
-<% elif chart == "redis-cluster" %>
+<% elif "replication.source" in fields %>
   {{- if include "<< chart >>.siteRole" . }}
   # It names the recording that a promoted standby continues.
   - apiGroups: [""]

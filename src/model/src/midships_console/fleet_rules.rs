@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::prelude::*;
+use crate::rules::prelude::*;
 
 const PROMETHEUS: Text = text("{item}.prometheusUrl");
 /// Identifies a cluster's metrics by Prometheus URL and token Secret, because a multi-tenant Prometheus selects the tenant by the token.

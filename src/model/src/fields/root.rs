@@ -1,19 +1,17 @@
-//! The declarations of the manifest fields. A field without `x-mutability` inherits it from a neighbor in its group.
+//! The top-level fields that extend every chart.
 
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::kubernetes::{
-    container_security_schema, containers_schema, manifests_schema, pod_security_schema,
-};
-use crate::fields::quantity::{QUANTITY_PATTERN, RESOURCE_NAME_PATTERN};
-use crate::fields::{PassThroughObject, annotations_schema};
+use super::kubernetes::{container_security_schema, manifests_schema, pod_security_schema};
+use super::{PassThroughObject, annotations_schema};
 
 /// Fields at the root of every chart.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Root {
+#[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
+pub(crate) struct Root {
     /// Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice.
     #[schemars(
         title = "Name override",
@@ -102,75 +100,4 @@ struct Platform {
     #[schemars(title = "Legacy defaults")]
     #[schemars(extend("x-title-zh" = "旧版默认值", "x-help-zh" = "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。"))]
     legacy_defaults: Adaptation,
-}
-
-/// Top-level fields of the charts that have servers.
-#[derive(JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct ServerChecks {
-    /// Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled.
-    #[schemars(title = "Check replacement pods")]
-    #[schemars(extend("x-title-zh" = "检查替换 Pod", "x-help-zh" = "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。", "x-mutability" = "online", "x-since" = "0.2.0"))]
-    check_replacements: bool,
-}
-
-impl Default for ServerChecks {
-    fn default() -> Self {
-        Self {
-            check_replacements: true,
-        }
-    }
-}
-
-/// Fields of every `pod` group and of `hook`.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Security {
-    /// Overrides keys of `podSecurityContext` for these pods.
-    #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
-    #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "为这些 Pod 覆盖 podSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
-    security_context: PassThroughObject,
-    /// Overrides keys of the top-level `containerSecurityContext` for these pods.
-    #[schemars(
-        title = "Container security context",
-        schema_with = "container_security_schema"
-    )]
-    #[schemars(extend("x-title-zh" = "容器安全上下文", "x-help-zh" = "为这些 Pod 覆盖顶层 containerSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
-    container_security_context: PassThroughObject,
-}
-
-/// Fields of every `pod` group.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct PodAdditions {
-    /// Additional init containers, in Kubernetes format. They run after the chart's own.
-    #[schemars(title = "Init containers", schema_with = "containers_schema")]
-    #[schemars(extend("x-title-zh" = "Init 容器", "x-help-zh" = "附加的 Init 容器，写法同 Kubernetes，在 Chart 自带的之后运行。", "x-widget" = "yaml", "x-privileged" = true))]
-    init_containers: Vec<Value>,
-    /// Additional containers, in Kubernetes format. One without a `securityContext` gets that of the chart's containers.
-    #[schemars(title = "Sidecars", schema_with = "containers_schema")]
-    #[schemars(extend("x-title-zh" = "Sidecar 容器", "x-help-zh" = "附加的容器，写法同 Kubernetes。未设置 securityContext 时沿用 Chart 容器的设置。", "x-widget" = "yaml", "x-privileged" = true))]
-    sidecars: Vec<Value>,
-    /// Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`.
-    #[schemars(title = "Host network")]
-    #[schemars(extend("x-title-zh" = "主机网络", "x-help-zh" = "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。", "x-privileged" = true))]
-    host_network: bool,
-}
-
-/// Fields of resource requests and limits.
-#[derive(Default, JsonSchema, Serialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct OtherResources {
-    /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
-    #[schemars(title = "Other resources", schema_with = "resources_schema")]
-    #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。"))]
-    other: PassThroughObject,
-}
-
-fn resources_schema(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({
-        "type": "object",
-        "propertyNames": { "pattern": RESOURCE_NAME_PATTERN },
-        "additionalProperties": { "type": ["string", "number"], "pattern": QUANTITY_PATTERN, "minimum": 0 }
-    })
 }

@@ -1,10 +1,10 @@
-//! The manifest fields with the Kubernetes clusters that the console shows.
+//! The fields with the Kubernetes clusters that the console shows.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::features::BASE_URL_PATTERN;
 use crate::fields::NAME_OR_EMPTY_PATTERN;
-use crate::midships_console::features::BASE_URL_PATTERN;
 
 /// The name of a cluster. It is a segment of URL paths.
 const CLUSTER_NAME_PATTERN: &str = "^[A-Za-z0-9][A-Za-z0-9._@:-]*$";

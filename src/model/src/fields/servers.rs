@@ -1,19 +1,18 @@
-//! The manifest fields of the charts that run servers: client access, disruption budgets, probes and the `ServiceAccount`.
+//! The top-level fields that extend the charts with servers: client access, disruption budgets, stops and log files.
 
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::Serialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::fields::Adaptation;
-use super::kubernetes::env_from_schema;
-use super::services::ExtraService;
+use super::root::Adaptation;
 use super::volume_size::MinimumSize;
-use crate::fields::{NAME_OR_EMPTY_PATTERN, PassThroughObject, annotations_schema};
+use super::{NAME_OR_EMPTY_PATTERN, PassThroughObject, annotations_schema};
 
 /// Top-level fields.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct ServerRoot {
+#[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
+pub(crate) struct ServerRoot {
     /// Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label.
     #[schemars(
         title = "Name label",
@@ -97,52 +96,96 @@ impl Default for DisruptionBudget {
     }
 }
 
-/// Fields of the `pod` groups that have `env`.
+/// Top-level fields of the charts that have servers.
+#[derive(JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(crate) struct ServerChecks {
+    /// Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled.
+    #[schemars(title = "Check replacement pods")]
+    #[schemars(extend("x-title-zh" = "检查替换 Pod", "x-help-zh" = "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    check_replacements: bool,
+}
+
+impl Default for ServerChecks {
+    fn default() -> Self {
+        Self {
+            check_replacements: true,
+        }
+    }
+}
+
+/// Top-level fields of the charts that have servers.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Stop {
+    /// Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again.
+    #[schemars(title = "Stopped")]
+    #[schemars(extend("x-title-zh" = "停止", "x-help-zh" = "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。", "x-level" = "advanced", "x-mutability" = "stop_or_start", "x-since" = "0.3.0"))]
+    pub stopped: bool,
+    /// Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`.
+    #[schemars(title = "Allow data loss on stop")]
+    #[schemars(extend("x-visible-if" = ".stopped == true", "x-title-zh" = "允许停止时丢失数据", "x-help-zh" = "数据仅存于内存或 EmptyDir 时仍允许停止，这些数据将丢失。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    pub allow_data_loss_on_stop: bool,
+}
+
+/// Top-level fields.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct EnvironmentSources {
-    /// Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
-    #[schemars(title = "Environment sources", schema_with = "env_from_schema")]
-    #[schemars(extend("x-title-zh" = "环境变量来源", "x-help-zh" = "主容器环境变量的来源，写法同 Kubernetes（envFrom）。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
-    env_from: Vec<Value>,
+#[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
+pub(crate) struct LogFilesRoot {
+    /// A copy of the server log on the data volume, which outlives the pod.
+    #[schemars(title = "Log files")]
+    #[schemars(extend("x-title-zh" = "日志文件", "x-help-zh" = "在数据卷上保留一份服务器日志，Pod 删除后仍然存在。"))]
+    log_files: LogFiles,
 }
 
-/// Fields of every `pod` group.
+#[derive(JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct LogFiles {
+    /// Also write the server log to rotated files on the data volume. `kubectl logs` keeps working.
+    #[schemars(title = "Write log files")]
+    #[schemars(extend("x-title-zh" = "写入日志文件", "x-help-zh" = "同时将服务器日志写入数据卷上的轮转文件。kubectl logs 仍然可用。", "x-level" = "advanced", "x-since" = "0.3.0"))]
+    enabled: bool,
+    /// Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is used up.
+    #[schemars(title = "Total size", range(min = 4, max = 256))]
+    #[schemars(extend("x-title-zh" = "总大小", "x-help-zh" = "每个服务器的日志文件在其数据卷上最多占用的空间。用满后删除最旧的四分之一。", "x-level" = "advanced", "x-unit" = "MB", "x-visible-if" = ".enabled == true", "x-since" = "0.3.0"))]
+    size_megabytes: u32,
+}
+
+impl Default for LogFiles {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            size_megabytes: 32,
+        }
+    }
+}
+
+/// Fields of `connectionSecret` in the charts that declare users.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Readiness {
-    /// Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
-    #[schemars(title = "Readiness probe", schema_with = "probe_schema")]
-    #[schemars(extend("x-title-zh" = "就绪探针", "x-help-zh" = "覆盖主容器就绪探针的时间和阈值，如 periodSeconds。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
-    readiness_probe: PassThroughObject,
+pub(crate) struct ConnectionUser {
+    /// The declared user whose credentials the Secret holds. Leave empty for the administrator.
+    #[schemars(title = "User", length(max = 255))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "用户", "x-help-zh" = "Secret 中保存哪个已声明用户的凭据。留空则为管理员。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    user: String,
 }
 
-/// Fields of the `pod` groups that have a liveness probe.
-#[derive(Default, JsonSchema, Serialize)]
+/// An additional `ClusterIP` Service.
+#[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Liveness {
-    /// Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
-    #[schemars(title = "Liveness probe", schema_with = "liveness_schema")]
-    #[schemars(extend("x-title-zh" = "存活探针", "x-help-zh" = "覆盖主容器存活探针的时间和阈值，如 failureThreshold。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
-    liveness_probe: PassThroughObject,
-}
-
-/// Handlers are not settable, because rolling restarts rely on what the probes check.
-fn probe_schema(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({
-        "type": "object",
-        "propertyNames": { "enum": ["initialDelaySeconds", "periodSeconds", "timeoutSeconds", "failureThreshold", "successThreshold"] },
-        "additionalProperties": { "type": "integer", "minimum": 0, "maximum": 86400 }
-    })
-}
-
-/// Kubernetes allows only one success threshold for a liveness probe.
-fn liveness_schema(generator: &mut SchemaGenerator) -> Schema {
-    let mut schema = probe_schema(generator);
-    let threshold = json!({ "type": ["integer", "null"], "minimum": 1, "maximum": 1 });
-    schema.insert(
-        "patternProperties".to_owned(),
-        json!({ "^successThreshold$": threshold }),
-    );
-    schema
+struct ExtraService {
+    /// Complete name of the Service. With TLS, add it to the certificate.
+    #[schemars(regex(pattern = r"^[a-z]([a-z0-9-]*[a-z0-9])?$"), length(max = 63))]
+    #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "Service 的完整名称。启用 TLS 时，请将其加入证书。"))]
+    name: String,
+    /// The servers that the Service routes to.
+    #[schemars(title = "Role", extend("x-title-zh" = "角色", "x-help-zh" = "Service 转发到的服务器。"))]
+    role: String,
+    /// Annotations of the Service.
+    #[serde(default, skip_serializing_if = "PassThroughObject::is_empty")]
+    #[schemars(schema_with = "annotations_schema")]
+    #[schemars(title = "Annotations", extend("x-title-zh" = "注解", "x-help-zh" = "Service 的注解。"))]
+    annotations: PassThroughObject,
 }

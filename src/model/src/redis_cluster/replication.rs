@@ -1,11 +1,15 @@
-//! The manifest fields of a Redis Cluster standby.
+//! The fields of a Redis Cluster standby, which has the site roles of the other Redis charts.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backup::{Location, RELEASE_PATTERN};
 use crate::fields::NAME_OR_EMPTY_PATTERN;
+use crate::redis::replication::Replication;
 use crate::redis::role::Role;
+use crate::redis::takeover::Takeover;
+use crate::risk::Assessment;
+use crate::view::ReleaseValues;
 
 /// Matches an RFC 3339 time with optional seconds, or the empty string. Relative times are excluded, because a retry would shift them.
 pub const TIME_PATTERN: &str = "^([0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2}([.][0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2}))?$";
@@ -79,6 +83,18 @@ impl Default for ClusterReplication {
 }
 
 impl ClusterReplication {
+    /// Converts to the replication settings that all Redis charts share. Fields that do not apply to the role get their defaults.
+    #[must_use]
+    pub fn common(&self) -> Replication {
+        Replication {
+            role: self.role,
+            force_promotion: self.force_promotion,
+            discard_local_data: self.discard_local_data,
+            ..Replication::default()
+        }
+        .effective()
+    }
+
     /// The other site's release as `NAMESPACE/FULLNAME`, given the names of this one.
     #[must_use]
     pub fn release(&self, namespace: &str, full_name: &str) -> String {
@@ -87,5 +103,23 @@ impl ClusterReplication {
         } else {
             self.primary_release.clone()
         }
+    }
+}
+
+/// Adds the consequences of a role change, given the complete values of a `redis-cluster` release.
+pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+    let [old, new] = [old, new].map(|values| {
+        let replication = values.replication().parse::<ClusterReplication>();
+        replication.unwrap_or_default().common()
+    });
+    let reason = (
+        "Set the role to Primary in a separate upgrade first.",
+        "请先在单独的升级中将角色设为 Primary。",
+    );
+    match (old.role, new.role) {
+        (Role::None, Role::Standby) | (Role::Standby, Role::None) => {
+            assessment.refuse(&["replication.role"], reason);
+        }
+        _ => old.assess(&new, &Takeover::default(), false, assessment),
     }
 }

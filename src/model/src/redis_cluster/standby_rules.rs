@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use super::prelude::*;
 use crate::redis::replication::{CONFIRMATIONS_MATCH_ROLE, ROLE};
 use crate::redis::version::Version;
+use crate::rules::prelude::*;
 
 /// Values with a role, a bucket, more fields of `replication`, and more top-level fields.
 macro_rules! site {

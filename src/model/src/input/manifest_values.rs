@@ -1,17 +1,19 @@
-//! Typed access to the manifest fields that the hook reads, in addition to the templates.
+//! The values of `manifest.json` that the hook reads, in the structs that declare them.
 
 use std::mem::discriminant;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-pub use super::claims::Claims;
-pub use super::cluster_replication::{ClusterReplication, TIME_PATTERN};
-pub use super::continuous::{Continuous, ContinuousBackup};
-pub use super::moving::ExtraNameServers;
-pub use super::operating::{BrokerFields, HealingRestarts, Naming, Stop, TopologyFields};
-pub use super::redirects::Redirects;
-pub use super::users::{DeclaredUser, DeclaredUsers};
+use crate::backup::continuous::ContinuousBackup;
+use crate::fields::self_healing::HealingRestarts;
+use crate::fields::servers::Stop;
+use crate::rabbitmq::topology::TopologyFields;
+use crate::redis_cluster::replication::ClusterReplication;
+use crate::redis_cluster::shards::Redirects;
+use crate::rocketmq::access_control::DeclaredUsers;
+use crate::rocketmq::brokers::BrokerFields;
+use crate::rocketmq::name_servers::ExtraNameServers;
 
 /// The typed values of `manifest.json`. A field that a chart lacks has its default.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -57,4 +59,23 @@ impl ManifestValues {
         }
         serde_json::from_value(values)
     }
+}
+
+/// Adds the manifest fields from a release's `manifest.json` to the values from its `desired.json`.
+#[must_use]
+pub fn restore(mut values: Value, stored: &Value) -> Value {
+    for (path, value) in stored["values"].as_object().into_iter().flatten() {
+        let place = path.split('.').try_fold(&mut values, |group, key| {
+            Some(
+                group
+                    .as_object_mut()?
+                    .entry(key)
+                    .or_insert_with(|| json!({})),
+            )
+        });
+        if let Some(place) = place {
+            place.clone_from(value);
+        }
+    }
+    values
 }

@@ -1,4 +1,4 @@
-//! The manifest field `minimumVolumeSize`, and its effect on the sizes of PVCs.
+//! The field `minimumVolumeSize`, and its effect on the sizes of PVCs.
 
 use std::borrow::Cow;
 

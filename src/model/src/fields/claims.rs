@@ -1,4 +1,4 @@
-//! The manifest fields of a `storage` group: the metadata of PVCs, and their replacement.
+//! The fields that extend a [`Storage`](super::Storage) group: the metadata of PVCs, and their replacement.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,0 +1,85 @@
+//! The questions that shared code asks about a chart. Each chart answers them in its own `definition.rs`.
+
+use serde_json::{Value, json};
+
+use crate::extension::Extensions;
+use crate::fields::certificates::Issuance;
+use crate::fields::network::{OperationPolicy, Policy};
+use crate::fields::pod::Security;
+use crate::fields::root::Root;
+use crate::fields::self_healing::HealingRestarts;
+use crate::fields::servers::{ServerChecks, Stop};
+use crate::monitoring::catalog::Catalog;
+use crate::monitoring::values::{CertificateThresholds, Robots};
+use crate::risk::Assessment;
+use crate::rules::Rule;
+use crate::view::ReleaseValues;
+use crate::zones::Quorum;
+
+/// What a chart has in addition to its values struct. No field has a default, so a new question must be answered by every chart.
+pub(crate) struct ChartDefinition {
+    /// The chart's name.
+    pub name: &'static str,
+    /// The manifest fields, by the path of the group that they extend.
+    pub extensions: fn() -> Extensions,
+    /// The rules that read manifest fields.
+    pub rules: fn() -> Vec<Rule<Value>>,
+    /// The answers that only a chart with servers has.
+    pub servers: Option<Servers>,
+}
+
+/// The part of a [`ChartDefinition`] that describes servers.
+pub(crate) struct Servers {
+    /// The name, English help and Chinese help of each role in `extraServices`.
+    pub service_roles: &'static [[&'static str; 3]],
+    /// The alerts, dashboard panels and key metrics.
+    pub catalog: &'static Catalog,
+    /// The members that elect leaders by majority, if any do.
+    pub quorum: Option<Quorum>,
+    /// Adds the risks of an upgrade that depend on manifest fields, given the old and the new values.
+    pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut Assessment),
+}
+
+impl ChartDefinition {
+    /// Adds the manifest fields to the schema and the defaults of the chart's values struct.
+    pub(crate) fn extend(&self, schema: &mut Value, defaults: &mut Value) {
+        (self.extensions)().attach(schema, defaults);
+        if let Some(servers) = &self.servers {
+            let roles = servers.service_roles.iter();
+            let choices = roles.map(|[name, english, chinese]| json!({ "const": name, "description": english, "x-help-zh": chinese }));
+            schema["properties"]["extraServices"]["items"]["properties"]["role"]["oneOf"] =
+                choices.collect();
+        }
+    }
+
+    /// The definition of a chart that runs one Job against another release.
+    pub(crate) const fn of_operation(name: &'static str) -> Self {
+        Self {
+            name,
+            extensions: || {
+                Extensions::default()
+                    .add::<Root>(&[""])
+                    .add::<OperationPolicy>(&[""])
+                    .add::<Security>(&["hook"])
+                    .resources(&["hook"])
+            },
+            rules: Vec::new,
+            servers: None,
+        }
+    }
+}
+
+/// The manifest fields with which every chart with servers begins.
+pub(crate) fn server_extensions() -> Extensions {
+    Extensions::default()
+        .add::<Root>(&[""])
+        .add::<ServerChecks>(&[""])
+        .add::<Stop>(&[""])
+        .add::<Robots>(&["alerts"])
+        .add::<CertificateThresholds>(&["alerts.thresholds"])
+        .add::<Security>(&["hook"])
+        .add::<Policy>(&["networkPolicy"])
+        .add::<HealingRestarts>(&["selfHealing"])
+        .add::<Issuance>(&["tls"])
+        .resources(&["hook"])
+}

@@ -1,0 +1,59 @@
+//! Tests of the charts' definitions and of the view, which need every chart's description.
+
+use crate::charts::MODELS;
+use crate::description::Description;
+use crate::manifest::{strip, strip_defaults};
+use crate::view::{Read, ReleaseValues};
+
+fn descriptions() -> Vec<Description> {
+    MODELS
+        .iter()
+        .map(|model| model.description().unwrap())
+        .collect()
+}
+
+#[test]
+fn stripping_removes_exactly_the_manifest_fields() {
+    for description in descriptions() {
+        let stripped = strip(description.defaults());
+        for field in description.fields() {
+            let is_kept = crate::condition::at(&stripped, field.path).is_some();
+            assert_eq!(
+                is_kept,
+                field.schema["x-manifest"] != true,
+                "{}",
+                field.path
+            );
+        }
+        assert_eq!(strip(&stripped), stripped);
+        assert_eq!(strip_defaults(description.defaults().clone()), stripped);
+    }
+}
+
+#[test]
+fn no_definition_omits_a_group_that_every_chart_extends() {
+    for description in descriptions() {
+        for field in description.fields() {
+            assert!(field.schema["x-mutability"].is_string(), "{}", field.path);
+            for (own, added) in [
+                (".cpu", ".other"),
+                (".pod.tolerations", ".pod.sidecars"),
+                (".storage.className", ".storage.labels"),
+            ] {
+                if let Some(group) = field.path.strip_suffix(own) {
+                    assert!(
+                        description.schema_at(&format!("{group}{added}")).is_some(),
+                        "{group}{added}"
+                    );
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn each_field_of_the_view_is_declared_with_its_type() {
+    let descriptions = descriptions();
+    let schemas: Vec<_> = descriptions.iter().map(Description::schema).collect();
+    ReleaseValues::check("", &schemas);
+}

@@ -1,0 +1,23 @@
+//! The released paths of the manifest fields, which extend a chart's values struct. Each is declared beside the group that it extends.
+
+pub use crate::definitions::{strip, strip_defaults};
+pub use crate::fields::certificates::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secret};
+pub use crate::fields::kubernetes::MANIFEST_PATTERN;
+pub use crate::fields::volume_size::with_minimum_volume_size;
+pub use crate::input::manifest_values::restore;
+pub use crate::midships_console::fleet::describe_fleet_pattern;
+
+/// The manifest fields that the hook reads, in addition to the templates.
+pub mod values {
+    pub use crate::backup::continuous::{Continuous, ContinuousBackup};
+    pub use crate::fields::claims::Claims;
+    pub use crate::fields::self_healing::HealingRestarts;
+    pub use crate::fields::servers::Stop;
+    pub use crate::input::manifest_values::ManifestValues;
+    pub use crate::rabbitmq::topology::TopologyFields;
+    pub use crate::redis_cluster::replication::{ClusterReplication, TIME_PATTERN};
+    pub use crate::redis_cluster::shards::Redirects;
+    pub use crate::rocketmq::access_control::{DeclaredUser, DeclaredUsers};
+    pub use crate::rocketmq::brokers::{BrokerFields, Naming};
+    pub use crate::rocketmq::name_servers::ExtraNameServers;
+}

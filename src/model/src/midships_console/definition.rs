@@ -1,0 +1,22 @@
+//! The manifest fields of the console, and their rules.
+
+use super::fleet::FleetRoot;
+use super::{CHART, fleet_rules};
+use crate::definition::ChartDefinition;
+use crate::extension::Extensions;
+use crate::fields::network::Policy;
+use crate::fields::root::Root;
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        Extensions::default()
+            .add::<Root>(&[""])
+            .add::<FleetRoot>(&[""])
+            .add::<Policy>(&["networkPolicy"])
+            .pods(&["console.pod"])
+            .resources(&["console"])
+    },
+    rules: fleet_rules::rules,
+    servers: None,
+};

@@ -1,0 +1,20 @@
+//! The manifest fields of `nfs-storage`.
+
+use super::CHART;
+use crate::definition::ChartDefinition;
+use crate::extension::Extensions;
+use crate::fields::network::Policy;
+use crate::fields::root::Root;
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        Extensions::default()
+            .add::<Root>(&[""])
+            .add::<Policy>(&["networkPolicy"])
+            .pods(&["provisioner.pod"])
+            .resources(&["provisioner"])
+    },
+    rules: Vec::new,
+    servers: None,
+};

@@ -1,0 +1,88 @@
+//! The manifest fields of `rabbitmq`, their rules, and its answers to shared code.
+
+use serde_json::Value;
+
+use super::topology::TopologyFields;
+use super::values::CHART;
+use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::fields::claims::Claims;
+use crate::fields::pod::{EnvironmentSources, Readiness};
+use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
+use crate::rules::prelude::*;
+use crate::rules::servers::{
+    CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
+    SERVICE_ACCOUNT_IS_FREE, connection_user_is_declared, is_owned, service_names_are_free,
+    stop_keeps_data,
+};
+use crate::tls_change;
+use crate::zones::Quorum;
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        server_extensions()
+            .add::<ServerRoot>(&[""])
+            .add::<LogFilesRoot>(&[""])
+            .add::<ConnectionUser>(&["connectionSecret"])
+            .add::<Claims>(&["persistence.storage"])
+            .add::<TopologyFields>(&["topology"])
+            .pods(&["server.pod"])
+            .add::<EnvironmentSources>(&["server.pod"])
+            // There is no liveness probe, which would kill a node that is waiting for its peers.
+            .add::<Readiness>(&["server.pod"])
+            .resources(&["server", "agent"])
+    },
+    rules: || {
+        vec![
+            service_names_are_free!("Client", IS_OWN_SERVICE),
+            SERVER_ENV_FROM,
+            SERVICE_ACCOUNT_IS_FREE,
+            ISSUER_KIND_EXISTS,
+            CONNECTION_USER_IS_DECLARED,
+            STOP_KEEPS_DATA,
+        ]
+    },
+    servers: Some(Servers {
+        service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
+        catalog: &crate::monitoring::rabbitmq::CATALOG,
+        quorum: Some(Quorum {
+            field: "replicas",
+            component: Some("server"),
+        }),
+        assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+    }),
+};
+
+const IS_OWN_SERVICE: Bool = any(&[
+    IS_FULL_NAME,
+    is_owned!(ITEM_NAME, &["metrics", "nodes", "outside"]),
+]);
+
+const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+    IS_EMPTY_DIR,
+    &["persistence.storage.mode"],
+    r#""replicas":1,"persistence":{"storage":{"mode":"EmptyDir"}}"#
+);
+
+const USERS: Index = Index {
+    name: "users",
+    list: "topology.users",
+    key: is_set("{item}.secretName").select(&ITEM_NAME, &literal("")),
+};
+
+const PERMITTED_USERS: Index = Index {
+    name: "permitted",
+    list: "topology.permissions",
+    key: text("{item}.user"),
+};
+
+const IS_USER: Bool = all(&[
+    USERS.contains(&CONNECTION_USER),
+    PERMITTED_USERS.contains(&CONNECTION_USER),
+]);
+
+const CONNECTION_USER_IS_DECLARED: Rule<Value> = connection_user_is_declared!(
+    "a name in topology.users that has a password and an entry in topology.permissions",
+    IS_USER,
+    r#""topology":{"users":[{"name":"a","secretName":"a"},{"name":"b","secretName":"b"}],"permissions":[{"user":"a"}]}"#
+);

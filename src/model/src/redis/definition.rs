@@ -1,0 +1,139 @@
+//! The manifest fields of `redis`, their rules, and its answers to shared code. The other Redis charts build on them.
+
+use serde_json::Value;
+
+use super::CHART;
+use super::authentication::SharedUsers;
+use super::server::Resize;
+use super::version::Version;
+use crate::backup::continuous::ContinuousBackup;
+use crate::backup::rules::with_destination;
+use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::extension::Extensions;
+use crate::fields::claims::Claims;
+use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
+use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
+use crate::rules::prelude::*;
+use crate::rules::servers::{
+    CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
+    SERVICE_ACCOUNT_IS_FREE, connection_user_is_declared, is_owned, service_names_are_free,
+    stop_keeps_data,
+};
+use crate::tls_change;
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        family_extensions(server_extensions(), &["server.pod", "haproxy.pod"])
+            .resources(&["haproxy"])
+    },
+    rules: || {
+        family_rules(
+            vec![service_names_are_free!("Master", IS_OWN_SERVICE)],
+            STOP_KEEPS_DATA,
+        )
+    },
+    servers: Some(Servers {
+        service_roles: &[
+            ["Master", "The server.", "该服务器"],
+            [
+                "Replicas",
+                "The same server, for clients with a separate read address.",
+                "同一服务器，供使用独立读地址的客户端",
+            ],
+        ],
+        catalog: &crate::monitoring::redis::CATALOG,
+        quorum: None,
+        assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+    }),
+};
+
+/// Adds the manifest fields of all Redis charts, given the paths of a chart's `pod` groups.
+pub(crate) fn family_extensions(first: Extensions, pods: &[&str]) -> Extensions {
+    first
+        .add::<ServerRoot>(&[""])
+        .add::<LogFilesRoot>(&[""])
+        .add::<SharedUsers>(&["authentication"])
+        .add::<ContinuousBackup>(&["backup"])
+        .add::<ConnectionUser>(&["connectionSecret"])
+        .add::<Claims>(&["persistence.storage"])
+        .add::<Resize>(&["server"])
+        .pods(pods)
+        .add::<EnvironmentSources>(&["server.pod"])
+        .add::<Readiness>(pods)
+        .add::<Liveness>(pods)
+        .resources(&["server", "metrics"])
+}
+
+/// Adds the rules of all Redis charts to a chart's rules about `extraServices`. `stop` refuses a stop that would lose data.
+pub(crate) fn family_rules(mut rules: Vec<Rule<Value>>, stop: Rule<Value>) -> Vec<Rule<Value>> {
+    rules.extend([
+        SERVER_ENV_FROM,
+        SERVICE_ACCOUNT_IS_FREE,
+        ISSUER_KIND_EXISTS,
+        CONNECTION_USER_IS_DECLARED,
+        stop,
+        RECORDING_IS_POSSIBLE,
+    ]);
+    rules
+}
+
+pub(crate) const IS_OWN_SERVICE: Bool = any(&[
+    IS_FULL_NAME,
+    is_owned!(
+        ITEM_NAME,
+        &[
+            "haproxy", "metrics", "outside", "sentinel", "server", "servers", "shard"
+        ]
+    ),
+]);
+
+pub(crate) const IS_VOLATILE: Bool = any(&[IS_EMPTY_DIR, text("persistence.mode").is("None")]);
+
+pub(crate) const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+    IS_VOLATILE,
+    &["persistence.mode", "persistence.storage.mode"],
+    r#""persistence":{"mode":"None","storage":{"mode":"EmptyDir"}}"#
+);
+
+const USERS: Index = Index {
+    name: "users",
+    list: "authentication.users",
+    key: ITEM_NAME,
+};
+
+const IS_USER: Bool = USERS.contains(&CONNECTION_USER);
+
+const CONNECTION_USER_IS_DECLARED: Rule<Value> = connection_user_is_declared!(
+    "a name in authentication.users",
+    IS_USER,
+    r#""authentication":{"users":[{"name":"a","rules":"+get","secretName":"a"}]}"#
+);
+
+const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(Spec {
+    id: "recording-is-possible",
+    allowed: "false, unless the version is 7.0 or later",
+    hint: "upgrade the servers first, or set it to false",
+    check: report("backup.continuous.enabled", literal("true"))
+        .when(&[
+            is_set("backup.enabled"),
+            is_set("backup.continuous.enabled"),
+            text("version").is_in(&[
+                Version::Redis5_0.name(),
+                Version::Redis6_0.name(),
+                Version::Redis6_2.name()
+            ]),
+        ])
+        .because(&["version"]),
+    sections: &[""],
+    examples: &[
+        accepted(with_destination!(r#""continuous":{"enabled":true}"#)),
+        refused(
+            with_destination!(
+                r#""continuous":{"enabled":true}"#,
+                r#","version":"Redis 6.2""#
+            ),
+            &["backup.continuous.enabled"]
+        ),
+    ],
+});

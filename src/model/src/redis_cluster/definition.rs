@@ -1,0 +1,50 @@
+//! The manifest fields of `redis-cluster`, their rules, and its answers to shared code.
+
+use serde_json::Value;
+
+use super::replication::{self, ClusterSites};
+use super::shards::Redirects;
+use super::{CHART, standby_rules};
+use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::redis::definition::{IS_OWN_SERVICE, IS_VOLATILE, family_extensions, family_rules};
+use crate::rules::prelude::*;
+use crate::rules::servers::{service_names_are_free, stop_keeps_data};
+use crate::tls_change;
+use crate::zones::Quorum;
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        family_extensions(
+            server_extensions().add::<ClusterSites>(&[""]),
+            &["server.pod"],
+        )
+        .add::<Redirects>(&["shards"])
+    },
+    rules: || {
+        let mut rules = family_rules(
+            vec![service_names_are_free!("Client", IS_OWN_SERVICE)],
+            STOP_KEEPS_DATA,
+        );
+        rules.extend(standby_rules::rules());
+        rules
+    },
+    servers: Some(Servers {
+        service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
+        catalog: &crate::monitoring::redis::CATALOG,
+        quorum: Some(Quorum {
+            field: "shards.count",
+            component: None,
+        }),
+        assess: |old, new, assessment| {
+            replication::assess(old, new, assessment);
+            tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment);
+        },
+    }),
+};
+
+const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+    IS_VOLATILE,
+    &["persistence.mode", "persistence.storage.mode"],
+    r#""persistence":{"mode":"None"}"#
+);

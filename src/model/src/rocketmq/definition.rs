@@ -1,0 +1,163 @@
+//! The manifest fields of `rocketmq`, their rules, and its answers to shared code.
+
+use serde_json::Value;
+
+use super::access_control::{ConnectionAccount, DeclaredUsers};
+use super::backup::MessageBackup;
+use super::brokers::BrokerFields;
+use super::constants::CHART;
+use super::name_servers::ExtraNameServers;
+use super::{conversion, recording, user_rules};
+use crate::backup::rules::schedules_ascend;
+use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::fields::claims::Claims;
+use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
+use crate::fields::servers::ServerRoot;
+use crate::redis::backup::DRILL_CAN_DECRYPT;
+use crate::risk::{Assessment, RiskKind};
+use crate::rules::prelude::*;
+use crate::rules::servers::{
+    ENV_FROM_HAS_ONE_SOURCE, ISSUER_KIND_EXISTS, ROLE, SERVICE_ACCOUNT_IS_FREE, is_owned,
+    service_names_are_free, stop_keeps_data,
+};
+use crate::tls_change;
+use crate::view::ReleaseValues;
+use crate::zones::Quorum;
+
+const COMPONENTS: &[&str] = &["nameServers", "brokers", "controllers", "proxy", "console"];
+const PODS: &[&str] = &[
+    "nameServers.pod",
+    "brokers.pod",
+    "controllers.pod",
+    "proxy.pod",
+    "console.pod",
+];
+
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    name: CHART,
+    extensions: || {
+        // There is no `logFiles`, because RocketMQ always writes them.
+        server_extensions()
+            .add::<ServerRoot>(&[""])
+            .add::<DeclaredUsers>(&["accessControl"])
+            .add::<MessageBackup>(&["backup"])
+            .add::<BrokerFields>(&["brokers"])
+            .add::<ConnectionAccount>(&["connectionSecret"])
+            .add::<ExtraNameServers>(&["nameServers"])
+            .add::<Claims>(&[
+                "nameServers.storage",
+                "brokers.storage",
+                "controllers.storage",
+            ])
+            .pods(PODS)
+            .add::<EnvironmentSources>(PODS)
+            .add::<Readiness>(PODS)
+            .add::<Liveness>(PODS)
+            .resources(COMPONENTS)
+    },
+    rules: || {
+        vec![
+            service_names_are_free!("NameServer", IS_OWN_SERVICE),
+            json_rule!(SERVICE_ROLE_IS_DEPLOYED),
+            ENV_FROM,
+            json_rule!(recording::STORE_IS_RECORDABLE),
+            json_rule!(recording::DRILL_HAS_RECORDING),
+            json_rule!(DRILL_CAN_DECRYPT),
+            json_rule!(user_rules::USERS_HAVE_ACL),
+            json_rule!(user_rules::USERS_ARE_UNIQUE),
+            schedules_ascend(),
+            SERVICE_ACCOUNT_IS_FREE,
+            ISSUER_KIND_EXISTS,
+            STOP_KEEPS_DATA,
+        ]
+    },
+    servers: Some(Servers {
+        service_roles: &[
+            [
+                "NameServer",
+                "The release's own name servers.",
+                "本 Release 的 NameServer",
+            ],
+            ["Proxy", "The proxies.", "各 Proxy"],
+        ],
+        catalog: &crate::monitoring::rocketmq::CATALOG,
+        quorum: Some(Quorum {
+            field: "controllers.count",
+            component: Some("controller"),
+        }),
+        assess,
+    }),
+};
+
+fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+    conversion::assess(old, new, assessment);
+    let splits_servers = old.has_tls() && !new.has_tls() && old.controllers().enabled();
+    tls_change::assess(old, new, splits_servers, assessment);
+    if (old.stopped() || new.stopped()) && tls_change::obstacle_between(old, new).is_none() {
+        assessment.warn(
+            RiskKind::Precondition,
+            &["tls.secretName", "tls.enforced"],
+            (
+                "Brokers of other releases that use these name servers need matching TLS settings.",
+                "使用这些 NameServer 的其他 Release 的 Broker 需要匹配的 TLS 设置。",
+            ),
+        );
+    }
+}
+
+const IS_OWN_SERVICE: Bool = is_owned!(
+    ITEM_NAME,
+    &[
+        "broker",
+        "console",
+        "controller",
+        "metrics",
+        "name",
+        "proxy"
+    ]
+);
+
+const SERVICE_ROLE_IS_DEPLOYED: Spec = Spec {
+    id: "service-role-is-deployed",
+    allowed: "Proxy while proxy.enabled is true, and NameServer while nameServers.source is Own",
+    hint: "enable the component, or move the entry to the release that runs it",
+    check: each(
+        "extraServices",
+        &first_of(&[
+            reject(ROLE)
+                .when(&[ROLE.is("Proxy"), is_set("proxy.enabled").not()])
+                .because(&["proxy.enabled"]),
+            reject(ROLE)
+                .when(&[
+                    ROLE.is("NameServer"),
+                    text("nameServers.source").is("Own").not(),
+                ])
+                .because(&["nameServers.source"]),
+        ]),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"proxy":{"enabled":true},"extraServices":[{"name":"a","role":"Proxy"}]}"#),
+        refused(
+            r#"{"nameServers":{"source":"Addresses","addresses":["a:1"]},"extraServices":[{"name":"a","role":"Proxy"},{"name":"b","role":"NameServer"}]}"#,
+            &["extraServices[0].role", "extraServices[1].role"],
+        ),
+    ],
+};
+
+const ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE.with(
+    COMPONENTS,
+    &[refused(
+        r#"{"brokers":{"pod":{"envFrom":[{"secretRef":{"name":"a"},"configMapRef":{"name":"a"}}]}}}"#,
+        &["brokers.pod.envFrom[0]"],
+    )],
+));
+
+const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
+    all(&[
+        is_set("brokers.enabled"),
+        text("brokers.storage.mode").is("EmptyDir")
+    ]),
+    &["brokers.storage.mode"],
+    r#""brokers":{"storage":{"mode":"EmptyDir"}}"#
+);
