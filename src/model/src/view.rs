@@ -257,7 +257,7 @@ groups! {
     /// An entry of `topology.federationUpstreams`.
     Upstream { secret_name: &'a str, secret_key: Option<&'a str> }
     /// An entry of `authentication.users`.
-    User { name: &'a str, rules: &'a str, secret_name: &'a str, secret_key: &'a str }
+    User { name: &'a str, rules: &'a str, secret_name: &'a str, secret_key: Option<&'a str> }
 }
 
 impl<'a> ReleaseValues<'a> {
