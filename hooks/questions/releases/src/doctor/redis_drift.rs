@@ -412,7 +412,11 @@ mod user_tests {
             seen.secrets.insert("users".to_owned(), Some(secret));
             let live = format!("on #{} +@all", hash(accepted));
             let mut found = Diagnosis::default();
-            password(&seen, "r-0", &user, &live, &mut found);
+            let values = json!({"authentication": {"users": [user]}});
+            let user = midships_model::view::ReleaseValues::of(&values)
+                .authentication()
+                .users()[0];
+            password(&seen, "r-0", user, &live, &mut found);
             assert_eq!(ids(&found).first().copied(), expected);
         }
     }
