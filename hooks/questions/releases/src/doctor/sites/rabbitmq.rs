@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::addresses::amqp_peer;
 use super::links::{LinkDiscovery, LinkedRelease};
-use super::site::{RemoteConsumer, LinkKind, RemoteAddress, Site};
+use super::site::{LinkKind, RemoteAddress, RemoteConsumer, Site};
 use crate::access::{items, text};
 use crate::api::{DynApi, Refusal, Result, resources};
 use crate::families;
@@ -32,7 +32,11 @@ fn describe(desired: &Desired<Value>, site: &mut Site) {
 }
 
 /// The servers in the URIs of the declared upstreams and shovels.
-async fn peers(api: &dyn DynApi, namespace: &str, values: ReleaseValues<'_>) -> Result<Vec<RemoteAddress>> {
+async fn peers(
+    api: &dyn DynApi,
+    namespace: &str,
+    values: ReleaseValues<'_>,
+) -> Result<Vec<RemoteAddress>> {
     let (upstreams, shovels) = (
         values.topology().federation_upstreams(),
         values.topology().shovels(),

@@ -7,7 +7,7 @@ use midships_model::desired::Desired;
 use midships_model::manifest::values::ClusterReplication;
 use serde_json::{Value, json};
 
-use super::site::{LinkKind, RemoteAddress, Recordings, Role, Site};
+use super::site::{LinkKind, Recordings, RemoteAddress, Role, Site};
 use crate::access::text;
 use crate::doctor::cluster_standby;
 use crate::doctor::observation::Observation;

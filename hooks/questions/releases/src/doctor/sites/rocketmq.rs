@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
-use super::site::{RemoteConsumer, LinkKind, Site};
+use super::site::{LinkKind, RemoteConsumer, Site};
 use crate::access::Access;
 use crate::api::{Refusal, Result};
 use crate::families;
