@@ -195,7 +195,12 @@ const PLACEMENTS: &[(&str, &str, &str)] = &[
     ("a: {{ .Values.site | quote }}-x", "Error", QUOTES),
     ("a: \"{{ .Values.team | toJson }}\"", "Error", QUOTES),
     ("a: '{{ .Values.team | quote }}'", "Error", QUOTES),
-    ("a: echo {{ .Values.note | quote }}", "Error", QUOTES),
+    (
+        "a: echo {{ .Values.note | quote }}",
+        "Warning",
+        "would end the YAML scalar",
+    ),
+    ("kind: Widget\ndata:\n  a: {{ .Values.count }}", "", ""),
     ("a: echo {{ .Values.team | quote }}", "Warning", QUOTES),
     ("a: |\n  team-{{ .Values.team | quote }}", "Warning", QUOTES),
     (
@@ -208,7 +213,7 @@ const PLACEMENTS: &[(&str, &str, &str)] = &[
         "Error",
         "could become YAML",
     ),
-    ("a: {{ toYaml .Values.note }}", "Error", "long text"),
+    ("a: {{ toYaml .Values.note }}", "Warning", "long text"),
     (
         "a: {{ tpl (quote .Values.note) $ }}",
         "Error",

@@ -443,7 +443,8 @@ impl UpgradeAttempt<'_> {
         let refused = back
             .changes
             .iter()
-            .filter(|change| change.effect == Effect::Refused);
+            // A release that cannot upgrade has nothing to undo.
+            .filter(|change| change.effect == Effect::Refused && self.findings.is_empty());
         let paths: Vec<&str> = refused.map(|change| change.path.as_str()).collect();
         let mut warnings = Vec::new();
         if upgrade

@@ -60,7 +60,7 @@ impl OwnFieldTargets {
         }
         for target in &self.targets {
             let set = format!("$_ := set $.Values.{} {}", target.map, json!(target.key));
-            if self.kind == Type::Boolean && target.is_configuration {
+            if self.kind == Type::Boolean && target.keeps_booleans {
                 actions.push(format!("{set} {value}"));
             } else {
                 actions.extend([

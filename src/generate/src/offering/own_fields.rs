@@ -114,8 +114,10 @@ pub(super) struct OwnField {
 pub(super) struct MapKey {
     pub map: String,
     pub key: String,
-    /// Whether the map is a server's configuration, which writes a boolean in the server's own words.
+    /// Whether the map is a server's configuration, whose values are written as they are.
     pub is_configuration: bool,
+    /// Whether the server needs other words than `true` and `false`, so that a boolean must not become text first.
+    pub keeps_booleans: bool,
 }
 
 impl MapKey {
@@ -128,13 +130,15 @@ impl MapKey {
                 map: map.to_owned(),
                 key: key.to_owned(),
                 is_configuration: kinds.is_some_and(|kinds| kinds.contains(&json!("boolean"))),
+                keeps_booleans: (base.schema_at(map)?["description"].as_str())
+                    .is_some_and(|help| help.contains("booleans become yes and no")),
             })
         })
     }
 
     /// The entry that a field's value becomes.
     pub(super) fn entry(&self, value: &Value) -> Value {
-        if self.is_configuration && value.is_boolean() {
+        if self.keeps_booleans && value.is_boolean() {
             value.clone()
         } else {
             json!(word(value))

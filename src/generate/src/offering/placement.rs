@@ -79,9 +79,11 @@ impl Placement {
     pub(super) fn needs_text(&self) -> bool {
         let keys: Vec<&str> = self.keys.iter().map(String::as_str).collect();
         match keys[..] {
-            ["data" | "stringData", _]
-            | [.., "env", "value"]
-            | [.., "args" | "command" | "name"] => true,
+            ["data" | "stringData", _] => matches!(
+                self.document["kind"].as_str(),
+                None | Some("ConfigMap" | "Secret")
+            ),
+            [.., "env", "value"] | [.., "args" | "command" | "name"] => true,
             [.., map, _] => TEXT_MAPS.contains(&map),
             _ => false,
         }

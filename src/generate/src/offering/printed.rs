@@ -135,22 +135,22 @@ impl Printed {
             Self::Yaml(worst) if worst.len() > FOLD_WIDTH => {
                 let found = "which breaks a long text into lines without indentation";
                 let hint = "use `quote` or `toJson` instead of `toYaml`, or add `nindent`";
-                Some((found.to_owned(), hint, Severity::Error))
+                Some((found.to_owned(), hint, Severity::Warning))
             }
             Self::Quoted(worst) | Self::Yaml(worst) => {
                 let place = place.filter(|_| !is_whole)?;
                 // A script or a JSON document in a scalar can need the quotes.
-                let severity = match (place.is_in_block(), place.is_in_word()) {
+                let quotes = "whose quotes would become part of the text";
+                let (found, severity) = match (place.is_in_block(), place.is_in_word()) {
                     (true, false) => return None,
-                    (true, true) => Severity::Warning,
-                    (false, false) if place.keeps(&json!(worst).to_string()) => Severity::Warning,
-                    (false, _) => Severity::Error,
+                    (false, true) => (quotes, Severity::Error),
+                    (false, false) if !place.keeps(&json!(worst).to_string()) => (
+                        "where a value with `'`, `: ` or ` #` would end the YAML scalar",
+                        Severity::Warning,
+                    ),
+                    _ => (quotes, Severity::Warning),
                 };
-                Some((
-                    "whose quotes would become part of the text".to_owned(),
-                    hint,
-                    severity,
-                ))
+                Some((found.to_owned(), hint, severity))
             }
             Self::OneOf(values) => {
                 let place = place?;

@@ -10,7 +10,11 @@
 <# Since 5.0 a master acknowledges without its replicas unless told how many copies there must be, its own among them. #>
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
 {{- end }}
-{{- range $key, $value := merge (dict) .Values.brokers.configuration $defaults }}
+<# `merge` would replace false with the default. #>
+{{- range $key, $value := .Values.brokers.configuration }}
+{{- $_ := set $defaults $key $value }}
+{{- end }}
+{{- range $key, $value := $defaults }}
 {{- if not (has $key $left) }}
 {{ $key }}={{ ternary $value (toJson $value) (kindIs "string" $value) | replace "\\" "\\\\" }}
 {{- end }}
