@@ -218,7 +218,7 @@ fn what_servers_are_known_by_changes_while_both_ways_work() {
 fn only_the_removed_servers_stop_redirecting_by_name() {
     let named = |shards, replicas| {
         let mut named = desired(shards, replicas);
-        named.outside = Outside::Balanced;
+        named.outside = ExternalAccess::Balanced;
         named
     };
     let before = named(4, 2);
