@@ -19,8 +19,7 @@ defaults
   timeout server 24d
   option clitcpka
   option srvtcpka
-  # HAProxy never closes a client's connection if the server is marked down between two attempts to connect to it.
-  retries 0
+  option redispatch
   default-server inter 1s fastinter 300ms downinter 500ms fall 2 rise 1 on-marked-down shutdown-sessions resolvers cluster init-addr last,libc,none
 # Servers are known by the addresses of Services of their own, which stay. Who comes from a name that did not exist asks again.
 resolvers cluster
@@ -30,6 +29,14 @@ frontend master
   bind :6379
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(master) gt 1 }
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   {{- if include "redis-sentinel@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby if { nbsrv(master) eq 0 }
@@ -67,6 +74,14 @@ backend standby
 {{- end }}
 frontend replicas
   bind :6389
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   use_backend master if { nbsrv(replicas) eq 0 }{{ if include "redis-sentinel@0.7.0.siteRole" . }} { nbsrv(master) gt 0 }{{ end }}
   {{- if include "redis-sentinel@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
@@ -93,6 +108,14 @@ frontend master-tls
   bind :6380
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(master-tls) gt 1 }
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   {{- if include "redis-sentinel@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby-tls if { nbsrv(master-tls) eq 0 }
@@ -132,6 +155,14 @@ backend standby-tls
 {{- end }}
 frontend replicas-tls
   bind :6390
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   use_backend master-tls if { nbsrv(replicas-tls) eq 0 }{{ if include "redis-sentinel@0.7.0.siteRole" . }} { nbsrv(master-tls) gt 0 }{{ end }}
   {{- if include "redis-sentinel@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.

@@ -19,13 +19,20 @@ defaults
   timeout server 24d
   option clitcpka
   option srvtcpka
-  # HAProxy never closes a client's connection if the server is marked down between two attempts to connect to it.
-  retries 0
+  option redispatch
   # The server is known by the address of its Service, which stays.
   default-server inter 1s fastinter 300ms downinter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
 {{- if not .Values.tls.enforced }}
 frontend master
   bind :6379
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   {{- if include "redis@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby if { nbsrv(master) eq 0 }
@@ -61,6 +68,14 @@ backend standby
 {{- if .Values.tls.secretName }}
 frontend master-tls
   bind :6380
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
   {{- if include "redis@0.7.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby-tls if { nbsrv(master-tls) eq 0 }

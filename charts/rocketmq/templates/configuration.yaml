@@ -13,7 +13,10 @@
 {{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
 {{- end }}
-{{- range $key, $value := merge (dict) .Values.brokers.configuration $defaults }}
+{{- range $key, $value := .Values.brokers.configuration }}
+{{- $_ := set $defaults $key $value }}
+{{- end }}
+{{- range $key, $value := $defaults }}
 {{- if not (has $key $left) }}
 {{ $key }}={{ ternary $value (toJson $value) (kindIs "string" $value) | replace "\\" "\\\\" }}
 {{- end }}

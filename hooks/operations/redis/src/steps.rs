@@ -14,6 +14,7 @@ pub(crate) mod passwords;
 mod renewal;
 pub(crate) mod restart;
 mod role;
+mod serving;
 pub(crate) mod settings;
 mod takeover;
 mod volumes;

@@ -11,7 +11,7 @@ use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, Condition};
-use super::formation::serving;
+use super::serving::serving;
 use crate::announcement::Announcement;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;

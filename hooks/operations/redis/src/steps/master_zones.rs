@@ -7,7 +7,7 @@ use midships_model::zones::{critical_zone, is_critical};
 use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, Condition, switchover_limits};
-use super::formation::serving;
+use super::serving::serving;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::view::{View, ask_health, ask_nodes, describe_failures};

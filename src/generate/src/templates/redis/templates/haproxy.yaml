@@ -6,11 +6,20 @@
 <% macro way(name, bound, target, text, otherwise, secure) %>
 frontend << name >>
   bind :<< bound >>
-<% if otherwise %>
-  use_backend << otherwise >> if { nbsrv(<< name >>) eq 0 }{{ if include "<< chart >>.siteRole" . }} { nbsrv(<< otherwise >>) gt 0 }{{ end }}
-<% elif isSentinel %>
+<% if isSentinel and not otherwise %>
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(<< name >>) gt 1 }
+<% endif %>
+  {{- if not (regexMatch `^2\.[0-6]([^0-9]|$)` (toString .Values.haproxy.image.tag)) }}
+  # Without a filter on the client's data, HAProxy never closes a connection whose server is marked down while it still connects.
+  # The limit is too high to apply.
+  .if version_atleast(2.7)
+  filter bwlim-in unlimited default-limit 2g default-period 1s
+  tcp-request content set-bandwidth-limit unlimited
+  .endif
+  {{- end }}
+<% if otherwise %>
+  use_backend << otherwise >> if { nbsrv(<< name >>) eq 0 }{{ if include "<< chart >>.siteRole" . }} { nbsrv(<< otherwise >>) gt 0 }{{ end }}
 <% endif %>
   {{- if include "<< chart >>.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
@@ -75,8 +84,7 @@ defaults
   timeout server 24d
   option clitcpka
   option srvtcpka
-  # HAProxy never closes a client's connection if the server is marked down between two attempts to connect to it.
-  retries 0
+  option redispatch
 <% set server = "default-server inter 1s fastinter 300ms downinter 500ms fall 2 rise 1 on-marked-down shutdown-sessions" %>
 <% if isSentinel %>
   << server >> resolvers cluster init-addr last,libc,none
