@@ -631,7 +631,7 @@ where
                 );
             }
             InteractionKind::ReadJournal | InteractionKind::ReadLease => {
-                faults.push((FaultCaseKind::Stale, Fault::Stale(0)))
+                faults.push((FaultCaseKind::Stale, Fault::Stale(0)));
             }
             write => {
                 let (before, after) = crash_kinds(write);

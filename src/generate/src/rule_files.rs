@@ -149,7 +149,7 @@ fn parameterized(text: &str, id: &str, tables: &mut Value) -> String {
                         );
                         *command = vec![Operand::word("has"), subject.clone(), lookup];
                     }
-                })
+                });
             }
         }
     }

@@ -106,7 +106,7 @@ pub(crate) async fn use_for_peers(
 ) -> Result<(), CallError> {
     match holder {
         PasswordHolder::Server => {
-            set_password(server, &["CONFIG", "SET", "masterauth"], credentials).await?
+            set_password(server, &["CONFIG", "SET", "masterauth"], credentials).await?;
         }
         PasswordHolder::Sentinel(master) => {
             let of_servers = ["SENTINEL", "SET", master, "auth-pass"];

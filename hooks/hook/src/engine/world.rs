@@ -242,7 +242,7 @@ impl<F: Adapter> World for RealWorld<F> {
             return Err(Interrupted { why });
         }
         self.run_cancellable(async |_, _| {
-            tokio::time::sleep(Duration::from_millis(milliseconds)).await
+            tokio::time::sleep(Duration::from_millis(milliseconds)).await;
         })
     }
 

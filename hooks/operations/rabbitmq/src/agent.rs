@@ -198,7 +198,7 @@ impl VolumeRecord {
                 self.restart = true;
             }
             AgentInstruction::Abandon(volume) if *volume == self.volume => {
-                self.role = Role::Removed
+                self.role = Role::Removed;
             }
             AgentInstruction::Enter(_)
             | AgentInstruction::AdoptCookie(_)

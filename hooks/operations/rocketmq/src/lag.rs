@@ -34,7 +34,7 @@ const UNTIMED: &str = "timerOffsetBehind";
 /// The runtime entry that counts the messages in the timer wheel.
 const IN_WHEEL: &str = "timerCongestNum";
 
-/// The broker setting that keeps timer messages in RocksDB, where [`IN_WHEEL`] does not count them.
+/// The broker setting that keeps timer messages in `RocksDB`, where [`IN_WHEEL`] does not count them.
 const ROCKSDB_TIMER_SETTING: &str = "timerRocksDBEnable";
 
 /// The topic in which timer messages wait until the broker schedules them.

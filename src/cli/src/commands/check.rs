@@ -267,9 +267,8 @@ fn validate_files(
                 if let Some(key) = subchart
                     .filter(|_| finding.place.is_some() && !finding.path.starts_with("global"))
                 {
-                    finding.path = format!("{key}.{}", finding.path)
-                        .trim_end_matches('.')
-                        .to_owned();
+                    let path = format!("{key}.{}", finding.path);
+                    path.trim_end_matches('.').clone_into(&mut finding.path);
                 }
                 merged.locate(finding)
             })

@@ -53,7 +53,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             component: Some("sentinel"),
         }),
         assess: |old, new, assessment| {
-            tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment)
+            tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment);
         },
     }),
 };

@@ -404,7 +404,7 @@ impl Simulator {
             PodCommand::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
             PodCommand::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
             PodCommand::Act(Action::RecordLoss { queues, .. }) => {
-                self.reported.extend(queues.clone())
+                self.reported.extend(queues.clone());
             }
             PodCommand::Act(other) => panic!("unexpected write: {other:?}"),
             PodCommand::Rebalance => {
