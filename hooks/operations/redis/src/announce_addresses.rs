@@ -74,7 +74,8 @@ impl AnnounceAddresses {
     fn plan_before(&self, shards: &[Shard], view: View<'_>) -> PlanningOutcome<RedisStep> {
         let mut changes = Vec::new();
         for (server, wanted) in self.wanted(shards) {
-            // A server that is down announces nothing.
+            // Skip a server that is down, because it announces no address that would have to
+            // change.
             let Ok(announced) = AnnounceSettings::by(server, view) else {
                 continue;
             };

@@ -245,7 +245,8 @@ impl MigrationProgress {
         };
         let (arrived, all) = (of(false), of(true));
         let counted = i64::try_from(seen.now).unwrap_or(i64::MAX);
-        // A lower count means that another migration has started, so the rate is measured again.
+        // Discard the stored progress if a key count has dropped. That means that another migration
+        // has started, so the rate is measured again.
         let known = known.filter(|known| known.first <= arrived && known.all <= all);
         Some(Self {
             since: known.map_or(counted, |known| known.since),

@@ -64,8 +64,8 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     }
 }
 
-/// How writes to the source are stopped, if this run promotes the standby of a master that midships
-/// does not manage.
+/// How writes to the external master are stopped, if this run promotes the standby of a master that
+/// midships does not manage. Otherwise `None`.
 fn cutover(job: &PlanInput, site: &Site, seen: &Observation) -> Option<SourceWrites> {
     let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
     let takeover = job.desired.requirements.takeover.as_ref()?;
@@ -138,7 +138,8 @@ fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> PlanningOutcome
     }
     match site.is_involved(seen).then(|| standby::assess(site, seen)) {
         Some(Verdict::Fail(problem)) => PlanningOutcome::Refused(problem),
-        // Writes are never stopped, and a pod is never restarted as a master, while the state of a server is unknown.
+        // Make the role change wait while the state of a server is unknown. Until it is known,
+        // writes must not be stopped and no pod may restart as a master.
         Some(Verdict::Wait { why, memory, .. })
             if changes
                 && memory.is_empty()
@@ -190,7 +191,8 @@ fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<
     Some(set.template.as_ref() != job.desired.requirements.templates.get("server"))
 }
 
-/// Finds a reason to refuse a role change that does not depend on the other site.
+/// Finds a reason to refuse a role change, using only the checks that need no response from the
+/// other site.
 fn obstacle(
     job: &PlanInput,
     site: &Site,

@@ -58,8 +58,8 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     }
 }
 
-/// The servers whose pods are ready. The others serve no clients, so they can be replaced whatever
-/// changes.
+/// The servers whose pods are ready. Only those need checking: an unready pod serves no clients, so
+/// it can be replaced whatever the upgrade changes.
 fn ready<'a>(job: &'a PlanInput, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
     job.desired
         .servers()

@@ -121,7 +121,8 @@ fn wrap(
     usual.into_iter().map(wrap).collect()
 }
 
-/// Wraps a regular operation. It is skipped while the site in `gate` is being promoted.
+/// Wraps an operation that is not specific to promotion or demotion, and skips it while the site in
+/// `gate` is being promoted.
 struct GatedOperation {
     operation: Box<dyn Operation<Step = RedisStep>>,
     gate: Option<Site>,

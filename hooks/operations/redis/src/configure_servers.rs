@@ -106,7 +106,8 @@ impl ConfigureServers {
         let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         self.standing(view).into_iter().find_map(|server| {
             let runs = ReleaseLine::running(view.program(&server).ok()?)?;
-            // A tag such as `latest` says nothing about the version, but a pod that already runs it is not downgraded.
+            // Skip the version check for a pod that already runs the desired image tag. A tag such
+            // as `latest` names no version, but keeping it is no downgrade.
             let keeps_tag = pods
                 .iter()
                 .any(|pod| pod.name == server.pod && pod.image.ends_with(&format!(":{tag}")));

@@ -103,7 +103,8 @@ impl ScaleInServers {
             };
             let has_slots =
                 nodes().any(|node| !node.slots.is_empty() || !node.migrations.is_empty());
-            // A replica whose master is gone may have the last copy, even if no other server remembers it.
+            // Check for a removed replica whose master is gone. It may have the last copy of that
+            // master's keys, even if no other server remembers it.
             let has_orphan = landscape
                 .of(shard)
                 .any(|one| leaves(shard, one.server) && landscape.is_last_copy(&one));

@@ -275,7 +275,8 @@ impl Desired {
         self
     }
 
-    /// Reduces `maxmemory` for pods whose limit is `real` instead of `declared`, with the same rounding as their start script.
+    /// Scales `maxmemory` down for pods whose actual memory limit, `real`, is lower than the
+    /// `declared` one. It rounds as the pods' start script does.
     pub fn reduce_memory(&mut self, real: u64, declared: u64) {
         if let Some(setting) = self.settings.get_mut("maxmemory")
             && let Ok(megabytes) = setting.trim_end_matches("mb").parse::<u64>()
@@ -372,7 +373,8 @@ impl Desired {
         let at_pod = self.announcement_at_pod(server);
         match &self.outside {
             ExternalAccess::Closed => at_pod,
-            // With TLS, the certificates are issued for the pods' names.
+            // Keep announcing the pod's hostname if it is already used, as with TLS, where the
+            // certificates are issued for the pods' names.
             ExternalAccess::Balanced if at_pod.by_name => at_pod,
             ExternalAccess::Balanced => Announcement {
                 name: format!(

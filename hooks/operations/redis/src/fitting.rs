@@ -42,8 +42,8 @@ fn changes<'a>(
         .collect()
 }
 
-/// The masters that could not hold all the data of their sources. Slot sizes are measured only if
-/// there is such a master.
+/// The target masters that would run out of memory in the worst case, in which they receive all the
+/// data of their source masters. Individual slots are measured only if there is such a master.
 fn at_risk<'a>(
     changes: &'a [SlotChange<'a>],
     view: View<'_>,
@@ -65,7 +65,8 @@ fn at_risk<'a>(
     Ok(at_risk)
 }
 
-/// The queries for the memory of the masters and, where it is tight, of each slot that moves.
+/// The queries for the masters' memory usage. If a target master might run out of memory, they also
+/// ask for the size of each slot that moves.
 pub(crate) fn queries(
     landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],

@@ -50,8 +50,8 @@ impl FsyncPolicies {
         Some(Self { moving, otherwise })
     }
 
-    /// Adds the override before commands that move keys, and restores the configured policy before
-    /// the step reports `Done`.
+    /// Wraps a step's verdict. Overrides `appendfsync` before commands that move keys, and restores
+    /// the configured policy before the step reports `Done`.
     pub(crate) fn around(
         self,
         verdict: Verdict<Command>,

@@ -1,4 +1,5 @@
-//! Whether one release line of Redis or Valkey can read the files of another, including lines that `version` does not list.
+//! Decides whether one minor version of Redis or Valkey can read the data files of another,
+//! including versions that the chart's `version` field does not offer.
 
 use std::fmt;
 

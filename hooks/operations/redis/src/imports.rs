@@ -14,7 +14,8 @@ use crate::vocabulary::Command;
 
 /// After this many retries, an import is canceled.
 const RETRIES: u32 = 2;
-/// After this many canceled imports in a row, the next one that keeps failing fails the step.
+/// The step fails when a slot import keeps failing after this many imports in a row have already
+/// been canceled.
 const CANCELLATIONS: usize = 4;
 
 /// The masters that have `CLUSTER MIGRATION`, with their migrations.
@@ -73,7 +74,8 @@ impl<'a> MasterSlotImports<'a> {
             let why = format!("{why} (CLUSTER MIGRATION)");
             return act([Command::Import(free)], why);
         }
-        // Redis hides the keys of importing slots, so there is no count of arrived keys.
+        // Report progress in slots instead of keys, because Redis hides the keys of slots that it
+        // is importing.
         let targets = self
             .running()
             .filter(|(master, one)| one.to.as_ref() == Some(&master.myself().id));

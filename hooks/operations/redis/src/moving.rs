@@ -132,7 +132,8 @@ pub(crate) fn reopened(landscape: &ClusterTopology<'_>) -> Vec<Command> {
             slots,
             to: target.1,
         };
-        // The target must be able to serve clients before they are redirected to it.
+        // Tell the target about the slots' new owner first, so that it can serve clients before the
+        // owner redirects them to it.
         [
             Command::redis(&target.0, recognize),
             Command::redis(&owner.0, open),
@@ -152,7 +153,8 @@ pub(crate) fn repair(
 ) -> Result<Verdict<Command>, Unanswered> {
     let migrations = Migrations::seen(landscape, view)?;
     if migrations.is_under_way() {
-        // During the migration, the target holds keys that are not visible yet.
+        // Wait until the atomic migration ends before looking for misplaced keys, because its
+        // target holds keys that are not visible yet.
         return Ok(migrations.wait("an atomic slot migration is in progress", seen));
     }
     let mut holders = Vec::new();
@@ -278,7 +280,8 @@ fn compatible_tasks(
     if tasks.iter().any(has_room) {
         tasks.retain(has_room);
     }
-    // A source with open slots has one task, so the tasks of each source stay adjacent.
+    // Put the tasks with open (partly migrated) slots first. A source master with open slots has
+    // only one task, so the tasks of each source stay adjacent.
     tasks.sort_by_key(|task| task.under_way.is_empty());
     let mut chosen: Vec<Task> = Vec::new();
     for task in tasks {
@@ -382,7 +385,8 @@ fn destination(
     holders.iter().position(|holder| holder.shard == shard)
 }
 
-/// The open slots between one source and one target.
+/// The open slots between one source and one target master: slots whose migration has begun but not
+/// finished.
 #[derive(Clone, Debug, Default)]
 struct OpenSlots {
     /// The slots that the source marks as migrating.
@@ -437,7 +441,8 @@ fn is_sent(from: &ShardMaster<'_>, to: &ShardMaster<'_>, slot: Slot) -> bool {
 /// changed.
 fn leftovers(landscape: &ClusterTopology<'_>) -> Vec<Command> {
     let mut commands = Vec::new();
-    // Valkey replicas report this state too, but reject the command.
+    // Send the commands only to masters. Valkey replicas also report migrating and importing slots,
+    // but reject the command that clears them.
     let masters = landscape.servers().filter(|one| one.myself().is_master());
     for one in masters {
         let over = one

@@ -67,8 +67,9 @@ impl PlaceSlots {
         }
     }
 
-    /// Makes the operation skip instead of refuse if the keys do not fit yet. It runs again after
-    /// the memory settings are applied.
+    /// Makes the operation do nothing, instead of refusing the upgrade, if the target masters do
+    /// not have enough memory for the keys yet. It runs again after the new memory settings are
+    /// applied.
     pub(crate) fn deferring(self) -> Self {
         Self {
             may_defer: true,

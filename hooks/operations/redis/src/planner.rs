@@ -1,4 +1,5 @@
-//! Turns two functions into an operation, so that each operation does not repeat its phase, fingerprint and limits.
+//! Builds an `Operation` from an `observe` and a `plan` function, so that simple operations need
+//! not each implement the phase, fingerprint and limits.
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome};
 

@@ -1,4 +1,5 @@
-//! `raise_memory`: a higher `maxmemory` takes effect first when a migration has stopped at a full master.
+//! `raise_memory`: applies a higher `maxmemory` early in the upgrade, if a slot migration has
+//! stopped because its target master is full.
 //!
 //! Open slots must be closed before any pod restarts, so the new value is capped by the memory limit that the pods still have.
 
@@ -19,7 +20,8 @@ use crate::view::{View, ask_config_map, ask_memory, ask_nodes, ask_stateful_sets
 use crate::vocabulary::Query;
 
 const MAXMEMORY: &str = "maxmemory";
-/// The highest share of the current memory limit that data may take until the restart.
+/// The upper bound for the raised `maxmemory`, as a percentage of the memory limit that the pods
+/// have until they restart.
 const HIGHEST_PERCENT: u64 = 85;
 
 pub(crate) const RAISE_MEMORY: Planner = Planner {

@@ -21,7 +21,8 @@ use crate::vocabulary::Query;
 pub const RESTORE_READINESS: &str = "restore_readiness";
 
 const MIN_REPLICAS: &str = "min-replicas-to-write";
-/// With too small a buffer, a master drops each replica that tries to sync.
+/// The setting that limits output buffers. It affects readiness, because with too small a buffer a
+/// master disconnects each replica that tries to sync.
 const BUFFER: &str = "client-output-buffer-limit";
 
 pub(crate) const PLANNER: Planner = Planner {

@@ -24,7 +24,8 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     let (view, shards) = (View::new(seen), &job.desired.shards);
     let is_upgrade = job.run == OperationTrigger::After;
-    // The rest of an upgrade needs every server. A scheduled run repairs the shards that it can.
+    // In an upgrade, wait until every server responds, because the later operations need them all.
+    // A scheduled run does not wait, and repairs the shards that it can.
     if is_upgrade && let Err(silent) = view.landscape(shards) {
         return absent(&format!(
             "servers are not responding: {}",

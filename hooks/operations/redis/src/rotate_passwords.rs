@@ -110,7 +110,8 @@ impl RotatePasswords {
         })
     }
 
-    /// Whether the only server is about to be restarted, and so reads the Secret itself. It may be unreachable with the new values.
+    /// Whether this is a standalone release whose server is about to be restarted. That server
+    /// reads the Secret at startup, and may be unreachable with the new values until then.
     fn is_restarted(&self, view: View<'_>) -> bool {
         let cluster = &self.desired.full_name;
         let (TopologyKind::Single, Ok([set]), Ok(pods)) = (

@@ -79,7 +79,7 @@ type Keys = BTreeMap<u32, u64>;
 /// One server's view of another node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 struct KnownNode {
-    /// Its address and its name, as it announces them.
+    /// The IP address and the hostname that the node announces.
     place: (String, String),
     role: Role,
     slots: Slots,
@@ -158,7 +158,8 @@ struct SimulatedServer {
     number: usize,
     keys: BTreeMap<Slot, Keys>,
     migrations: BTreeMap<Slot, Migration>,
-    /// The importing slots whose new owner it has been informed of after a failover.
+    /// The slots that this server is importing and whose new owner it was told about after a
+    /// failover of their source.
     recognized: Slots,
     /// Its outgoing atomic migrations with their start times, newest first. `None` if it does not
     /// support them.
@@ -193,8 +194,8 @@ pub struct Cluster {
     servers: BTreeMap<String, SimulatedServer>,
     /// The last acknowledged version of each key.
     written: BTreeMap<(Slot, u32), u64>,
-    /// The keys that clients cannot reach because of an earlier fault. Writes resume once they are
-    /// reachable.
+    /// The keys that clients cannot reach because of an earlier fault. Clients write to them again
+    /// once they are reachable.
     hidden: BTreeSet<(Slot, u32)>,
     /// How many times Helm has changed the template of the pods.
     template: u32,

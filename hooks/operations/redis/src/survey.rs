@@ -44,7 +44,8 @@ pub(crate) fn waiting(why: &str, remedy: &str) -> PlanningOutcome<RedisStep> {
     }
 }
 
-/// Waits for servers or objects that the user may have to restore.
+/// Makes planning wait for missing or unresponsive servers or Kubernetes objects. At the time
+/// limit, it advises the user to inspect them, and then to upgrade or roll back.
 pub(crate) fn absent(why: &str) -> PlanningOutcome<RedisStep> {
     waiting(
         why,

@@ -103,7 +103,8 @@ impl AddBrokers {
         let Ok((sets, pods)) = view.sets_and_pods(&self.desired.full_name) else {
             return Vec::new();
         };
-        // A volume expansion deletes the StatefulSet but leaves its pod running.
+        // Count a broker as existing if it has a StatefulSet or a pod, because a volume expansion
+        // deletes the StatefulSet but leaves its pod running.
         let stands = |broker: &&Broker| {
             sets.iter().any(|set| set.name == broker.stateful_set())
                 || pods
@@ -129,8 +130,8 @@ impl AddBrokers {
                 .map_or_else(String::new, |broker| broker.cluster.clone()),
             groups: BTreeMap::new(),
         };
-        // HostPath directories cannot be inspected, so a recreated broker may still have its old
-        // identity.
+        // Look for stale records only if the brokers use PVCs. HostPath directories cannot be
+        // inspected, so a recreated broker may still have its old identity.
         let is_seen = self.desired.fixed.broker_data.mode == StorageMode::StorageClass;
         let controllers = self.desired.controller_set();
         let stands = view
@@ -160,7 +161,8 @@ impl AddBrokers {
                     .iter()
                     .filter(|broker| broker.name == name)
             };
-            // If the group has no PVC at all, no broker can still own any of its recorded IDs.
+            // Treat all of the controllers' records of a broker group as stale if the group has no
+            // PVC at all, because no broker can then still own one of the recorded IDs.
             let is_new = members().all(begins_with_nothing)
                 && members().all(|broker| {
                     let group = broker.stateful_set().rsplit_once('-').unwrap_or_default().0;
@@ -412,12 +414,14 @@ fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<MasterSta
     {
         return Ok(MasterState::Marked);
     }
-    // Message traces from clients that reached the new broker early do not count as use.
+    // If the broker has a trace topic, a non-empty commit log does not prove that it is in use:
+    // clients that reached the new broker early may have written message traces.
     let is_traced = metadata::is_traced(
         view.topic_configurations(&master.address)?,
         &view.settings(&master.address)?,
     );
-    // Consumers with cached routes recreate their groups and retry topics on a broker that comes back empty.
+    // If the master lost its volume, its subscription groups and retry topics do not prove that it
+    // is in use, because consumers with cached routes recreate them on an empty broker.
     let is_used = (!lost_volume && !user_groups(master, view)?.is_empty())
         || user_topics(master, view)?
             .iter()

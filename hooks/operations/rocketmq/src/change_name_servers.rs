@@ -265,8 +265,9 @@ impl ChangeNameServers {
         if !self.changes(view, &leaving) {
             return Ok(nothing("the name server list is unchanged"));
         }
-        // A failing name server has no clients to move. A broker that is down must not hold up the values that fix other pods: it
-        // gets the new list when it starts, or from the post-upgrade phase.
+        // Skip name servers whose pods are failing, because they have no clients to move. Also skip
+        // brokers that are down, so that they do not block an upgrade that fixes failing pods. They
+        // get the new list when they start, or in the post-upgrade phase.
         leaving
             .servers
             .retain(|server| !health.is_failing_at(server));
@@ -324,8 +325,8 @@ impl ChangeNameServers {
         Ok(self.plan_leaving(view, &leaving, &settings, remaining))
     }
 
-    /// Whether every name server that stays is failing, and those being removed hold no key-value
-    /// configuration that would be lost.
+    /// Whether only the upgrade can restore service: every name server that stays is failing, and
+    /// those being removed hold no key-value configuration that would be lost.
     fn only_new_values_help(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
         let health = Health::of(&self.desired.full_name, view);
         let namespaces = &self.desired.key_value_namespaces;
@@ -394,7 +395,9 @@ impl ChangeNameServers {
         let wanted = list_of(&list);
         for (broker, found) in settings {
             let used = list_of(found.name_servers());
-            // If none of the old servers responds, as after an install with wrong addresses, no client depends on them.
+            // Refuse a completely different list only if one of the broker's old name servers
+            // responds. If none does, as after an install with wrong addresses, no client depends
+            // on them.
             if used.is_disjoint(&wanted)
                 && used.iter().any(|server| view.cluster_info(server).is_ok())
             {
@@ -499,7 +502,8 @@ impl ChangeNameServers {
                 }));
             }
             let set = broker.stateful_set();
-            // An interrupted upgrade may have deleted the StatefulSet and left its pod.
+            // Check whether the broker uses `emptyDir` storage. Fall back to the values if its
+            // StatefulSet is missing, as after an interrupted upgrade that left only the pod.
             let is_volatile = sets.iter().find(|found| found.name == set).map_or(
                 self.desired.fixed.broker_data.mode == StorageMode::EmptyDir,
                 |found| found.data == DataVolume::EmptyDir,
@@ -793,8 +797,8 @@ impl ChangeNameServers {
         PlanningOutcome::Steps(steps)
     }
 
-    /// Handles brokers that all have the desired list: only their registrations may still be
-    /// pending.
+    /// Returns the planning result when every broker already has the desired name server list:
+    /// nothing to do, or a wait for the registrations that are still missing.
     fn plan_nothing(view: View<'_>, scene: &PlanContext) -> PlanningOutcome<RocketmqStep> {
         let scene = scene.as_seen(view);
         let (missing, done, total) = steps::registration::missing(&scene, view);

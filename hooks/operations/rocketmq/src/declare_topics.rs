@@ -122,7 +122,8 @@ impl DeclareTopics {
         Ok(differences)
     }
 
-    /// Refuses a new queue count for an ordered topic. Servers that are down or not created yet must not block the upgrade.
+    /// Refuses a new queue count for an ordered topic. It checks only the servers that respond,
+    /// because those that are down or not created yet must not block the upgrade.
     fn remapping(&self, view: View<'_>) -> Option<Problem> {
         // Do not block a rollback, because the user cannot change its values. It leaves the topic's
         // queues as they are.

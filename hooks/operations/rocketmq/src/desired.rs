@@ -177,7 +177,8 @@ pub struct Desired {
     pub route_refresh_seconds: u64,
     /// How long the post-upgrade Job waits for pods to serve, in seconds.
     pub patience_seconds: u64,
-    /// The namespaces of key-value configuration that new name servers get, the order configuration first.
+    /// The namespaces of the name servers' key-value store that are copied to new name servers. The
+    /// first is `ORDER_TOPIC_CONFIG`, which holds the queue lists of ordered topics.
     pub key_value_namespaces: Vec<String>,
     /// The settings that cannot change after installation.
     pub fixed: CreateOnlySettings,
@@ -432,7 +433,8 @@ impl Desired {
         desired
     }
 
-    /// The brokers as steps store them: without IDs if an election may change those.
+    /// Returns the brokers in the form that the journal stores in steps. In controller mode their
+    /// IDs are removed, because an election may change them.
     #[must_use]
     pub fn lasting_brokers(&self) -> Vec<Broker> {
         let mut brokers = self.brokers.clone();
@@ -500,7 +502,8 @@ fn digest(file: &desired::Desired<Values>) -> String {
     hexadecimal(&Sha256::digest(file.fingerprint_json().unwrap_or_default()))
 }
 
-/// How a StatefulSet is pinned, if it has pods with HostPath volumes.
+/// The policy that keeps a StatefulSet's pods on the nodes that hold their data, or `None` unless
+/// it has pods with HostPath volumes.
 fn pinning(set: &str, pods: usize, storage: &Storage, affinity: &impl Serialize) -> Option<Policy> {
     let affinity = serde_json::to_value(affinity).unwrap_or_default();
     let required = affinity.pointer("/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution");

@@ -104,8 +104,8 @@ impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O>
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
         let view = View::new(seen);
-        // Check only after the upgrade, because the new values may be the fix for a group without a
-        // master.
+        // Require exactly one master per group only in the post-upgrade phase, because the new
+        // values may be the fix for a group without a master.
         if self.phase == Phase::After
             && let Some(group) = without_one_master(&self.desired(view).brokers.iter())
         {

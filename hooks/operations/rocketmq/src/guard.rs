@@ -116,7 +116,8 @@ pub fn clear_name_server(
     seen: &Responses<Query, Answer>,
 ) -> Result<EvictionPermit, String> {
     let view = View::new(seen);
-    // A name server that does not respond provides no routes that the others must cover.
+    // Read which brokers the name server to restart lists, because the other name servers must list
+    // them too. If it does not respond, it provides no routes that they must cover.
     let listed = view.cluster_info(&renewal.address).ok();
     for server in &renewal.others {
         let info = view.cluster_info(server).map_err(|unanswered| {

@@ -10,7 +10,8 @@ use crate::desired::{Broker, Desired};
 use crate::view::{View, ask_inventory, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
-/// The queries behind [`Health`]. The inventory is only requested when a pod is not ready.
+/// The queries that [`Health`] needs. The inventory of the release's StatefulSets, pods and PVCs is
+/// requested only if a pod is not ready.
 pub(crate) fn queries(cluster: &str, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
     if let Ok((sets, pods)) = view.sets_and_pods(cluster) {
@@ -30,7 +31,8 @@ pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
     growth::is_rollback(desired.revision, applied.ok().flatten())
 }
 
-/// The state of a release's members. Without an inventory, every check returns `false`.
+/// The health of a release's pods, read from the inventory of its StatefulSets, pods and PVCs. If
+/// the inventory was not queried, every check returns `false`.
 #[derive(Clone, Copy)]
 pub(crate) struct Health<'a>(Option<&'a Inventory>);
 
@@ -94,8 +96,9 @@ impl<'a> Health<'a> {
         })
     }
 
-    /// Whether a master's volume was lost and recreated: it is younger than its StatefulSet, or than the volume of a broker that
-    /// cannot have been added before it.
+    /// Whether a master's volume was lost and recreated. That is the case if the volume is younger
+    /// than the master's StatefulSet, or than the volume of a later broker in the release, which
+    /// cannot have been added before this master.
     pub(crate) fn lost_volume(self, master: &Broker, desired: &Desired) -> bool {
         let Some(created) = self.volume_created(master, desired) else {
             return false;

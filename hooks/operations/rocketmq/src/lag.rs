@@ -50,7 +50,8 @@ const HIDDEN_POP_SETTING: &str = "popConsumerKVServiceEnable";
 /// The message model in which every consumer gets all messages and stores its offsets locally.
 pub(crate) const BROADCASTING: &str = "BROADCASTING";
 
-/// Stands in for a consumer of a topic that has none: it has no offsets, so every retained message is unread.
+/// A placeholder consumer group name, used to count the messages of a topic that has no consumers.
+/// The group has no offsets, so every retained message counts as unread.
 const NO_GROUP: &str = "MIDSHIPS_NO_CONSUMER";
 
 /// A count of undelivered messages.
@@ -216,7 +217,8 @@ fn waiting<'a>(
         .into_iter()
         .filter(|(_, topics)| topics.contains(topic.name.as_str()))
         .map(|(group, _)| group);
-    // A short-lived group may have no offset for its own retry topic.
+    // If this is a retry topic, also count the group that it belongs to, because a short-lived
+    // group may have no offset for its own retry topic.
     let retried = topic.name.strip_prefix(RETRY_PREFIX);
     let retried = retried.and_then(|group| groups.get_key_value(group));
     Ok(recorded
@@ -327,7 +329,9 @@ pub(crate) fn without_consumer(
             .get(group)
             .is_some_and(|topics| topics.contains_key(&topic.name))
     };
-    // Offsets can outlive their group. A group that is listed without offsets is connected.
+    // Find the groups that the broker lists for the topic without an offset: they have connected
+    // consumers. Groups with an offset count only if they still exist, because offsets can outlive
+    // their group.
     let connected = view
         .topic_groups(&master.address, &topic.name)?
         .iter()

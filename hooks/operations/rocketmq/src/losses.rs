@@ -17,7 +17,8 @@ use crate::vocabulary::Query;
 /// The maximum number of topics that an error message lists.
 const NAMED: usize = 5;
 
-/// The conditions under which a scale-in was planned.
+/// The inputs of a scale-in's checks against data loss, stored in the plan so that the checks can
+/// be repeated.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct ScaleInSafeguards {
     /// The remaining brokers that are or may become masters. Empty in plans written before this field existed.

@@ -19,13 +19,14 @@ use crate::vocabulary::{Answer, Query};
 /// The job of one recovery operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum RecoveryTask {
-    /// Pins HostPath pods whose nodes are known.
+    /// Restricts pods with HostPath volumes to the nodes that hold their data, as far as those
+    /// nodes are known.
     PinKnownPods,
-    /// Waits until every HostPath pod has started, then pins it.
+    /// Waits until every pod with a HostPath volume has started, then restricts it to its node.
     PinAllPods,
     /// Removes the StatefulSets and unbound PVCs that would keep Helm from applying corrected values.
     ResetStatefulSets,
-    /// Deletes drained brokers that Helm has lost track of.
+    /// Deletes drained brokers that Helm did not delete, because only a failed revision had them.
     DeleteLeftovers,
     /// Copies the key-value configuration to a name server that has lost it.
     RestoreKeyValues,
@@ -92,8 +93,8 @@ impl Operation for RecoveryOperation {
     fn limits(&self) -> Limits {
         let usual = survey::limits(&self.desired, self.phase);
         Limits {
-            // A leftover replica's log end is queried before its master's, which takes extra
-            // rounds.
+            // Allow extra query rounds, because `DeleteLeftovers` reads a removed replica's commit
+            // log end first and its master's afterwards.
             rounds: usual.rounds + 2,
             ..usual
         }

@@ -56,7 +56,8 @@ fn keeping_data(desired: &Desired) -> Desired {
     desired
 }
 
-/// `scaling` is the desired state for the operations that remove brokers.
+/// Lists the operations of a phase in order. Those that remove brokers use `scaling` as their
+/// desired state, and all others use `desired`.
 fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     let removal = operation(scaling, phase, RemoveBrokers::new);
     let mut operations = renewal(desired, phase);
@@ -119,7 +120,7 @@ pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     vec![recovery(RecoveryTask::ReopenBrokers, desired, phase)]
 }
 
-/// The operations that give failing pods the template that lets them start.
+/// The operations that replace failing pods, so that they start from the current pod template.
 #[must_use]
 pub fn renewal(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
     // Pin HostPath pods to their nodes before any is replaced, so that each returns to the node

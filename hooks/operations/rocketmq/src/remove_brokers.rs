@@ -147,8 +147,8 @@ impl RemoveBrokers {
     fn switchover_steps(&self, view: View<'_>) -> Result<Vec<RocketmqStep>, Unanswered> {
         let leaving = self.leaving_brokers(view);
         let sets = view.stateful_sets(&self.desired.full_name)?;
-        // Use the brokers that exist now: added ones are not created yet, and removed ones still
-        // run.
+        // Build the steps' context from the brokers that exist now instead of the desired ones:
+        // added brokers are not created yet, and removed brokers still run.
         let mut scene = PlanContext::of(&self.desired, Vec::new());
         scene
             .brokers
@@ -382,9 +382,9 @@ impl RemoveBrokers {
                 }
             }
         }
-        // A replica's log cannot be compared byte for byte with that of a master that is failing or
-        // also being removed. Still check for masters that are empty, as after the loss of a
-        // volume.
+        // Also check for an empty master, as after the loss of a volume, whose removed replica has
+        // messages. This covers masters that are failing or also being removed, whose logs cannot
+        // be compared byte for byte with those of their replicas.
         let surplus = self
             .surplus(view)
             .into_iter()

@@ -77,9 +77,9 @@ impl RestartBrokers {
         }
         let changing = self.changing(view);
         let health = Health::of(cluster, view);
-        // After a failed revision, rejecting the upgrade here would also keep the failing pods from
-        // being replaced. The post-upgrade phase replaces them first, and then refuses to restart
-        // the healthy ones.
+        // Detect failing pods, as after a failed revision. The restart check is then skipped,
+        // because rejecting the upgrade here would also keep those pods from being replaced. The
+        // post-upgrade phase replaces them first, and then refuses to restart the healthy ones.
         let is_recovering = sets.iter().any(|set| {
             (0..set.replicas).any(|ordinal| {
                 let pod = format!("{}-{ordinal}", set.name);
@@ -88,8 +88,9 @@ impl RestartBrokers {
                         && (set.data != DataVolume::EmptyDir || self.desired.drain.discard_unread)
             })
         });
-        // A pod that was never restarted for the StatefulSet's current template may already run the
-        // desired one, and then needs no restart.
+        // If the values change the template again, leave out pods that are older than the
+        // StatefulSet's current template. They may already run the desired one, and then need no
+        // restart.
         let mut restarted = changing.clone();
         restarted.retain(|(broker, set)| {
             set.template == self.desired.broker_template

@@ -46,8 +46,8 @@ impl RestartNameServers {
             return Ok(nothing("the name server pod template is unchanged"));
         };
         let tag = &self.desired.name_server_tag;
-        // Name servers are upgraded before brokers and store only a JSON file, so they must not
-        // block a rollback.
+        // Skip the version check in a rollback, or while pods are failing. Name servers are
+        // upgraded before brokers and store only a JSON file, so they must not block a rollback.
         let health = Health::of(&self.desired.full_name, view);
 
         let is_recovering = health::is_rollback(&self.desired, view) || health.any_failing();

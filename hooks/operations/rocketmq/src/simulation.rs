@@ -165,8 +165,8 @@ pub struct Cluster {
     brokers: Vec<SimulatedBroker>,
     /// The source group's metadata at the time that Helm added new groups.
     source: Option<Metadata>,
-    /// A topic and a group that a user creates on the source group once a new group has its first
-    /// offset.
+    /// A topic and a subscription group that a simulated user creates during a scale-out, on the
+    /// broker group being copied from, once a new broker group has its first offset.
     latecomers: Option<(TopicConfiguration, SubscriptionGroup)>,
     breach: Option<String>,
 }
@@ -265,7 +265,8 @@ impl Cluster {
             ));
             if identity.is_master() {
                 lines.push(broker.metadata.state(identity));
-                // A writable broker always has a backlog, so only that of a read-only one counts.
+                // Report unread messages only on a read-only broker, because a writable one always
+                // has a backlog.
                 if broker.permission == READ_ONLY && broker.queues.is_left(&broker.metadata) {
                     lines.push(format!("{} has messages left", identity.pod));
                 }

@@ -58,7 +58,7 @@ impl TransferTopic {
         )
     }
 
-    /// All name servers that are given or that a broker of either side uses.
+    /// All name servers that the values list, or that one of `masters` uses.
     fn name_servers(&self, masters: &[Broker], view: View<'_>) -> Vec<String> {
         let mut found: BTreeSet<String> = self.wish.name_servers.iter().cloned().collect();
         for master in masters {

@@ -14,7 +14,8 @@ pub(crate) fn of_tag(tag: &str) -> Option<ProductVersion> {
         .find(|character: char| !character.is_ascii_digit())
         .unwrap_or(rest.len());
     let (patch, after) = rest.split_at(end);
-    // A fourth component means a different versioning scheme.
+    // Reject a tag with a fourth number, such as `5.4.0.1`, because it does not follow RocketMQ's
+    // versioning scheme.
     if after.starts_with('.') {
         return None;
     }

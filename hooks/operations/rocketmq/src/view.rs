@@ -107,7 +107,8 @@ impl BrokerSettings<'_> {
         self.permission() == OPEN
     }
 
-    /// Whether each send to it waits until a replica has the message, where masters are not elected.
+    /// Whether the broker is a synchronous master, which acknowledges a message only once a replica
+    /// has it. This applies only without controllers.
     #[must_use]
     pub fn waits_for_replicas(&self) -> bool {
         let role = self.properties.get(ROLE_SETTING);
@@ -620,8 +621,8 @@ fn another_kind(query: &Query) -> Unanswered {
     }
 }
 
-/// The queries for a broker's commit log end. The second depends on the version that the first
-/// returns.
+/// The queries for the end of a broker's commit log: first its settings and, once those have shown
+/// its version, the request that suits that version.
 #[must_use]
 pub fn ask_log_end(broker: &Broker, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![settings_query(broker)];

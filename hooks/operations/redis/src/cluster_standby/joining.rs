@@ -1,4 +1,5 @@
-//! The steps that prepare the servers of a promoted standby for the usual steps that form a cluster.
+//! The steps that prepare the servers of a promoted standby for cluster formation, which the
+//! regular `RedisStep`s then perform.
 
 use midships_client_redis::SLOTS;
 use midships_client_redis::site_role::RoleChangeCommand;
@@ -10,7 +11,9 @@ use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{ServerClusterView, View};
 
-/// A server claims every slot in which it has a key. A stray key must not take a slot from the shard that has its data.
+/// Makes each promoted master give up the slots that are not assigned to its shard. A server claims
+/// every slot in which it has a key, so a stray key could otherwise take a slot from the shard that
+/// has the slot's data.
 pub(super) fn stray_slots_dropped(
     masters: &Site,
     slots: &[ShardSlots],

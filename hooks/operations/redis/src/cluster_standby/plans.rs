@@ -89,7 +89,8 @@ impl SiteOperation {
             let shards = self
                 .desired
                 .standing(View::new(seen).stateful_sets(&site.cluster)?);
-            // An earlier attempt may have deleted StatefulSets for Helm to recreate.
+            // Keep desired shards that have no StatefulSet, because an earlier attempt may have
+            // deleted it for Helm to recreate.
             let missing = site
                 .shards
                 .iter()
@@ -150,8 +151,9 @@ impl SiteOperation {
             };
         };
         let is_stale = self.site.has_unused_consent(&record) && self.is_rollback(seen)?;
-        // The step that marks `discardLocalData` as used comes last. It cannot be undone, so it
-        // would block the undo of any step before it.
+        // In a rollback, mark `discardLocalData` as used, so that the old revision's value discards
+        // no data. This step comes last: it cannot be undone, so it would block the undo of any
+        // step before it.
         let used = is_stale.then(|| {
             recorded(
                 &self.site,
@@ -394,7 +396,8 @@ impl SiteOperation {
     }
 }
 
-/// The steps that form a cluster from the servers that hold the promoted copy.
+/// The steps that form a Redis Cluster from the standby servers that hold `copy`, the dataset
+/// chosen for the promotion.
 fn form(site: &Site, copy: &Dataset) -> Vec<SiteStep> {
     let masters = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     let known: Option<Vec<Slots>> = copy

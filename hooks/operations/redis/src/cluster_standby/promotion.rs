@@ -1,4 +1,5 @@
-//! The steps that choose one complete copy on a standby, and restart its servers as cluster masters.
+//! The steps that promote a standby: they choose a complete dataset, with one server for each
+//! shard, and restart those servers as cluster masters.
 
 use std::collections::BTreeSet;
 
@@ -160,8 +161,9 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
     };
     let is_usable = |one: &RespondingServer| {
         if one.has_keys() {
-            // After a demotion, keys that were not replicated from the primary's write log may be
-            // much older than those of the other shards.
+            // Accept a standby server whose keys did not come from the primary's write log. After a
+            // demotion this needs `discardLostSlots`, because such keys may be much older than
+            // those of the other shards.
             one.is_standby()
                 && one.stream().is_none()
                 && (record.handover.is_none() || site.discards_lost_slots)
@@ -379,7 +381,8 @@ fn promote(one: RespondingServer) -> Option<SiteCommand> {
     }
 }
 
-/// After a reversed demotion, takes the remaining nodes out of the old cluster, before any server of the new one starts.
+/// When a partial demotion is reversed, takes the servers that are still cluster nodes out of the
+/// old cluster. This must finish before any server of the new cluster starts.
 fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Assessment {
     let holders = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     if !copy.chain.is_empty() || !holders.members(seen).any(RespondingServer::is_standby) {

@@ -1,4 +1,5 @@
-//! The step that proves, while clients still write, that each server has room for the RDB file of its demotion.
+//! The step that checks that each server has disk space for the RDB file that its demotion will
+//! write. It makes trial saves before client writes are stopped.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +47,8 @@ fn no_room(one: RespondingServer) -> Problem {
     )
 }
 
-/// Saves each server twice if `is_required`, because a save needs room beside the previous file. Otherwise it tries once.
+/// Makes each server write an RDB file. If `is_required`, each must save successfully twice,
+/// because a save needs disk space beside the previous file. Otherwise each tries once.
 pub(super) fn data_saved(
     site: &Site,
     before: &SaveBaselines,

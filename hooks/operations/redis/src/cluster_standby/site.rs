@@ -42,7 +42,8 @@ pub fn configuration(desired: &Desired, replication: &ClusterReplication) -> Str
     ))
 }
 
-/// One site of a Redis Cluster.
+/// A Redis Cluster release as one site of a primary-standby pair: its shards, its desired role and
+/// the values that a role change needs.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Site {
     pub(super) cluster: String,
@@ -320,7 +321,8 @@ impl Site {
             .is_some())
     }
 
-    /// Whether a server that responds is a cluster node with keys or slots.
+    /// Whether a Redis Cluster is running at this site: some responding server is a cluster node
+    /// with keys or slots.
     pub(super) fn has_cluster(&self, seen: &Observation) -> bool {
         self.nodes(seen).iter().any(|one| one.has_keys())
             || !View::new(seen).answering(&self.shards).owned().is_empty()

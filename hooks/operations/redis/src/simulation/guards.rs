@@ -1,4 +1,5 @@
-//! Guards that depend on details which the simulator does not model. Each test edits the simulator's responses.
+//! Tests of safety checks that depend on details which the simulator does not model. Each test
+//! edits the simulator's responses.
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, StatefulSet};
 use midships_client_redis::Request;

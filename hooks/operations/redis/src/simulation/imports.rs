@@ -1,4 +1,5 @@
-//! Redis 8.4's `CLUSTER MIGRATION` on top of the simulated cluster, whose own atomic migration is Valkey's.
+//! Simulates Redis 8.4's `CLUSTER MIGRATION` by wrapping the simulated cluster, which itself models
+//! only Valkey's atomic slot migration.
 
 use std::sync::{Arc, Mutex};
 
@@ -137,7 +138,8 @@ fn rebalance(prepare: impl Fn(Cluster) -> Cluster) -> (Outcome, Cluster) {
 
 #[test]
 fn a_failing_import_is_retried_with_fewer_slots() {
-    // After the failure, the first source sends a quarter, a half and the rest.
+    // Without a failure, each of the two source masters needs one import. After a failure, the
+    // first source needs three more: for a quarter of its slots, for half, and for the rest.
     for (failures, imports) in [(0, 2), (1, 5)] {
         let (outcome, end) = rebalance(|cluster| cluster.with_slot_migrations(failures));
         assert_eq!(outcome, Outcome::Done { changed: true });

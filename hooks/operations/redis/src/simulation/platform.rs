@@ -17,7 +17,7 @@ use crate::vocabulary::{Answer, Command, Query};
 
 const NEVER: Moment = Moment::MAX / 2;
 const STARTING: Moment = 2 * SECOND;
-/// Pods of this template, or of a higher one, stay Pending.
+/// Pod templates are numbered. Pods with this template number, or a higher one, stay Pending.
 pub(super) const UNSCHEDULABLE: u32 = 100;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -40,7 +40,7 @@ pub(super) struct Values {
     pub(super) limit: u64,
     pub(super) databases: u32,
     pub(super) shown: ProvidedPasswords,
-    /// Only the default class exists.
+    /// The StorageClass of the PVCs. Only the default class exists in the simulation.
     pub(super) class: &'static str,
     pub(super) volume: u64,
     pub(super) discards: bool,
@@ -121,12 +121,13 @@ pub(super) struct Platform {
     /// The addresses of the servers that have the ACL user, and of those that have the function library.
     pub(super) with_user: BTreeSet<String>,
     pub(super) with_library: BTreeSet<String>,
-    /// Draws how long each stage of a pod's start takes, as on a busy machine.
+    /// If set, a random number generator that picks how long each stage of a pod's start takes, as
+    /// on a busy machine.
     pub(super) delays: Option<fastrand::Rng>,
     /// When the start script of each joining server of a Sentinel release resets its temporary
     /// settings.
     joining: BTreeMap<String, Moment>,
-    /// The last node ID.
+    /// The number from which the most recently created node ID was derived.
     number: usize,
 }
 
@@ -172,7 +173,8 @@ impl Platform {
         }
     }
 
-    /// Applies values. Helm deletes only the first `known` shards: those of the revision that it compares with.
+    /// Applies values as Helm would. Helm can delete only the first `known` shards, which are those
+    /// of the earlier revision that it compares the new one with.
     pub(super) fn apply(&mut self, values: Values, known: u32) {
         let wanted = values.desired();
         let cluster = &mut self.cluster;
@@ -395,7 +397,8 @@ impl Platform {
         }
     }
 
-    /// Servers that hear a live master claim slots no longer list them under a node that is gone.
+    /// Removes the slots that a running master owns from the servers' records of nodes that are
+    /// gone, as gossip would.
     fn drop_stale_claims(&mut self) {
         let (now, servers) = (self.cluster.now, &mut self.cluster.servers);
         let live: BTreeSet<NodeId> = servers
@@ -614,7 +617,8 @@ impl Simulation for Platform {
         match command {
             Command::Change(change) => self.change(change),
             Command::Restart(clearance) => {
-                // The simulated servers object to the eviction of a serving pod while another one is down.
+                // Evict only a ready pod through the cluster simulation, which reports a violation
+                // if another server is down. An unready pod is just recreated.
                 if self
                     .pods()
                     .iter()

@@ -1,4 +1,5 @@
-//! After any mistake, Helm alone restores service, and no data with a surviving copy is lost.
+//! Tests that, after any mistake, Helm commands alone restore service, and that no data with a
+//! surviving copy is lost.
 //!
 //! `MIDSHIPS_SEEDS=FIRST..END` plays other seeds of the property test, and `MIDSHIPS_EVERY_CASE` plays more.
 
@@ -16,11 +17,13 @@ use crate::steps::RedisStep;
 use crate::{departure, release};
 
 const MODES: [Topology; 3] = [Topology::Standalone, Topology::Sentinel, Topology::Cluster];
-/// The number of interactions after which Helm gives up on a Job that waits.
+/// The number of interactions with the simulated cluster, such as queries and commands, after which
+/// Helm gives up on a Job that waits.
 const TIMEOUT: usize = 150;
 const PATIENT: usize = usize::MAX - 1;
 
-/// A release, driven as Helm drives it.
+/// A simulated Helm client that installs, upgrades and rolls back one release, and runs its hook
+/// Jobs.
 struct Helm {
     ground: SharedStateHandle<Platform>,
     deployed: Values,
@@ -77,7 +80,8 @@ impl Helm {
         self.log
             .extend(world.reports.iter().map(ToString::to_string));
         assert_eq!(self.ground().violation, None);
-        // Release the lease as a yielding Job does, so that the next Job does not spend its time waiting for it.
+        // Release the lease, as a Job does when it yields to another, so that the next Job does not
+        // spend its time waiting for the lease.
         self.ground().lease.holder = None;
         match outcome {
             Ok(Outcome::Done { changed }) => Ok(changed),
@@ -254,7 +258,7 @@ fn turning_the_password_off_is_refused_where_servers_connect_to_each_other() {
 fn a_password_that_the_apply_has_replaced_is_refused_with_the_way_back() {
     for good in MODES.map(Values::of) {
         let mut helm = Helm::running(good);
-        // The servers reject every request.
+        // Make the simulated servers reject every request with `NOAUTH`.
         helm.ground().simulation.cluster.desired.shown = ProvidedPasswords::Nothing;
         let operations = release::operations(&good.desired(), Phase::After);
         let error = helm
@@ -394,7 +398,8 @@ fn more_memory_fixes_a_scale_in_that_filled_its_target() {
         capacity: 50,
         ..masters_only(3)
     };
-    // Clients fill a slot after the check, when the first slots have moved.
+    // Interrupt the scale-in after its memory check, once the first slots have moved. Clients then
+    // fill a slot that has yet to move.
     let interrupted = (10..TIMEOUT).find_map(|timeout| {
         let mut helm = Helm::running(good);
         helm.deploy(Values { shards: 2, ..good }, false, timeout)
@@ -476,7 +481,8 @@ fn a_volume_of_another_cluster_is_not_merged_in() {
     Helm::on(platform).refuse(masters_only(3), "from another cluster");
 }
 
-/// Plays random events, then good values.
+/// Runs one case of the property test: applies random events to a release, then upgrades it with
+/// working values.
 fn play(mode: Topology, seed: u64) {
     let mut random = fastrand::Rng::with_seed(seed);
     let least = u32::from(mode == Topology::Sentinel);
@@ -538,7 +544,8 @@ fn play(mode: Topology, seed: u64) {
     };
     helm.ground().simulation.provide_for(good);
     if let Err(said) = helm.deploy(good, random.bool(), PATIENT) {
-        // The one refusal allowed: a scale-in of members that have data. It must name a way out that works.
+        // The only acceptable error is the refusal to remove servers that have data. It must name a
+        // remedy, and the test checks that the remedy works.
         assert!(
             said.contains(&departure::remedy()) || said.contains("keep the previous shards.count"),
             "{said}"

@@ -97,7 +97,8 @@ impl Cluster {
             }
         }
         self.servers.insert(address.to_owned(), heir);
-        // The new master's slot claim has the higher epoch.
+        // Remove the old master's slots from every server's view, because the new master claims
+        // them with a higher epoch.
         for one in self.servers.values_mut() {
             if let Some(known) = one.known.get_mut(&master) {
                 known.slots = Slots::default();

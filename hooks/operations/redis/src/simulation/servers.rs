@@ -261,8 +261,8 @@ impl SimulatedServer {
         let under_way = given.iter().map(|(migration, _)| migration);
         let mut under_way = under_way.filter(|one| one.stage == Stage::UnderWay);
         if under_way.any(|one| !one.slots.and(slots).is_empty()) {
-            // A real server returns an error here, which the client treats as a harmless
-            // repetition.
+            // These slots are already migrating. A real server returns an error here, which the
+            // hook's Redis client treats as a harmless repetition of the command.
             return Ok(());
         }
         let migration = SlotMigration {
@@ -341,8 +341,8 @@ impl SimulatedServer {
         claims.fold(self.slots.clone(), |all, slots| all.or(slots))
     }
 
-    /// The slots that it imports from a node other than `id`, and whose new owner it has not been
-    /// informed of.
+    /// The slots that this server is importing from a node other than `id`, except those whose new
+    /// owner it was told about after a failover.
     pub(super) fn expected_of_others(&self, id: &NodeId) -> Slots {
         let expected = self.migrations.iter().filter_map(|(slot, migration)| {
             let is_of_another = matches!(migration, Migration::From(from) if from != id);

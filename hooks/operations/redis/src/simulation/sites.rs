@@ -33,7 +33,7 @@ struct Member {
     max_memory: u64,
     link: &'static str,
     rejected: u64,
-    /// Lines that override its status.
+    /// Extra `INFO` lines that override fields of the status that this server reports.
     extra: &'static str,
 }
 
@@ -43,13 +43,14 @@ struct Sites {
     applied: Role,
     members: BTreeMap<String, Member>,
     monitoring: BTreeSet<String>,
-    /// Whether standbys receive nothing.
+    /// Whether replication has stalled, so that standby servers receive no writes.
     is_stalled: bool,
     agent: crate::standby::agent::State,
     breach: Option<String>,
 }
 
-/// The remote servers have a setting of their own, which a fence must preserve.
+/// The `min-replicas-to-write` value that a server reports, with or without its writes blocked.
+/// Remote servers are configured with 1, which must still be recoverable from the blocking value.
 fn min_replicas(address: &str, is_fenced: bool) -> &'static str {
     match (address.starts_with("remote"), is_fenced) {
         (true, true) => "900001",
@@ -117,7 +118,8 @@ impl Sites {
         (outcome, locked(&ground).simulation.clone())
     }
 
-    /// Both hook Jobs must refuse, with this text.
+    /// Asserts that both the pre-upgrade and the post-upgrade Job refuse `desired` with a message
+    /// that contains `text`.
     fn assert_refuses(&self, desired: &Desired, text: &str) {
         for run in [OperationTrigger::Before, OperationTrigger::After] {
             let (outcome, end) = self.clone().run(desired.clone(), run);

@@ -174,7 +174,8 @@ impl Cluster {
         self.hide();
     }
 
-    /// Gives a master that gets slots an epoch above all others.
+    /// Gives the target master of a slot migration a higher configuration epoch than every other
+    /// server.
     fn raise(&self, target: &mut SimulatedServer) {
         let epochs = self.servers.values().map(|one| one.epoch);
         let highest = epochs.max().unwrap_or(0);

@@ -191,8 +191,8 @@ impl State {
 const DIVERGED: &str = "the standby has rejected replicated commands, so its data differs from the primary's. Use the same \
     tuning.disabledCommands and modules at both sites, then delete the standby's PVCs and pods";
 
-/// Looks for evidence that a primary has lost data, when its replication history does not prove
-/// that it has the standby's.
+/// Looks for evidence that the primary has lost data. It is used when the replication IDs do not
+/// prove that the primary has all of the standby's data.
 ///
 /// A restart from an AOF also starts a new history, so that alone is no evidence.
 fn loss(own: ReplicationStatus<'_>, peer: ReplicationStatus<'_>) -> Option<String> {

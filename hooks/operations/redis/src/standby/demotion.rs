@@ -25,7 +25,8 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     let (view, primary, members) = (View::new(seen), site.primary(), site.members(seen));
     let mut changing = members.clone();
     changing.retain(|(_, one)| !one.is_standby() || one.upstream().as_ref() != Some(&primary));
-    // The master changes last: once the replicas have priority 0, the Sentinels cannot fail over.
+    // Demote the master last. By then the replicas have `replica-priority` 0, so the Sentinels
+    // cannot fail over to them.
     changing.sort_by_key(|(_, one)| one.is_master());
     // Do not wait for an unresponsive server whose pod is about to be replaced. The new pod gets
     // its role from the start script.
@@ -33,7 +34,8 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
         site.is_outdated(server, view)
             && (site.servers.len() == 1 || view.is_unready(&site.cluster, server))
     });
-    // A Sentinel that missed the demotion would later announce the old master with a higher epoch.
+    // Wait for every Sentinel to respond, because one that missed the demotion would later announce
+    // the old master with a higher epoch.
     let silent = site
         .sentinels()
         .find(|one| is_monitoring(one, view).is_none());

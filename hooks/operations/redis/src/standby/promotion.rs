@@ -14,8 +14,10 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     let master = members.iter().find(|(_, one)| one.is_master());
     let standbys = || members.iter().filter(|(_, one)| one.is_standby());
     let is_forced = site.replication.force_promotion;
-    // After an outage, a restarted server has data but offset 0, while one that synced with a rebuilt primary has an offset but little
-    // data. Among equals, the first pod wins.
+    // Choose the server with the highest offset, and the first pod among equals. A forced promotion
+    // first prefers servers with more than half of the highest key count: after an outage, a
+    // restarted server has data but offset 0, while one that synced with a rebuilt primary has an
+    // offset but little data.
     let most = standbys().map(|(_, one)| one.keys()).max().unwrap_or(0);
     let best = standbys()
         .rev()
@@ -35,7 +37,9 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
                 .to_owned(),
         })?;
     }
-    // An unresponsive server may have the newest data, or may be the one that was just promoted.
+    // Wait for unresponsive servers, because one may have the newest data or may just have been
+    // promoted. Skip unready ones only if a master exists, or if the promotion is forced and the
+    // candidate has keys.
     let may_skip = master.is_some() || (is_forced && status.keys() > 0);
     if let Some(why) = site.unknown(seen, |server| {
         may_skip && view.is_unready(&site.cluster, server)
@@ -89,9 +93,9 @@ fn verify(status: ReplicationStatus<'_>, seen: &Observation) -> Result<(), Strin
     if let Some(third) = peer.upstream() {
         match ReplicationStatus::at(&third, seen) {
             Ok(other) if other.is_master() => return Err(format!("{third} is already a primary")),
-            // An unreachable third site is a risk only if the former primary is disconnected from
-            // it. Otherwise its writes reach the former primary, and the data comparison below
-            // detects them.
+            // The former primary replicates from a third site that does not respond. That is a risk
+            // only if their link is down. Otherwise the third site's writes reach the former
+            // primary, and the data comparison below detects them.
             Err(why) if !peer.is_linked() => {
                 return Err(format!(
                     "{primary} replicates from {third}, which may be a primary: it {why}"

@@ -11,7 +11,8 @@ use crate::fitting::number;
 use crate::query::Observation;
 use crate::vocabulary::{Command, Query};
 
-/// Added to a server's `min-replicas-to-write` to stop its writes. The sum keeps the original value for any later Job or operator.
+/// The number that is added to a server's `min-replicas-to-write` to stop its writes. Adding
+/// instead of replacing lets a later Job or a person recover the original value.
 #[doc(hidden)]
 pub const CUTOVER_FENCE: u64 = 900_000;
 

@@ -7,8 +7,9 @@ use midships_operations_workloads::discard::{self, Lineage, LogRange};
 use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
 
-/// An address where nothing listens. A standby announces it, because Sentinels that can reach a replica of their master undo its
-/// promotion. The start scripts use it as the master of a server that must not sync yet.
+/// An address where nothing listens. A standby server announces it as its own, so that the
+/// primary's Sentinels cannot reach the server and undo its promotion. The start scripts also use
+/// it as the master address of a server that must not sync yet.
 pub(super) const NOWHERE: (&str, u16) = ("127.0.0.1", 1);
 /// The `min-replicas-to-write` value that blocks writes during a switchover. The start script uses
 /// a different value for a server that is still joining, so the two cases can be told apart.
@@ -97,7 +98,8 @@ impl<'a> ReplicationStatus<'a> {
 
     /// Whether this server has every write that the server `other` has.
     pub fn includes(self, other: Self) -> bool {
-        // A server that has loaded its data from disk may have keys at offset 0.
+        // Add 1 to each offset so that no server counts as empty, because one that has loaded its
+        // data from disk may have keys at offset 0.
         let extent =
             |status: Self| LogRange::new(0, status.offset().unsigned_abs().saturating_add(1));
         discard::check(extent(other), extent(self), lineage(other.0, self.0)).is_ok()
@@ -112,7 +114,9 @@ pub fn lineage(server: &Information, holder: &Information) -> Lineage {
     if holder.has_same_history(server) {
         return Lineage::Shared;
     }
-    // A promoted server remembers its previous history and where that ended.
+    // The replication IDs differ, so check whether `holder` was promoted from the same history. A
+    // promoted server reports its previous ID (`master_replid2`) and the offset at which that
+    // history ended (`second_repl_offset`).
     if holder.0.text("master_replid2") != server.0.text("master_replid") {
         Lineage::Unknown
     } else if holder.0.value("second_repl_offset") > Some(server.offset()) {

@@ -82,7 +82,8 @@ impl Takeover {
         }
     }
 
-    /// The commands that stop or resume writes, and why a server could not be checked.
+    /// Returns the commands that stop or resume writes on the external servers. If the state of one
+    /// of them could not be checked, also returns the reason.
     pub(crate) fn set_fence(
         &self,
         is_fenced: bool,
@@ -181,7 +182,8 @@ fn check_member((server, own): Member<'_>, source: ReplicationStatus<'_>) -> Res
             "allow the source's commands and load its modules, then delete this release's PVCs and pods so that it syncs again",
         ));
     }
-    // A replica ignores maxmemory until its promotion.
+    // Check that the data fits in `maxmemory`, because a replica ignores that limit until its
+    // promotion.
     let (used, limit) = (fitting::used(own.0), fitting::number(own.0, "maxmemory"));
     if (1..used).contains(&limit) {
         return Err(Problem::new(
@@ -197,7 +199,9 @@ fn check_member((server, own): Member<'_>, source: ReplicationStatus<'_>) -> Res
     Ok(())
 }
 
-/// Equal offsets do not prove equal data, because a replica skips commands that it cannot run.
+/// Checks that a standby server has caught up with the external master and has the same key counts.
+/// Equal offsets alone do not prove equal data, because a replica skips commands that it cannot
+/// run.
 fn compare(own: ReplicationStatus<'_>, source: ReplicationStatus<'_>) -> Result<(), String> {
     if own.offset() < source.offset() {
         return Err(format!(

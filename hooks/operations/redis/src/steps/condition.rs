@@ -41,7 +41,8 @@ pub(crate) trait Condition {
         &[]
     }
 
-    /// Whether servers that lost their volume rejoin first, because the step would otherwise wait for them forever.
+    /// Whether the step first rejoins servers that lost their volume to the cluster. A step needs
+    /// this if it would otherwise wait for those servers forever.
     fn rejoins(&self) -> bool {
         false
     }

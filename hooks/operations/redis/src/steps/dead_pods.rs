@@ -99,8 +99,9 @@ impl ReleasePods {
                         .iter()
                         .all(|one| view.is_unready(&self.cluster, one))
             }
-            // A server that is OOM-killed while loading responds for a moment after each start. An EmptyDir may hold the last
-            // copy, so its server gets the chance to finish loading.
+            // Replace a loading server only if its pod is failing: one that is OOM-killed while
+            // loading responds for a moment after each start. Keep it if it uses an `emptyDir`,
+            // which may hold the last copy of the data.
             Ok(state) if state.truth("loading") == Some(true) => is_failing && !loses_files,
             Ok(_) if self.is_cluster => view
                 .nodes(server)
@@ -142,7 +143,8 @@ impl Condition for ReleasePods {
         queries
     }
 
-    /// Evicts the dead pods. It does not wait for their successors, so that no plan stays open if they cannot start either.
+    /// Evicts the outdated pods that serve no clients. It does not wait for their replacements, so
+    /// that no plan stays unfinished if those cannot start either.
     fn assess(&self, seen: &Observation) -> Assessment {
         let view = View::new(seen);
         let mut dead = self.outdated(&self.servers, view)?;

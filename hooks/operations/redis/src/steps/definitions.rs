@@ -154,7 +154,8 @@ fn copy_users(
             names.retain(|name| theirs.contains(name));
         }
     }
-    // A user that the values now declare replaces the one that was created by hand.
+    // Do not copy users that the values declare for the target. The declared user replaces one of
+    // the same name that was created by hand.
     if let Some((_, names)) = &mut common
         && let redis::Answer::DeclaredUsers { declared, .. } =
             view.answer(target, Request::Users)?

@@ -48,8 +48,8 @@ impl Condition for SlotsAssigned<'_> {
             lacking += missing.len();
             let address = &master.server.address;
             if master.is_virgin() && master.myself().epoch == 0 {
-                // Distinct epochs save the masters from resolving collisions one by one when they
-                // meet.
+                // Give each new master a distinct configuration epoch, so that the masters need not
+                // resolve epoch collisions one by one when they meet.
                 let epoch = u64::from(shard.number) + 1;
                 commands.push(Command::redis(address, Request::SetEpoch(epoch)));
             }
@@ -204,7 +204,8 @@ pub(crate) fn attached(
     }
     if !commands.is_empty() {
         let why = format!("attaching {} replicas to their masters", commands.len());
-        // Redis announces a new role only with its next ping. `CLUSTER MEET` of a known server sends one at once.
+        // In a small cluster, make each new replica send `CLUSTER MEET` to the servers that it
+        // knows. That announces its new role at once, instead of with its next ping.
         if landscape.servers().count() <= FULL_MESH {
             for one in &attaching {
                 let others = landscape
@@ -278,8 +279,8 @@ impl Condition for NodesForgotten<'_> {
         let (mut commands, mut behind) = (Vec::new(), Vec::new());
         for one in landscape.servers() {
             for (id, node) in one.nodes.others.iter().filter(|(id, _)| leaves(id)) {
-                // A server that has not learned the new owner would treat the slots of a forgotten
-                // node as unassigned.
+                // Forget a node only once this server no longer lists slots under it. Otherwise the
+                // server would treat those slots as unassigned.
                 if node.slots.is_empty() {
                     let request = Request::Forget(id.clone());
                     commands.push(Command::redis(&one.server.address, request));
@@ -295,7 +296,9 @@ impl Condition for NodesForgotten<'_> {
             )));
         }
         if !commands.is_empty() {
-            // A server stops sending its hostname to a node that it has forgotten. That node would then redirect clients to the host `?`.
+            // First make the servers being removed redirect clients by IP address. A server stops
+            // sending its hostname to a node that it has forgotten, and that node would then
+            // redirect clients to the host `?`.
             let switches = addresses::redirect_by_ip(members(self.leaving), view)?;
             if !switches.is_empty() {
                 let why = "making the servers to remove redirect clients by IP address";

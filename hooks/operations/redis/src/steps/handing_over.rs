@@ -52,8 +52,9 @@ impl Condition for MastersSwitchedOver<'_> {
                 let heir =
                     guard::heir(stay, master.server, landscape, view).map_err(PendingReason)?;
                 let (from, to) = (&master.server.pod, &heir.pod);
-                // Observe twice, because one observation may predate the last change. Switch one
-                // shard at a time, because all masters vote on each switchover.
+                // Switch over only after a second poll confirms that the server is a master,
+                // because the first may predate the last role change. Handle one shard at a time,
+                // because all masters vote on each switchover.
                 if !seen.memory.contains_key(LEAVES) {
                     let why = format!(
                         "pod {from} is a master and needs a switchover before it is removed"

@@ -169,7 +169,8 @@ impl Condition for SentinelScaleIn {
             let why = "lowering min-replicas-to-write to servers.minReplicas";
             return Ok(act(commands, why));
         }
-        // A removed server may already be down.
+        // Look for the master among all remaining servers, but only among those removed servers
+        // that respond, because a removed server may already be down.
         let mut answering = self.staying.clone();
         let answers = |server: &&Server| view.replication(server).is_ok();
         answering.extend(self.leaving.iter().filter(answers).cloned());

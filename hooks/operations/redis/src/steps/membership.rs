@@ -62,7 +62,8 @@ pub(crate) fn assess(
     if landscape.assigned().is_empty() {
         return Verdict::Done;
     }
-    // While a server is down, an unknown node ID may be that server's.
+    // Forget no node IDs unless every server responded, because an unknown ID may belong to a
+    // server that is down.
     let is_complete = view.landscape(shards).is_ok();
     let verdict = rejoin(&landscape, is_complete, view);
     if !is_complete {
@@ -99,7 +100,8 @@ fn missing_master<'a>(
     replica.nodes.others.get(id)
 }
 
-/// Whether some server cannot reach a node. One whose address was reused is disconnected but may never be flagged as failed.
+/// Whether some server cannot reach the node `id`. A disconnected link counts too, because a node
+/// whose address was reused may never be flagged as failed.
 fn is_unreachable(id: &NodeId, landscape: &ClusterTopology<'_>) -> bool {
     let mut opinions = landscape
         .servers()
@@ -139,7 +141,8 @@ fn promote<'a>(
     is_complete: bool,
     view: View<'_>,
 ) -> Option<Verdict<Command>> {
-    // Only a replaced pod proves that the master will not come back with newer data.
+    // Promote a replica only if every pod of the shard responds and none is the old master. Only
+    // that proves that the master's pod was replaced, and will not come back with newer data.
     let is_replaced = landscape.of(shard).count() == shard.servers.len()
         && (is_complete || landscape.master(shard).is_some());
     if !is_replaced || landscape.owner(shard).is_some() {

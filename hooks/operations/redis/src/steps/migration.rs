@@ -1,4 +1,5 @@
-//! The steps that migrate slots. They differ only in their goal.
+//! The steps that migrate slots. They share one implementation, and differ only in their
+//! `SlotGoal`.
 
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::act;
@@ -75,8 +76,8 @@ impl Condition for Migration<'_> {
         Ok(self.evaluate(false, seen))
     }
 
-    /// A new shard cannot be emptied again, because a master that loses its last slot becomes a
-    /// replica.
+    /// A migration can be undone only if every shard had slots before it. A new shard cannot be
+    /// emptied again, because a master that loses its last slot becomes a replica.
     fn undoable(&self) -> bool {
         let has_slots = |of: &ShardSlots| !of.slots.is_empty();
         matches!(self.goal, SlotGoal::Placed(before, _) if before.iter().all(has_slots))

@@ -88,12 +88,14 @@ impl RotationTargets {
         if let Some(act) = telling(&lacks, &take(false), "do not accept the new password yet") {
             return act;
         }
-        // The following changes could lock out a server that lacks the new password.
+        // Wait until every server and Sentinel responds, because the following changes could lock
+        // out one that does not have the new password yet.
         if !silent.is_empty() {
             return wait(describe_failures(&silent));
         }
-        // Servers switch to the new password only after HAProxy has read it. Their switch is thus
-        // the evidence that the previous password can be removed.
+        // Wait until HAProxy has read the new password before the servers start to authenticate
+        // with it. Once they do, that shows that HAProxy has it too, so the previous password can
+        // be removed.
         let mut servers = found
             .iter()
             .filter(|(_, one, _)| *one == PasswordHolder::Server);

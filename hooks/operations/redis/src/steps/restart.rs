@@ -186,7 +186,8 @@ fn outdated(
     let Some(master) = landscape.master(shard) else {
         return Verdict::Fail(without_master(shard));
     };
-    // A switchover also requires that no other server is down.
+    // Run the redundancy check before a switchover as well as before an eviction, because both
+    // require that no other server is down.
     let clearance = match guard::clear(server, pod, pods, landscape, view) {
         Ok(clearance) => clearance,
         Err(why) => return wait_for_confirmation(why),
@@ -210,7 +211,8 @@ fn renewed(
     view: View<'_>,
     seen: &Observation,
 ) -> Verdict<Command> {
-    // A server that lost its volume with its pod comes back as a new node.
+    // Join the server to the cluster and attach it to its master if needed, because a server that
+    // lost its volume with its pod comes back as a new node.
     for verdict in [met(landscape, seen), attached(landscape, |_| false)] {
         if !matches!(verdict, Verdict::Done) {
             return verdict;

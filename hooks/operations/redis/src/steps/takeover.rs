@@ -17,7 +17,8 @@ const CHANGES: &str = "changes";
 /// itself a midships release. Its probes persist that state, and run every 5 seconds.
 const RECORDING: u64 = 7_000;
 
-/// Clients cannot write during these steps, so they poll often and give up early.
+/// The limits of the steps that replace an external master. Clients cannot write during these
+/// steps, so they poll often and give up early.
 fn urgent_limits() -> Limits {
     Limits {
         poll_milliseconds: 250,

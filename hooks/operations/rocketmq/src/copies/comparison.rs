@@ -25,8 +25,8 @@ pub enum Mismatch {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// The differences, grouped by whether clients would notice them only later and by kind. Each
-    /// group has its first description and its count.
+    /// The differences, keyed by whether they are latent (clients would notice them only later) and
+    /// by kind. Each value is the description of the first such difference, and their count.
     found: BTreeMap<(bool, Mismatch), (String, usize)>,
     /// The directories of the [`Mismatch::Leftover`] queues, as `TOPIC/ID`.
     pub leftovers: BTreeSet<String>,
@@ -41,7 +41,8 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Adds a difference. `text` continues a sentence about the replica.
+    /// Adds a difference. `text` describes it, and is worded to follow the replica's name in a
+    /// message.
     pub fn add(&mut self, kind: Mismatch, text: String) {
         self.add_latent(false, kind, text);
     }

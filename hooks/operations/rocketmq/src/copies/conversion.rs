@@ -36,8 +36,9 @@ pub(super) fn has_begun(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, 
     Ok(false)
 }
 
-/// Refuses to combine a conversion with a version change. The conversion restarts containers, not
-/// pods, so it runs on the old image, while the rules have validated the new one.
+/// Refuses to combine the conversion to controller mode with a RocketMQ version change. The
+/// conversion restarts containers, not pods, so it would run on the old image, whereas the chart's
+/// validation rules have checked the new one.
 pub(super) fn other_version(
     group: &[&Broker],
     tag: &str,
@@ -100,7 +101,8 @@ pub(super) fn needed_for_restore<'a>(
     let mut held = Vec::new();
     for broker in group {
         let is_master = broker.fixed_id() == Some(0);
-        // A volume that cannot be read may be converted already.
+        // Return no replicas if any volume of the group cannot be read, because that volume may
+        // already be converted to controller mode.
         match available(facts.volume(broker))? {
             Some(volume) if volume.has_fixed_role && (volume.is_empty || !is_master) => {
                 held.extend(volume.held.map(|_| *broker));

@@ -1,4 +1,5 @@
-//! Operations that keep each broker of a group a usable copy of the group's messages.
+//! Operations that keep every broker of a master-replica group a usable copy of the group's
+//! messages, for example by copying store files to a replica.
 //!
 //! They store their plans in one section of the release's journal, which the hooks of older chart
 //! versions ignore. Every step can be abandoned, because the next plan continues from what it finds

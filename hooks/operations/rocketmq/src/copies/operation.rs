@@ -1,5 +1,5 @@
-//! Plans a task separately for each broker or group, so that a problem with one does not delay the
-//! others.
+//! Plans a `CopyTask`, such as copying store files to replicas, separately for each broker or
+//! broker group, so that a problem with one does not delay the others.
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict};
 
@@ -20,13 +20,14 @@ pub enum CopyTask {
     /// Like `SeedReplicas`, but does not restart a replica that has lacked older messages since an
     /// earlier chart version created it.
     SeedNewReplicas,
-    /// Before the restore of a master, its most advanced replica has the older messages of the others.
+    /// The most advanced replica of a lost master also has the older messages of the other
+    /// replicas. This prepares the restore of that master.
     MergeReplicas,
     /// No consumer offset is beyond the end of its queue.
     RewindOffsets,
     /// The controllers know every broker group.
     RecoverControllers {
-        /// Whether the user accepts the loss of messages that the best copy lacks.
+        /// Whether the user accepts the loss of messages that the broker chosen as master lacks.
         accepts_loss: bool,
     },
     /// Like [`CopyTask::SeedReplicas`], and no replica would respond differently from its master.
@@ -72,8 +73,8 @@ fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
     Ok(Ok(Vec::from_iter(is_due.then_some(step))))
 }
 
-/// The steps that register a group. `drain` is the time in seconds that producers need to leave the
-/// master, if there is another group to switch to.
+/// The steps that register a broker group with the controllers. `drain` is the time in seconds that
+/// producers need to leave the master, if there is another group to switch to.
 fn registering(recovery: &registration::RegistrationPlan<'_>, drain: Option<u64>) -> Vec<CopyStep> {
     let (master, mut steps) = (recovery.master, Vec::new());
     if let Some(seconds) = drain.filter(|_| recovery.is_conversion && !recovery.is_registered) {
@@ -102,7 +103,8 @@ fn registering(recovery: &registration::RegistrationPlan<'_>, drain: Option<u64>
 }
 
 impl CopyOperation {
-    /// A plan is resumed only under the same `desired.digest`.
+    /// Creates the operation for `task`. It resumes a stored plan only if that was made for the
+    /// same `desired.digest`.
     #[must_use]
     pub fn new(task: CopyTask, desired: Desired) -> Self {
         Self { task, desired }
@@ -224,10 +226,11 @@ impl Operation for CopyOperation {
         Limits {
             seconds: match self.task {
                 CopyTask::RewindOffsets => 900,
-                // The controllers are still starting.
+                // Wait as long as pods may take to start, because the controllers are still
+                // starting.
                 CopyTask::EnableControllers => self.desired.patience_seconds,
                 CopyTask::CheckMode => 30,
-                // Each replica is compared in turn.
+                // Allow extra time per broker, because the replicas are compared one after another.
                 CopyTask::RepairReplicas | CopyTask::AlignReplicas => {
                     180 + 60 * self.desired.brokers.len() as u64
                 }

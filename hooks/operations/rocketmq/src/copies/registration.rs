@@ -17,7 +17,8 @@ struct ObservedBroker<'a> {
     volume: &'a Volume,
     log: Log,
     is_master: bool,
-    /// Whether it is the fixed master of a group in which no broker has registered yet.
+    /// Whether this broker is the statically configured master of a group in which no broker has
+    /// registered with the controllers yet.
     is_fixed_master: bool,
 }
 
@@ -61,8 +62,8 @@ impl<'a> ObservedBroker<'a> {
         }
         let lineage = facts.lineage([(self.broker, self.log), (&other, holder.log)])?;
         let risk = discard::check(self.log.extent(), holder.log.extent(), lineage).err();
-        // A master accepts messages until it stops, so its log may be longer than recorded when it
-        // was held.
+        // Always report a risk if this broker is a master. It accepts messages until it stops, so
+        // its log may be longer than the length that was recorded when it was told to stop.
         Ok(risk.or((self.is_master || self.is_fixed_master).then_some(Risk::Unproven)))
     }
 }
@@ -79,7 +80,8 @@ fn refusal(broker: &Broker, why: &str) -> Problem {
     )
 }
 
-/// The registrations that a group needs, in order.
+/// The order in which the brokers of one group are registered with the controllers: the master
+/// first, then the replicas.
 pub(super) struct RegistrationPlan<'a> {
     /// The broker whose log the group keeps.
     pub master: &'a Broker,
@@ -189,7 +191,9 @@ pub(super) fn plan<'a>(
             (risks.is_empty(), holder.is_master && is_electable(holder));
         let is_durable = is_whole && !facts.pod(holder.broker)?.is_claim_deleted;
         let (epoch, end) = (holder.volume.epoch, holder.log.end);
-        // Prefer a fixed master as well, because it has the newest topics and consumer offsets.
+        // When choosing the master, prefer a broker that is already registered as master. Also
+        // prefer the statically configured master, which has the newest topics and consumer
+        // offsets.
         let is_first = is_registered || holder.is_fixed_master;
         let rank = (is_whole, is_durable, end > 0, is_first, epoch, end);
         candidates.push((rank, holder.broker, is_registered, risks));

@@ -177,7 +177,8 @@ pub(super) fn assess(
     // Read the volume before the log. If the staged files are gone and the broker then responds, it
     // has merged them into its store.
     let (volume, log) = (facts.volume(replica)?, facts.log(replica)?);
-    // After a failover, the next plan starts from the new roles.
+    // End the step if a failover has changed the roles of the replica or of its master (the donor).
+    // The next plan starts from the new roles.
     if donor.id.is_none() && (facts.is_master(replica)? || !facts.is_master(donor)?) {
         return Ok(Verdict::Done);
     }
@@ -238,8 +239,10 @@ pub(super) fn assess(
 }
 
 fn is_unsettled(volume: &Volume, log: Log) -> bool {
-    // A replica from the first install stays flagged as new (`is_new`). Its log start also moves
-    // when its first file expires, which is no reason to restart it.
+    // The `is_new` flag and a log start above 0 suggest that the replica lacks older messages. Use
+    // them only with start scripts that cannot repair differences (`can_align`): a replica from the
+    // first install keeps the flag, and its log start also moves when its first file expires, which
+    // is no reason to restart it.
     volume.has_stage
         || volume.has_joined_late
         || (!volume.can_align && volume.is_new && log.start > 0)

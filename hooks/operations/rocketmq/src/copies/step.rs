@@ -1,4 +1,5 @@
-//! The stored steps, and their connection to the engine.
+//! The steps of the copy operations as the journal stores them, and their implementation of the
+//! engine's `Step` trait.
 
 use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};

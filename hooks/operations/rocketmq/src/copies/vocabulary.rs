@@ -1,4 +1,5 @@
-//! The queries and commands of the operations on a group's copies.
+//! The queries and commands of the operations that keep the brokers of a group usable copies of the
+//! group's messages.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,8 @@ use crate::desired::Broker;
 pub struct Log {
     /// The offset of its first file.
     pub start: u64,
-    /// Equal to `start`, or 0 if everything before it has expired.
+    /// The start of the log for comparisons with other brokers: equal to `start`, or 0 if all
+    /// messages before `start` have expired.
     pub retained_start: u64,
     /// The offset after its last byte.
     pub end: u64,
@@ -38,12 +40,14 @@ impl Log {
     reason = "each is a file on the volume"
 )]
 pub struct Volume {
-    /// Whether the pod's scripts support these operations. The kubelet updates them up to two minutes after an upgrade.
+    /// Whether the shell scripts mounted in the pod are new enough for the copy operations. The
+    /// kubelet updates them up to two minutes after an upgrade.
     pub has_scripts: bool,
     /// Whether the pod's scripts can also load a master's metadata and drop the queues of deleted
     /// topics. They can since chart 0.6.0.
     pub can_align: bool,
-    /// Whether the replica is new, and has a message that is older than its first start.
+    /// Whether the replica is new and joined a group that already had messages: it has a message
+    /// that is older than its own first start.
     pub has_joined_late: bool,
     /// Whether a replica started on this volume when it was empty, and has not been verified as a
     /// complete copy since.
@@ -72,7 +76,7 @@ pub struct Volume {
     pub is_empty: bool,
     /// Whether the pod has the scripts and the settings for the conversion to controller mode.
     pub can_convert: bool,
-    /// The RocketMQ version that has last run on it, if that is recorded.
+    /// The RocketMQ version that last ran on this volume, if that is recorded.
     pub version: String,
 }
 
@@ -86,7 +90,7 @@ pub struct Pod {
     pub is_claim_deleted: bool,
 }
 
-/// The files that a replica receives from a donor.
+/// Identifies one copy of store files to a replica from another broker of its group (the donor).
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
 pub struct Seed {
@@ -122,7 +126,8 @@ pub enum Query {
     Volume(Broker),
     /// The state of a broker's pod and PVC.
     Pod(Broker),
-    /// Whether the first log equals the second at the newest offsets that both hold.
+    /// Whether the commit logs of two brokers have the same content at the newest offsets that both
+    /// hold.
     Lineage(Box<[(Broker, Log); 2]>),
     /// The commit log files, index files and topic directories of a store.
     Parts(Broker),
@@ -158,9 +163,9 @@ pub enum CopyQueryAnswer {
     Paths(BTreeSet<String>),
     /// The record, if the controllers have one.
     Record(Option<Election>),
-    /// The offsets, or nothing while they are still being read.
+    /// The consumer groups' committed offsets, or `None` while they are still being read.
     Positions(Option<Vec<CommittedOffset>>),
-    /// The differences, or nothing while they are still being read.
+    /// The differences between a replica and its master, or `None` while they are still being read.
     Comparison(Option<Comparison>),
     /// Whether the master is writable.
     IsOpen(bool),
@@ -207,7 +212,7 @@ pub enum Command {
 
 pub(super) type Observation = Responses<Query, CopyQueryAnswer>;
 
-/// Why an evaluation cannot continue.
+/// Why a plan or a step cannot be evaluated yet: a query response is missing.
 pub(super) enum MissingInput {
     /// The evaluation needs the response to this query next. Queries are therefore sent in the
     /// order in which an evaluation reads them.
@@ -280,7 +285,8 @@ impl<'a> CopyView<'a> {
         read!(self, Query::Volume(broker.clone()), Volume)
     }
 
-    /// Waits until a restart of the broker would run the scripts of this version.
+    /// Waits until a broker's pod has scripts that are new enough for the copy operations, so that
+    /// a restart of the broker would run them.
     pub fn require_scripts(self, broker: &Broker) -> Result<(), MissingInput> {
         let why = "it does not have the start scripts of chart 0.5.0 yet";
         let has_scripts = self.volume(broker)?.has_scripts;

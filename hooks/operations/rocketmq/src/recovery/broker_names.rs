@@ -62,7 +62,9 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
             let own = if members.iter().any(exists) {
                 joining_addresses(members, server, view)
             } else if desired.own_name_servers.is_empty() {
-                // A release of the same name in another Kubernetes cluster has the same Service names.
+                // With external name servers, treat no registered address as this release's own,
+                // because a release of the same name in another Kubernetes cluster has the same
+                // Service names.
                 Some(Vec::new())
             } else {
                 Some(

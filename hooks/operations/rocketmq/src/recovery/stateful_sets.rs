@@ -34,8 +34,9 @@ fn is_resized(set: &StatefulSet, place: &DesiredStorage) -> bool {
     matches!(&set.data, DataVolume::Claim { size, .. } if Bytes(size.clone()).mebibytes() != place.mebibytes)
 }
 
-/// Whether a StatefulSet never served and is deleted to give it other storage. A bound PVC is never deleted, so it rules out
-/// another StorageClass.
+/// Whether a StatefulSet is deleted so that Helm can recreate it with other storage. This requires
+/// that its pods never served. A bound PVC is never deleted, so it rules out a change of
+/// StorageClass.
 pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &StatefulSet) -> bool {
     let (Some(place), Some(workload)) = (place(desired, &set.name), inventory.workload(&set.name))
     else {
@@ -72,7 +73,8 @@ pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -
             .collect();
         let had_quorum = 2 * unused.iter().filter(|unused| !**unused).count() > unused.len();
         let removed = unused.get(desired.controllers.len()..);
-        // jRaft keeps its member list in its log; DLedger reads it from the configuration.
+        // Allow the removal of controllers that never ran only with DLedger, which reads its member
+        // list from the configuration. jRaft keeps that list in its log.
         let drops_unused = removed.is_some_and(|removed| !removed.contains(&false))
             && desired.fixed.consensus == "DLedger";
         if !had_quorum || drops_unused {
@@ -82,8 +84,9 @@ pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -
     sets
 }
 
-/// Whether a StatefulSet is recreated around its running pods. Helm 3 patches from the last successful revision, so it would keep a
-/// field that only the failed revision added, such as a node selector.
+/// Whether a StatefulSet must be deleted, orphaning its pods, so that Helm recreates it. Helm 3
+/// patches from the last successful revision, so it would otherwise keep a field that only the
+/// failed revision added, such as a node selector.
 fn needs_clean_template(desired: &Desired, inventory: &Inventory, workload: &Workload) -> bool {
     let set = &workload.set;
     if set.name == desired.controller_set() {
@@ -115,8 +118,8 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningRe
     for workload in &inventory.workloads {
         let (set, uid) = (&workload.set, workload.set.uid.clone());
         let place = place(desired, &set.name);
-        // The hook's RBAC Role grants access only to the objects of components that the new values
-        // have.
+        // Skip StatefulSets of components that the new values do not have, because the hook's RBAC
+        // Role grants no access to their objects.
         if place.is_none()
             && (desired.brokers.is_empty()
                 || desired.is_elected_set(&set.name) != Some(desired.is_numbered()))

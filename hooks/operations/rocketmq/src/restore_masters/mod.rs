@@ -70,7 +70,8 @@ pub(crate) fn replicas<'a>(
 }
 
 impl RestoreMasters {
-    /// Restores the masters that can be restored now, and ignores the others: new values may be what their pods need.
+    /// Creates an operation that restores the masters that can be restored now. It does not wait
+    /// for the others, because their pods may need the new values to start.
     #[must_use]
     pub fn now(desired: Desired, phase: Phase) -> Self {
         Self {
@@ -82,7 +83,8 @@ impl RestoreMasters {
         }
     }
 
-    /// Also waits for the pods that a restore needs, and fails if they do not start.
+    /// Like [`Self::now`], but the operation also waits for the pods that a restore needs, and
+    /// fails if they do not start.
     #[must_use]
     pub fn patiently(desired: Desired) -> Self {
         Self {
@@ -165,7 +167,9 @@ impl RestoreMasters {
                 .desired
                 .masters()
                 .find(|master| master.pod == unready.pod)?;
-            // During an install the replicas do not respond yet either, and there is nothing to restore.
+            // Assume that a replica which does not respond has messages only if the master has a
+            // new volume, or the user has accepted its data loss. During an install the replicas do
+            // not respond yet either, and there is nothing to restore.
             let doubts = unready.has_new_volume || self.is_covered(master);
             let may_have_messages = replicas(master, &self.desired)
                 .any(|replica| facts.log_end(replica).map_or(doubts, |end| end > 0));
@@ -270,7 +274,8 @@ impl RestoreMasters {
         )
     }
 
-    /// The replica that holds everything that any replica can serve.
+    /// Chooses the replica to restore a master from: the one that has every message that any
+    /// replica of the group can serve.
     fn source(
         &self,
         master: &Broker,

@@ -10,7 +10,8 @@ use super::vocabulary::{
 };
 use crate::desired::Broker;
 
-/// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
+/// The maximum number of topics whose consume queues one copy command transfers. Commit log and
+/// index files are large, and are copied one at a time.
 const TOPICS_PER_COPY: usize = 200;
 /// The timeout of a store copy, in seconds. It is so long that in practice the Job's deadline
 /// applies.
@@ -42,7 +43,8 @@ pub enum RestoreStep {
         /// The replica to clear.
         replica: Broker,
     },
-    /// The master no longer waits for a restore, as `brokers.discardUnreadMessages` demands.
+    /// The master may start empty instead of waiting for a restore, because the user has accepted
+    /// the loss with `brokers.discardUnreadMessages`.
     MasterReleased {
         /// The empty master.
         master: Broker,

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
 
-/// A replica in the state in which it is copied.
+/// The replica that a master is restored from, with the end of its commit log at the time of the
+/// copy.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SourceReplica {
@@ -61,8 +62,8 @@ pub enum RestoreQueryAnswer {
         /// The number of bytes at the end of the log that the broker cannot serve.
         bytes: u64,
     },
-    /// The response to [`Query::LogEnd`] from a broker whose log starts within the retention
-    /// period.
+    /// The response to [`Query::LogEnd`] from a broker that lacks older messages: its commit log
+    /// starts within the retention period.
     Partial {
         /// Where its commit log starts.
         log_start: u64,
@@ -99,7 +100,8 @@ pub enum Command {
         /// The paths in the store.
         parts: Vec<String>,
     },
-    /// Copies the metadata, which changes until the last moment, and makes the staged copy the master's store if it has none.
+    /// Copies the replica's metadata, which is left until last because it keeps changing. Then
+    /// makes the staged files the master's store, if the master has none.
     Activate {
         /// The master that receives the files.
         master: Broker,
@@ -166,7 +168,8 @@ impl<'a> RestoreView<'a> {
         })
     }
 
-    /// Where a broker's log starts, or 0 if it has everything that is retained.
+    /// The offset at which a broker's commit log starts, or 0 if the broker has every message
+    /// within the retention period.
     pub fn log_start(self, broker: &Broker) -> u64 {
         match self.0.answer(&Query::LogEnd(broker.clone())) {
             Some(Ok(RestoreQueryAnswer::Partial { log_start, .. })) => *log_start,

@@ -12,7 +12,8 @@ use crate::view::READ_ONLY;
 const NEWS: u64 = 3 * SECOND;
 
 impl SimulatedBroker {
-    /// The ID that the controllers assign: its one-based number in its group.
+    /// The broker ID that the controllers assign to this broker: its position in its group, counted
+    /// from 1.
     pub(super) fn granted(&self) -> i64 {
         let set = self.identity.stateful_set();
         let number = set

@@ -67,7 +67,8 @@ impl Cluster {
         self
     }
 
-    /// Creates a topic and a group on the source while new groups are being filled.
+    /// Schedules the creation of a topic and a subscription group in the middle of a scale-out, on
+    /// the broker group that the new ones copy from.
     #[must_use]
     pub fn with_latecomers(mut self, topic: &str, group: &str) -> Self {
         let topic = TopicConfiguration::plain(topic, 4);
@@ -214,7 +215,8 @@ impl Cluster {
         }
     }
 
-    /// Creates the late topic and group on the source group, as a user might.
+    /// Creates the topic and the subscription group that `with_latecomers` scheduled, as a user
+    /// might during a scale-out.
     pub(super) fn come_late(&mut self) {
         let source = self.brokers.iter_mut().find(|broker| {
             broker.identity.is_master() && broker.identity.name == self.desired.source_group

@@ -12,7 +12,8 @@ use crate::desired::Broker;
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, MARK, is_system_group, is_system_topic};
 use crate::view::BrokerSettings;
 
-/// Without a trace topic, the broker's settings do not affect which topics are system topics.
+/// Empty broker settings for recognizing system topics. They suffice, because only the name of the
+/// trace topic depends on the settings, and the simulation has no trace topic.
 static NO_PROPERTIES: BTreeMap<String, String> = BTreeMap::new();
 /// 5.5.0, which recreates a subscription group that is deleted without its offsets.
 const MAKES_REMOVED_AGAIN: ProductVersion = ProductVersion(513);
@@ -84,8 +85,8 @@ impl Metadata {
             .all(|topic| other.topics.contains_key(&topic.name))
     }
 
-    /// The violation if this broker is writable while it lacks a group or an offset that `source`
-    /// had.
+    /// Describes the invariant violation if this broker has a writable topic while it lacks a
+    /// subscription group or an offset that `source` had.
     pub(super) fn rashness(&self, broker: &Broker, source: &Self) -> Option<String> {
         let open = self.user_topics(broker).find(|topic| topic.is_written())?;
         let pod = &broker.pod;
@@ -180,8 +181,8 @@ impl Metadata {
                 with_offsets,
             } => {
                 let removed = self.groups.remove(group);
-                // The broker then checks whether the group is a lite group, and that lookup
-                // recreates it.
+                // After the deletion, RocketMQ 5.5.0 checks whether the group is a "lite" group,
+                // and that lookup recreates it.
                 if version >= MAKES_REMOVED_AGAIN && !with_offsets && removed.is_some() {
                     let made = SubscriptionGroup {
                         name: group.clone(),
@@ -243,7 +244,8 @@ impl Metadata {
         Some(Reply::Accepted)
     }
 
-    /// Describes the user topics, groups and offsets, and the marks that are set.
+    /// Describes the user topics, groups and offsets, and the placeholder groups that mark
+    /// unfinished operations.
     pub(super) fn state(&self, broker: &Broker) -> String {
         let topics: Vec<String> = self
             .user_topics(broker)

@@ -48,7 +48,7 @@ pub fn wish(values: Values, takes_back: bool) -> TransferRequest {
     TransferRequest::of(&file(values), takes_back)
 }
 
-/// The `desired.json` of that release.
+/// The `desired.json` of a topic transfer release named `move` with these values.
 pub(crate) fn file(values: Values) -> Desired {
     Desired {
         format: FORMAT,
@@ -80,7 +80,7 @@ const REST: Moment = 90 * SECOND;
 const CONSUMED: i64 = 3;
 /// The topic that is moved.
 pub const TOPIC: &str = "orders";
-/// A topic that stays.
+/// A second topic, which is not transferred.
 pub const OTHER_TOPIC: &str = "payments";
 /// 4.9.0, the first release that removes the offsets of a group.
 const REMOVES_OFFSETS: ProductVersion = ProductVersion(393);
@@ -269,7 +269,8 @@ impl Topics {
         self
     }
 
-    /// Gives each master a replica, which has queues of the topics so far.
+    /// Gives each master a replica, which has queues for the topics that the master has at this
+    /// point.
     #[must_use]
     pub fn with_replicas(mut self) -> Self {
         for master in &mut self.masters {
@@ -870,7 +871,8 @@ impl Simulation for Topics {
         let reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
         } else if let Some((topic, _)) = query.as_queue_end() {
-            // No target of these tests has a topic that is in use.
+            // Report a non-empty queue only for a replica that still has the topic's queues. In
+            // these tests, no target master has a topic that is in use.
             let has_queues = self.masters.iter().any(|master| {
                 master.replica().as_ref() == Some(address)
                     && master.copies.iter().any(|copies| copies.contains(topic))

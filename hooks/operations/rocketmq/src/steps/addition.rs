@@ -205,7 +205,8 @@ impl Condition for GroupsAdded<'_> {
     }
 }
 
-/// Performs the next batch of commands.
+/// Returns a verdict that runs the next batch of the commands. `unit` names the objects that they
+/// update, for the progress message.
 fn updating((mut commands, unit): (Vec<Command>, &str)) -> Verdict<Command> {
     let differing: usize = commands.iter().map(objects).sum();
     commands.truncate(BATCH);
@@ -243,7 +244,8 @@ fn marks(
     Ok((commands, "marks"))
 }
 
-/// The commands of each new master's first unfinished stage.
+/// The commands that copy what is still missing. For each new master, they cover only its first
+/// unfinished [`CopyStage`].
 fn copied(addition: &ScaleOutCopy, part: &AdditionPart, view: View<'_>) -> PendingCommands {
     let mut commands = Vec::new();
     let mut unit = "";
@@ -370,7 +372,7 @@ pub(crate) fn copied_topics<'a>(
     Ok(topics)
 }
 
-/// The topics that the order configuration of any name server names.
+/// The topics that have a queue list in the `ORDER_TOPIC_CONFIG` of any name server.
 fn names_in_order<'a>(
     addition: &ScaleOutCopy,
     view: View<'a>,

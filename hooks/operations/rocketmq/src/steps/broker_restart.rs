@@ -108,8 +108,9 @@ impl Condition for BrokerRestarted<'_> {
                 .any(|pod| pod.name == master.pod && !pod.terminating)
         });
         match view.settings(&master.address) {
-            // Let the rejection of sends expire by itself, because another master may just have
-            // been elected.
+            // Restore the master's permission, but let its timed rejection of sends
+            // (`startAcceptSendRequestTimeStamp`) expire by itself, because another master may just
+            // have been elected.
             Ok(settings) if stays && is_lowered(scene, settings) => {
                 vec![update(master, permission(scene, OPEN, scene.synchronous))]
             }
@@ -298,8 +299,9 @@ impl BrokerObservation<'_> {
             Some(master) => view.settings(&master.address)?.is_open(),
             None => true,
         };
-        // Keep a master that rejects sends as it is: a successor may have been elected without its
-        // knowledge.
+        // If the restart has to wait, a read-only master is normally made writable again. Do not do
+        // that once it rejects sends for a switchover, because a successor may have been elected
+        // without its knowledge.
         let is_left = open || self.refuses(settings);
         let clearance = match self.clearance(pod) {
             Ok(clearance) => clearance,
@@ -324,13 +326,15 @@ impl BrokerObservation<'_> {
         {
             let topics = self.written_only_at(master, open)?;
             if self.refuses(settings) {
-                // The switchover has begun, so producers have already left or have no alternative.
+                // Skip the drain. The switchover has begun, so producers have already moved to
+                // other masters or have none to move to.
             } else if topics.is_empty() {
                 if let Some(verdict) = self.draining(master, open)? {
                     return Ok(verdict);
                 }
             } else {
-                // A drain would only prolong the time in which these topics are not writable.
+                // Skip the drain. Some topics are writable only on this master, and a drain would
+                // only prolong the time in which they are not writable.
                 let named: Vec<&str> = topics.iter().take(5).map(String::as_str).collect();
                 why = format!(
                     "{why}; broker {} is not drained first, because {} topics are writable nowhere else: {}",
@@ -471,7 +475,8 @@ impl BrokerObservation<'_> {
         if scene.master_of(broker).is_none() {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
         }
-        // Restore its permission, in case the scale-in is cancelled and it is elected again.
+        // Make the former master writable again, in case the scale-in is cancelled and it is
+        // re-elected.
         if is_lowered(scene, self.view.settings(&broker.address)?) {
             return Ok(opening(scene, broker));
         }
@@ -540,8 +545,8 @@ impl BrokerObservation<'_> {
             .filter(|other| other.name == self.broker.name && !other.is_master());
         for replica in replicas {
             if let Some((why, progress, mut memory)) = self.behind(self.broker, replica)? {
-                // Keep the start times that the drain has remembered, so that its waits do not
-                // begin again.
+                // Carry over the timestamps that the step stored while it drained the master, so
+                // that the drain's waits do not start again.
                 memory.extend(self.seen.memory.clone());
                 return Ok(Some(Verdict::Wait {
                     why,

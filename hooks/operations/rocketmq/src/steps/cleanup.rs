@@ -133,7 +133,8 @@ impl Condition for CleanupsApplied<'_> {
             Ok(changes) => changes.into_iter().flatten().collect(),
             Err(problem) => return Ok(Verdict::Fail(problem)),
         };
-        // PVCs come last: a StatefulSet recreates the PVC of a Pending pod.
+        // Delete PVCs only after all other changes are done, because a StatefulSet that still
+        // exists would recreate the PVC of a Pending pod.
         let deletes_claim = |change: &Change| matches!(change, Change::DeleteClaim(_));
         if !changes.iter().all(deletes_claim) {
             changes.retain(|change| !deletes_claim(change));

@@ -143,7 +143,8 @@ impl Declaration {
         Ok(None)
     }
 
-    /// A topic's value in a key-value namespace. After an interrupted update, the longest one names every group.
+    /// The longest value that any name server holds for a topic in a key-value namespace. After an
+    /// interrupted update the values can differ, and the longest one names every broker group.
     fn longest_value<'a>(
         &self,
         namespace: &str,
@@ -160,7 +161,7 @@ impl Declaration {
             .max_by_key(|value| (value.len(), *value)))
     }
 
-    /// The writable queues that each group should have.
+    /// The number of writable queues that the topic should have on each broker group.
     fn layout(
         &self,
         topic: &Topic,
@@ -317,7 +318,8 @@ impl ObservedMaster<'_> {
     }
 }
 
-/// The declared settings laid over an existing configuration.
+/// Builds a topic's configuration by applying the declared settings to `base`, its existing
+/// configuration, if there is one.
 fn configuration(
     declared: &Topic,
     queues: u32,

@@ -100,8 +100,9 @@ impl Condition for NameServerRestarted<'_> {
         let (passed, started) = since(&seen.memory, "listed", seen.now);
         for other in &renewal.others {
             let lacking = view.topics(other)?.difference(known).count();
-            // Stop waiting after one registration period: the other name servers may still list
-            // deleted topics.
+            // Wait until the restarted name server lists the same topics as the others, but for at
+            // most one broker registration period, because the others may still list deleted
+            // topics.
             if lacking > 0 && passed < TOPICS_TOLD_SECONDS {
                 return Ok(remembering(
                     format!(
@@ -126,7 +127,8 @@ impl Condition for NameServerRestarted<'_> {
     }
 }
 
-/// With HostPath volumes, the new pod may land on another name server's node and must then be moved.
+/// The policy that returns a name server's pod to the node with its HostPath data. It is needed
+/// because the new pod may be scheduled on another name server's node.
 fn pinning(renewal: &NameServerRestart, view: View<'_>) -> Option<Policy> {
     let sets = view.stateful_sets(&renewal.cluster).ok()?;
     let set = sets.iter().find(|set| set.name == renewal.stateful_set)?;

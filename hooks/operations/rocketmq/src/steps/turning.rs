@@ -19,7 +19,8 @@ const STILL_SECONDS: u64 = 5;
 /// another broker.
 pub(super) const STILL_PATIENCE_SECONDS: u64 = 60;
 
-/// Returns the progress and memory of the wait, or `None` once producers have switched.
+/// Returns the progress of the wait for producers to leave read-only masters, and the values to
+/// store for the next poll. Returns `None` once they have switched to other masters.
 ///
 /// They have switched when they have had time to refresh their routes and no more messages arrive.
 /// `stored` is the sum of the masters' commit log ends.

@@ -1,4 +1,4 @@
-//! The verdicts that several steps return.
+//! Helpers that build the `Verdict`s (act, wait or done) that several steps return.
 
 use midships_engine::step::{Memory, Moment, Progress, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
@@ -78,7 +78,8 @@ pub(super) fn of_many(
     }
 }
 
-/// The seconds elapsed since the time stored under `key`, and that time. Defaults to now.
+/// Returns the seconds elapsed since the time that the step stored under `key`, and that time. If
+/// none is stored, the time is `now`.
 pub(super) fn since(memory: &Memory, key: &str, now: Moment) -> (u64, i64) {
     let now = i64::try_from(now).unwrap_or(i64::MAX);
     let started = memory.get(key).copied().unwrap_or(now);

@@ -89,7 +89,8 @@ impl TransferTopic {
                 }));
             }
         }
-        // A name server that only the target uses has no clients of the source. A release has such name servers during a migration.
+        // Leave out name servers that only the target uses and that do not list the source, because
+        // no client of the source uses them. A release has such name servers during a migration.
         let of_source = self.name_servers(&source, view);
         let knows_source = |server: &String| {
             let info = view.cluster_info(server).ok();

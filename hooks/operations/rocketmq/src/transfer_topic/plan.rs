@@ -88,7 +88,8 @@ impl TransferTopic {
     /// Plans a requested rollback when the journal has no unfinished transfer.
     fn plan_rollback(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
         for server in &self.wish.name_servers {
-            // A name server that is gone holds no lock to roll back.
+            // Skip name servers that do not respond. One that no longer exists holds no transfer
+            // lock to roll back.
             let Ok(Some(claim)) = held_claim(server, &self.wish.topic, view) else {
                 continue;
             };

@@ -41,8 +41,8 @@ pub struct TransferRequest {
     pub route_refresh_seconds: u64,
     /// How long consumers may take to drain the topic, in seconds.
     pub drain_seconds: u64,
-    /// A digest of the request. It excludes the time budgets, so that changing them does not
-    /// interrupt a running transfer.
+    /// A digest of the request. It excludes the route refresh interval and the drain timeout, so
+    /// that changing them does not interrupt a running transfer.
     pub digest: String,
 }
 
@@ -153,7 +153,8 @@ struct DigestInput<'a> {
 }
 
 impl TransferRequest {
-    /// One transfer per topic. Each digest covers only its own topic, so editing the list does not roll back a running transfer.
+    /// Returns one request for each topic in the values. Each digest covers only its own topic, so
+    /// editing the list of topics does not roll back a running transfer.
     #[must_use]
     pub fn each(file: &Desired, takes_back: bool) -> Vec<Self> {
         let mut single = file.clone();
@@ -188,7 +189,7 @@ impl TransferRequest {
             consumers: values.consumers,
             discard_unread: values.discard_unread_messages,
         };
-        // Values that came from JSON can be written as JSON.
+        // Serialization cannot fail, because these values were parsed from JSON.
         let digest = serde_json::to_vec(&essence).unwrap_or_default();
         let select = |field, side| {
             BrokerGroupFilter::of(field, side, &file.namespace, &values.cluster_domain)

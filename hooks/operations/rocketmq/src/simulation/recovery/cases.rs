@@ -1,4 +1,5 @@
-//! Single mistakes, and the recovery from each.
+//! Test cases that each make one mistake, such as a bad value, and check that the release recovers
+//! from it.
 
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::step::PlanningOutcome;
@@ -16,7 +17,8 @@ fn assert_fails(result: Result<(), String>, text: &str) {
     assert!(why.contains(text), "{why}");
 }
 
-/// A broker that starts before a name server is up without being registered there.
+/// Tries every combination of late pods. A broker that starts before a name server is running, but
+/// is not registered with that name server yet.
 #[test]
 fn an_install_succeeds_whichever_of_its_pods_start_late() {
     for late in 0..1 << 6 {

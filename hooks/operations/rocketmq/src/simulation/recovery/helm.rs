@@ -34,7 +34,8 @@ pub(super) struct Helm {
     pub(super) ground: SharedStateHandle<Platform>,
     /// The last successful revision.
     pub(super) deployed: Option<Desired>,
-    /// The number of interactions after which the post-upgrade Job is killed.
+    /// The number of interactions with the simulated cluster, such as queries and commands, after
+    /// which the post-upgrade Job is killed.
     pub(super) deadline: usize,
     revision: u64,
 }

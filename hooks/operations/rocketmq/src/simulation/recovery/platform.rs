@@ -1,4 +1,5 @@
-//! Kubernetes around the simulated cluster: pods that never start, PVCs, failing nodes, and a watch on every deletion.
+//! Kubernetes around the simulated cluster: pods that never start, PVCs, failing nodes, and a check
+//! of every deletion for data loss.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +13,8 @@ use midships_engine::world::CommandFault;
 use crate::simulation::{BrokerState, Cluster, Metadata, Queues, SimulatedBroker, TICK, scenario};
 use crate::{Answer, Command, Desired, Query};
 
-/// Why the third group, second replica and third name server never start.
+/// The resource that the simulated Kubernetes cluster runs out of, which keeps a third broker
+/// group, a second replica or a third name server from starting.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Shortage {
     /// The pod is never created; its PVC is bound.
@@ -27,7 +29,8 @@ pub(super) enum Shortage {
 pub(super) struct Platform {
     pub(super) cluster: Cluster,
     shortage: Shortage,
-    /// Creation time and StorageClass of each broker StatefulSet. Every named class is missing.
+    /// The creation time and StorageClass of each broker StatefulSet. Only the default class exists
+    /// in the simulation, so the PVCs of a named class never bind.
     sets: BTreeMap<String, (Moment, Option<String>)>,
     /// Creation time of each pod, by UID, and whether it has been ready.
     lives: BTreeMap<String, (Moment, bool)>,
@@ -80,7 +83,8 @@ impl Platform {
         self.cluster = edit(self.cluster.clone());
     }
 
-    /// Applies a manifest. As with Helm, only brokers of the manifest that it is compared with are deleted.
+    /// Applies the manifests for `desired`. Like Helm, it deletes only brokers that the earlier
+    /// revision `compared_with` has.
     pub(super) fn apply(&mut self, desired: &Desired, compared_with: &Desired) {
         for broker in compared_with
             .brokers

@@ -113,7 +113,8 @@ fn play(seed: u64) {
     helm.deadline = 20_000;
     let mut good = good_values(&helm, dice.pick(&[1, 2]));
     if !helm.platform().unreachable.is_empty() {
-        // Helm reports the member that stays down, but every other broker must recover without it.
+        // Do not assert that this upgrade succeeds: it reports the pod whose node is still down.
+        // Every other broker must recover without that pod.
         println!(
             "good values while a node is down: {:?}",
             helm.upgrade(&good)
@@ -147,7 +148,8 @@ fn play(seed: u64) {
         .as_ref()
         .is_err_and(|why| why.contains("lost its volume"))
     {
-        // The documented exception: a person must decide about messages that only a replica still has.
+        // Accept the one documented case without automatic recovery: a master lost its volume, and
+        // a person must decide about the messages that only its replica still has.
         let brokers = helm.platform().cluster.brokers;
         let stored = |pod: &str| {
             brokers

@@ -16,11 +16,11 @@ use crate::simulation::topics::{TOPIC, Topics, values, wish};
 use crate::transfer_topic::TransferTopic;
 use crate::{Answer, Command, Query};
 
-/// A world in which the target does not respond for some time.
+/// A simulated topic transfer in which the target brokers do not respond for some time.
 #[derive(Clone)]
 struct Outage {
     topics: Topics,
-    /// Seconds since the start.
+    /// When the target is down, in seconds since the start of the simulation.
     down: Range<u64>,
     /// The second at which the source topic was deleted.
     deleted: Option<u64>,
@@ -126,7 +126,8 @@ fn transfer_dead_target() {
         .with_consumer("old-0", "billing", &[TOPIC], 0)
         .at_work();
     let deleted = transfer(busy.clone(), values(), 0..0).1.deleted.unwrap();
-    // In topic_deleted, source_drained and source_closed.
+    // Take the target down during each of the steps `topic_deleted`, `source_drained` and
+    // `source_closed`.
     for start in [deleted, deleted - 3, deleted - 20] {
         let (outcome, after) = transfer(busy.clone(), values(), start..u64::MAX);
         assert_eq!(after.deleted, None, "{outcome:?}");

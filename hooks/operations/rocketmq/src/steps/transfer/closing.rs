@@ -68,7 +68,8 @@ pub(super) fn wait_until_quiet(
     }))
 }
 
-/// The memory entries with which `wait_until_quiet` tracks how long the queues have not grown.
+/// The values that `wait_until_quiet` stores between polls, to track how long the queues have not
+/// grown.
 pub(super) fn quiet_period_memory(memory: &Memory) -> impl Iterator<Item = (String, i64)> {
     ["still", "stored"]
         .into_iter()

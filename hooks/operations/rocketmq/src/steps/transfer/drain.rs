@@ -179,7 +179,8 @@ pub(super) fn count_backlog(
             }
             let mut consumed = vec![topic];
             let pops = retried_by_pop(group, &transfer.topic);
-            // A group without connected consumers may use POP.
+            // Check whether the group consumes in POP mode. Assume that it does if it has no
+            // connected consumers to show its mode.
             pops_any |= connections.is_none_or(|found| found.consume_type.as_deref() == Some(POP))
                 || pops.iter().any(|name| topics.contains_key(name));
             consumed.extend(pops.iter().filter_map(|name| topics.get(name)));
@@ -249,7 +250,8 @@ fn kept_by_the_broker(
     }
     let timed = timed(master, view)?;
     if pops_any {
-        // Revive entries wait in the timer wheel first.
+        // Also count the POP revive entries that are still in the timer wheel, where they wait
+        // before they reach the revive log.
         let waiting = timed.iter().filter(|timed| timed.topic == revived.0);
         left.remainders.extend(waiting.cloned());
         left.handed_out.extend(own.handed_out);
@@ -273,7 +275,8 @@ fn kept_by_the_broker(
     left.remainders
         .extend(timed.into_iter().filter(|remainder| {
             let topic = &remainder.topic;
-            // The topic of a timer message is unknown until the broker schedules it.
+            // Also count timer messages that the broker has not scheduled yet (`WHEEL`), because
+            // their topic is unknown until then.
             *topic == transfer.topic || retried.contains(topic) || topic == lag::WHEEL
         }));
     Ok(())

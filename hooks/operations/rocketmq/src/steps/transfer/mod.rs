@@ -137,8 +137,9 @@ impl Condition for TopicTransferred<'_> {
                 wanted.extend(departure::queries(transfer, &departures, view));
             }
             (TransferPart::RetryTopicsInTarget, false) => wanted.extend(ask_each(target, &topics)),
-            // The lock steps need no further queries. Nor does undoing a wait or a step past the
-            // point of no return. Retry topics are deleted with their groups.
+            // No further queries are needed to take or release the transfer lock, or to undo a step
+            // that only waits or comes after the point of no return. The target's retry topics need
+            // no undo of their own, because they are deleted with their groups.
             (TransferPart::TopicClaimed | TransferPart::ClaimReleased, _)
             | (
                 TransferPart::SourceDrained
@@ -222,7 +223,9 @@ impl Condition for TopicTransferred<'_> {
         }
     }
 
-    /// Makes the source writable if its deletion is given up because the target is unavailable. Earlier steps are undone instead.
+    /// Makes the topic writable on the source again if the step that deletes it there gives up
+    /// because the target is unavailable. Earlier steps need no such cleanup, because they are
+    /// undone.
     fn relief(&self, seen: &Observation) -> Vec<Command> {
         let Self { transfer, part } = *self;
         let view = View::new(seen);
@@ -382,7 +385,8 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
         }
     }
     let mut verdict = drain::drained(transfer, &there, seen)?;
-    // Keep the timers of `wait_until_quiet` alongside the drain's own memory.
+    // Carry over the timers that `wait_until_quiet` stores between polls, in addition to the values
+    // that the drain stores.
     if let Verdict::Wait { memory, .. } = &mut verdict {
         *memory = quiet_period_memory(&seen.memory)
             .chain(take(memory))

@@ -182,7 +182,8 @@ impl TransferPart {
             Self::GroupsInTarget | Self::GroupsDeleted => {
                 PROMPT_SECONDS + 3 * transfer.leave_seconds()
             }
-            // In either direction, these steps may have to wait until one side is drained.
+            // Whether they run or are undone, these steps may have to wait until the source or the
+            // target is drained.
             Self::TopicInTarget | Self::SourceClosed | Self::TopicDeleted => {
                 PROMPT_SECONDS + turning + transfer.drain_seconds
             }
@@ -223,7 +224,8 @@ impl Transfer {
         2 * self.route_refresh_seconds + HEARTBEAT_SECONDS + SETTLE_SECONDS
     }
 
-    /// How long a read-only queue must not grow: two route refreshes, and at least `turn_seconds`.
+    /// How long a read-only queue must not grow before producers count as having left it: two route
+    /// refreshes, and at least `turn_seconds`.
     pub(super) fn still_seconds(&self) -> u64 {
         (2 * self.route_refresh_seconds).max(self.turn_seconds())
     }
@@ -256,7 +258,8 @@ impl Transfer {
         self.configuration.permission & !TopicConfiguration::WRITE
     }
 
-    /// Replaces the time budgets, which always come from the current values.
+    /// Replaces the route refresh interval and the drain timeout. A resumed transfer takes both
+    /// from the current values instead of its stored plan.
     #[must_use]
     pub fn with_budgets(mut self, route_refresh_seconds: u64, drain_seconds: u64) -> Self {
         self.route_refresh_seconds = route_refresh_seconds;
