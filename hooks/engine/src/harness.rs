@@ -38,7 +38,8 @@ pub const ONLY: &str = "MIDSHIPS_CASE";
 /// The environment variable that turns sampling off, so that every case runs.
 pub const EVERY: &str = "MIDSHIPS_EVERY_CASE";
 
-/// By default, one in this many similar cases and schedules is run.
+/// By default, the harness samples its test cases: it runs one in this many similar cases, and one
+/// in this many interleavings of two runners.
 const SHARE: u64 = 4;
 
 /// The maximum number of runs that may follow a faulted run to reach an outcome.
@@ -52,7 +53,8 @@ pub struct Scenario<'a, S, O> {
     pub start: S,
     /// The operation under test.
     pub operation: &'a O,
-    /// The steps that never perform a command, by their name up to the first slash.
+    /// The steps that never perform a command, and so need no test cases for commands. Each is
+    /// given by its name up to the first slash.
     pub cannot_act: &'a [&'a str],
     /// The steps that are never undone or whose undo never performs a command.
     pub cannot_undo: &'a [&'a str],
@@ -77,7 +79,8 @@ pub enum FaultCaseKind {
     CrashAfterAct,
     /// The runner was killed after it recorded the step's result in the journal.
     CrashAfterOutcome,
-    /// The runner was killed at a write outside any step: plan, progress, closing or lease.
+    /// The runner was killed at a write that belongs to no step: storing or closing the plan, or
+    /// updating the progress note or the lease.
     CrashElsewhere,
     /// A command took effect twice.
     Repeated,
@@ -100,7 +103,7 @@ pub enum FaultCaseKind {
 /// The former name of [`FaultCaseKind`].
 pub use self::FaultCaseKind as Kind;
 
-/// The columns of the table of counts, in order, with their headings.
+/// The columns of the table that [`CaseCounts`] prints, in order, with their headings.
 const KINDS: [(FaultCaseKind, &str); 13] = [
     (FaultCaseKind::CrashBeforeIntent, "before intent"),
     (FaultCaseKind::CrashAfterIntent, "after intent"),
@@ -126,7 +129,7 @@ pub struct CaseCounts {
     pub steps: Vec<String>,
     /// Case counts by step (`None` for the run as a whole), whether it was being undone, and kind.
     pub cases: BTreeMap<(Option<usize>, bool, FaultCaseKind), usize>,
-    /// The number of schedules run with two interleaved runners.
+    /// The number of test cases in which two concurrent runners were interleaved.
     pub interleaved: u64,
     /// The total number of engine runs.
     pub runs: usize,
@@ -254,12 +257,13 @@ where
     Ok(harness.counts)
 }
 
-/// How a case must end.
+/// The outcome that a test case must end with.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum ExpectedOutcome {
     Done,
     Unwound,
-    /// Either `Done` or `Unwound`, with the matching fingerprint.
+    /// Either `Done` or `Unwound` (rolled back). The simulated cluster must be in the desired state
+    /// or in its initial state, respectively.
     Settled,
 }
 
@@ -269,11 +273,11 @@ struct FaultCase {
     name: String,
     obstacles: Vec<(DirectedStep, PermanentFault)>,
     fault: Option<(usize, Fault)>,
-    /// If set, only this many requests of the faulted command take effect.
+    /// If set, the command at which the fault is injected stops after this many of its requests.
     cut: Option<usize>,
-    /// Whether the faulted runner must reach an outcome without a fresh run.
+    /// Whether the runner that gets the fault must reach an outcome by itself, without another run.
     unaided: bool,
-    /// Whether the faulted runner must stop.
+    /// Whether the runner that gets the fault must stop without reaching an outcome.
     stops: bool,
     expected: ExpectedOutcome,
 }
@@ -290,11 +294,11 @@ struct RollbackRun {
     obstacles: Vec<(DirectedStep, PermanentFault)>,
     /// The step that fails.
     step: usize,
-    /// Whether this is the step's first failure mode that ended in a rollback.
+    /// Whether this is the first of the step's injected failures that ended in a rollback.
     first: bool,
-    /// Whether this rollback is worth injecting faults into, in addition to the first. True for the
-    /// step's last failure mode, in which it got furthest, and for the first whose rollback runs
-    /// commands.
+    /// Whether to inject further faults into this rollback even if it is not the step's first. True
+    /// for the last injected failure of the step, in which the step got furthest, and for the first
+    /// one whose rollback runs commands.
     telling: bool,
     trace: Vec<Interaction>,
 }
@@ -312,22 +316,25 @@ impl RollbackRun {
 struct Harness<'a, S, O> {
     scenario: Scenario<'a, S, O>,
     only: Option<String>,
-    /// Whether sampling is off.
+    /// Whether every test case runs, instead of only a sample.
     every: bool,
-    /// Selects the only fault to inject at an interaction, modulo the number of possible faults.
+    /// If set, only one of the faults that apply to an interaction is injected: the one at this
+    /// index, modulo the number of those faults.
     single_fault: Option<usize>,
-    /// The number of requests of each command in the last run without a fault.
+    /// How many requests each command consisted of in the last run without a one-time fault, by the
+    /// command's index in the trace.
     requests: BTreeMap<usize, usize>,
     counts: CaseCounts,
     /// The number of cases encountered so far, including those that sampling skipped.
     met: BTreeMap<(Option<DirectedStep>, FaultCaseKind), u64>,
     /// How many simulated milliseconds a run may take.
     budget: u64,
-    /// The steps that performed a command, by direction.
+    /// The steps that performed a command, as pairs of whether the step was being undone and its
+    /// index.
     acting: BTreeSet<(bool, usize)>,
     start: String,
     end: String,
-    /// The number of steps before the point of no return.
+    /// The number of steps at the start of the plan that can be undone.
     reversible: usize,
 }
 
@@ -428,7 +435,8 @@ where
         }
         let ground = self.fresh();
         let mut world = SimulatedWorld::new(&ground, "first").comparing();
-        // The plan's limits are not known yet, so the elapsed time is checked afterwards.
+        // This run's time limit depends on the steps of its plan, which are not known yet, so the
+        // elapsed time is checked afterwards.
         let outcome = runner::run(&mut world, operation, "first");
         self.counts.runs += 1;
         let (trace, reports) = (world.trace, world.reports);
@@ -476,7 +484,8 @@ where
         }) = planned
         {
             self.reversible = steps.iter().take_while(|step| step.undoable()).count();
-            // Allow for each step in both directions, plus the polls that confirm it.
+            // Add each step's timeout to the time budget twice, for running and for undoing it,
+            // plus the polls that confirm its result.
             for step in &steps {
                 let limits = step.limits();
                 let poll = limits.poll_milliseconds / 1_000 + 1;
@@ -524,7 +533,8 @@ where
                 let name = format!("{way}@{}", step + 1);
                 let obstacles = vec![((Direction::Doing, step), obstacle)];
                 let reached = self.obstruct(step, name, obstacles, &mut families)?;
-                // Let more commands through each time, until the step no longer fails.
+                // If the step failed, try again with more of its commands succeeding before they
+                // are declined, until the step no longer fails.
                 if let (PermanentFault::Declined { .. }, true) = (obstacle, reached) {
                     after = if self.every {
                         after + 1
@@ -567,7 +577,8 @@ where
             stops: false,
             expected: ExpectedOutcome::Settled,
         };
-        // Run this even if another case is selected, because that case may need the trace.
+        // Run this case even if `MIDSHIPS_CASE` selects another one, because the selected case may
+        // be derived from this run's trace.
         let played = self.play(&case)?;
         let failed = !matches!(played.first, Ok(Outcome::Done { .. }));
         if failed {
@@ -589,10 +600,10 @@ where
 
     /// Whether a fault at this interaction of a rolled-back run adds coverage.
     ///
-    /// The forward direction was already tested without the obstacle. A step's undo is tested under
-    /// its own first and last failure modes and the first whose undo runs commands. It is also
-    /// tested under the first failure mode of the next step and of the last undoable step. The
-    /// other failure modes run only without a fault.
+    /// The forward direction was already tested without the permanent fault that causes the
+    /// rollback. A step's undo is tested under its own first and last failure modes and the first
+    /// whose undo runs commands. It is also tested under the first failure mode of the next step
+    /// and of the last undoable step. The other failure modes run only without a fault.
     fn adds_coverage(&self, family: &RollbackRun, interaction: &Interaction) -> bool {
         match interaction.spot {
             Some((Direction::Undoing, step)) => {
@@ -622,7 +633,8 @@ where
         let touch = &interaction.touch;
         let mut faults: Vec<(FaultCaseKind, Fault)> = Vec::new();
         match touch {
-            // A stale response is a fault only if it differs from the current one.
+            // Inject a stale response only for the queries whose stale response differs from the
+            // current one.
             InteractionKind::Ask(differing) => {
                 faults.extend(
                     differing
@@ -661,9 +673,10 @@ where
         for ((kind, fault), cut) in faults {
             let suffix = cut.map(|cut| format!("-after-{cut}")).unwrap_or_default();
             let name = format!("{prefix}{at}:{fault:?}{suffix}");
-            // If another runner rolled the plan back, or the crash came just after the rollback, a
-            // new plan follows. The changes kept from the first plan may let the new plan succeed
-            // despite the injected permanent fault.
+            // Accept success as well as a rollback in these cases. If another runner rolled the
+            // plan back, or the crash came just after the rollback, a new plan follows. The changes
+            // kept from the first plan may let the new plan succeed despite the injected permanent
+            // fault.
             let begins_anew =
                 kind == FaultCaseKind::Overtaken || *touch == InteractionKind::WriteClosed;
             let expected = if kind == FaultCaseKind::Stale || begins_anew {
@@ -893,7 +906,8 @@ where
         if count != 2 {
             return Err(self.failure(&case.name, "a runner panicked", &ground, &reports));
         }
-        // Whatever their outcomes, one more run must finish any remaining work.
+        // Whatever the outcomes of the two runners were, one more run must finish any remaining
+        // work.
         let open = Err(Interrupted {
             why: "two runners have ended".to_owned(),
         });
@@ -968,7 +982,8 @@ where
 
     /// Checks that every step had a case of every kind that applies to it.
     fn check_coverage(&self) -> Result<(), Failure> {
-        // `Stale` is not required, because some steps have no response that could differ.
+        // The kinds of test case that every step needs. `Stale` is not among them, because some
+        // steps have no query whose stale response differs from the current one.
         const ALWAYS: [FaultCaseKind; 7] = [
             FaultCaseKind::CrashBeforeIntent,
             FaultCaseKind::CrashAfterOutcome,
@@ -1045,8 +1060,8 @@ where
     }
 }
 
-/// Whether an interaction is a lease renewal or progress note between two identical ones of the
-/// same step. A fault there tests nothing that the first and the last do not.
+/// Whether an interaction is a lease renewal or a progress note that the same step also writes
+/// earlier and later. Injecting faults at the first and the last of these writes is enough.
 fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
     let Some((before, rest)) = trace.split_at_checked(at) else {
         return false;
@@ -1061,7 +1076,8 @@ fn is_within_wait(trace: &[Interaction], at: usize) -> bool {
         && after.contains(this)
 }
 
-/// The kinds under which a crash before and a crash after this write are counted.
+/// The categories under which the harness counts a crash just before this write and a crash just
+/// after it.
 fn crash_kinds(write: &InteractionKind) -> (FaultCaseKind, FaultCaseKind) {
     match write {
         InteractionKind::Perform => (

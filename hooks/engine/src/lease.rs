@@ -34,17 +34,17 @@ const LOOK_MILLISECONDS: u64 = 1_000;
 /// The delay before checking a write whose response was lost.
 const RECHECK_MILLISECONDS: u64 = 250;
 
-/// Appended to the name of a holder whose lease was revoked.
+/// The suffix that a newer run appends to the holder's name to revoke the lease.
 const REVOKED: &str = " (revoked)";
 
-/// Why a runner stops before it has an outcome of its own.
+/// Why a runner stops before its operation has reached an outcome.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum StopReason {
     /// The runner was killed, or lost the lease without learning of a new holder.
     Interrupted(Interrupted),
     /// Another runner has taken over.
     Superseded,
-    /// The runner yields to a newer run.
+    /// The runner gives up the lease, or stops waiting for it, because a newer run wants it.
     Yielded,
 }
 
@@ -83,7 +83,8 @@ type RenewalId = (Option<String>, u64, String);
 pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisition, StopReason> {
     let began = world.now();
     let mut last: Option<(RenewalId, Moment)> = None;
-    // The epoch and first send time of an acquisition whose response was lost.
+    // If a write to acquire the lease got no response, this holds the epoch that it tried to start
+    // and the time at which it was first sent.
     let mut unanswered: Option<(u64, Moment)> = None;
     let mut last_read = began;
     let mut watch = HolderWatch::default();
@@ -165,7 +166,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
                     inherited: last.is_some(),
                 }));
             }
-            // Another contender won. Wait for it like any other holder.
+            // Another runner acquired the lease first. Keep waiting, as for any other holder.
             Err(StoreFault::Conflict) => {}
             Err(StoreFault::Unanswered { .. }) => {
                 if unanswered.is_none_or(|(sent, _)| sent != epoch) {
@@ -185,8 +186,9 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
 
 /// Renames the lease's holder, so that its next renewal fails and it ends as superseded.
 ///
-/// This grants nothing: the lease still has to expire, and with it every permit of the holder.
-/// Returns the lease's new renewal value if the write was confirmed.
+/// The caller does not get the lease by this. It must still wait for the lease to expire, which
+/// also ends the holder's permission to run commands. Returns the lease's new renewal value if the
+/// write was confirmed.
 fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<RenewalId> {
     if holder.ends_with(REVOKED) {
         return None;
@@ -200,7 +202,7 @@ fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<
 }
 
 impl Lease {
-    /// The epoch that this acquisition started.
+    /// The lease's epoch: the number of times that it has been acquired, including this time.
     pub(crate) fn epoch(&self) -> u64 {
         self.record.epoch
     }
@@ -214,7 +216,8 @@ impl Lease {
     pub(crate) fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
         let now = world.now();
         let age = now.saturating_sub(self.since);
-        // If the clock went backwards, the age is unknown, so renew.
+        // Skip the renewal if the last one is recent. If the clock went backwards, the time since
+        // the last renewal is unknown, so renew.
         if now >= self.since && age * 3 <= self.record.duration {
             return Ok(());
         }
@@ -311,7 +314,8 @@ impl Lease {
             holder: None,
             ..self.record
         };
-        // The outcome is already decided. A failed release only delays the next run.
+        // Ignore errors. The run's outcome is already decided, and failing to release the lease
+        // only delays the next run.
         let _ = world.write_lease(&record);
     }
 }

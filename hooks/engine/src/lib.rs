@@ -11,8 +11,9 @@
 //! [`Simulation`](simulation::Simulation) and pass it to the [`harness`], which injects faults at
 //! every step. Long work that does not fit into steps, such as a backup, runs as a [`task`].
 //!
-//! `takeover` decides when a Job takes over a lease, and `repair` what self-healing may do, given the `repairs` in a family's `release.rs`.
-//! `remedy` has the advice that differs between Helm, Argo CD and Flux.
+//! The `takeover` module decides when a Job takes over a lease. The `repair` module runs
+//! self-healing, with the operations that each product lists as `repairs` in its `release.rs`. The
+//! `remedy` module has the advice that differs between Helm, Argo CD and Flux.
 //!
 //! # Example
 //!

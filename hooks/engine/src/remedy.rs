@@ -23,12 +23,12 @@ pub struct Deployment {
     applied: Option<String>,
 }
 
-/// The release that this process serves. It is global, so that steps need not store it in the
-/// journal to word their advice.
+/// The release that this process works on. It is global, so that steps can word the advice in their
+/// error messages without storing the release in the journal.
 static CURRENT: RwLock<Deployment> = RwLock::new(Deployment::by(Deployer::Helm));
 
 impl Deployment {
-    /// A release whose name is not known.
+    /// Describes a release that `deployer` manages, without the release's name or revision.
     #[must_use]
     pub const fn by(deployer: Deployer) -> Self {
         Self {
@@ -45,7 +45,7 @@ impl Deployment {
         self
     }
 
-    /// Makes every [`Remedy`] of this process display for this release.
+    /// Makes this the release that every [`Remedy`] in this process refers to when it is displayed.
     pub fn make_current(self) {
         *CURRENT.write().unwrap_or_else(PoisonError::into_inner) = self;
     }
@@ -57,12 +57,14 @@ impl Deployment {
         match (remedy, self.deployer) {
             (Remedy::Upgrade, Deployer::Helm) => "run `helm upgrade`",
             (Remedy::Upgrade, _) => "sync",
-            // Without a number, Helm returns to the previous revision even if that has failed too.
+            // Tell the user to name a revision. Without one, Helm returns to the previous revision
+            // even if that has failed too.
             (Remedy::Rollback, Deployer::Helm) => {
                 "run `helm rollback` with the last good revision in `helm history`"
             }
             (Remedy::Rollback, _) => "revert the commit",
-            // An upgrade that reuses values takes those of the last successful revision, which would undo a change that timed out.
+            // Advise a rollback to the current revision. `helm upgrade` with reused values would
+            // take those of the last successful revision, and so undo a change that timed out.
             (Remedy::Reapply, Deployer::Helm) => {
                 return format!("apply the current revision again with `helm rollback {applied}`");
             }
@@ -102,7 +104,7 @@ pub enum Remedy {
     Reapply,
     /// Repeat a deployment without its hooks.
     SkipHooks,
-    /// Undo a topic transfer.
+    /// Undo a transfer of RocketMQ topics.
     UndoTransfer,
 }
 

@@ -22,7 +22,8 @@ pub enum HealingOutcome {
 /// The former name of [`HealingOutcome`].
 pub use self::HealingOutcome as Healing;
 
-/// Plans the repairs without the lease, and runs them under it only if one has work to do.
+/// Plans the self-healing operations without taking the lease. If any of them has work to do, takes
+/// the lease and runs them.
 ///
 /// A repair that would wait or is refused is left for a later run and does not block the others.
 ///
@@ -110,7 +111,8 @@ impl<S: Step> Operation for Repair<'_, S> {
         REPAIR_PHASE
     }
 
-    /// Unique to the run, so that the next one plans again instead of resuming a stuck repair forever.
+    /// Returns a value that is unique to this run, so that the next run plans again instead of
+    /// resuming a stuck repair forever.
     fn fingerprint(&self) -> String {
         self.identity.to_owned()
     }

@@ -73,7 +73,7 @@ pub enum Report {
     },
     /// The lease was taken.
     LeaseTaken {
-        /// The epoch that this acquisition started.
+        /// The lease's new epoch: the number of times that it has been acquired.
         epoch: u64,
     },
     /// Planning has started: the operation is observing the cluster.
@@ -110,16 +110,17 @@ pub enum Report {
         operation: String,
         /// The step to resume at; `None` if the plan only remains to be closed.
         place: Option<StepPosition>,
-        /// The lease epoch of the resuming run.
+        /// The lease epoch (acquisition count) of the resuming run.
         epoch: u64,
     },
     /// An open plan for a different desired state must be closed before planning starts.
     HandedOver {
         /// The name of the open plan's operation.
         operation: String,
-        /// The fingerprint that the open plan was created for.
+        /// The fingerprint of the desired state that the open plan was created for.
         fingerprint: String,
-        /// `Undoing` if the plan is rolled back; `Doing` if it is past its point of no return.
+        /// `Undoing` if the open plan is rolled back; `Doing` if it continues forward because it
+        /// has steps that cannot be undone.
         direction: Direction,
     },
     /// This run has started to work on a step.
@@ -142,7 +143,7 @@ pub enum Report {
         /// The command's error.
         why: String,
     },
-    /// A step's condition does not hold yet, and it has no command to run.
+    /// A step has not reached its goal yet, and has no command to run.
     StepWaiting {
         /// The step's position and name.
         place: StepPosition,
@@ -155,11 +156,11 @@ pub enum Report {
         /// The step's timeout, in seconds.
         limit: u64,
     },
-    /// A step's condition was observed to hold.
+    /// An observation has confirmed that a step reached its goal.
     StepDone {
         /// The step's position and name.
         place: StepPosition,
-        /// How many seconds it took in this run.
+        /// How many seconds the step took in this run.
         seconds: u64,
     },
     /// A step, or its undo, failed.

@@ -37,7 +37,7 @@ pub struct Preview<S> {
 /// Plans an operation without writing anything or taking the lease.
 ///
 /// # Errors
-/// When the world was interrupted.
+/// When the runner must stop, for example because the process is being terminated.
 pub fn plan_only<W, S>(
     world: &mut W,
     operation: &dyn Operation<Step = S>,
@@ -56,7 +56,7 @@ where
 /// Describes the journal if a plan is open or the journal cannot be read.
 ///
 /// # Errors
-/// When the world was interrupted.
+/// When the runner must stop, for example because the process is being terminated.
 pub fn describe_open_plan<W: World>(world: &mut W) -> Result<Option<String>, Interrupted> {
     match world.read_journal() {
         Ok(stored) => Ok(match Journal::verify(&stored) {
@@ -71,7 +71,7 @@ pub fn describe_open_plan<W: World>(world: &mut W) -> Result<Option<String>, Int
 /// Plans from a single observation, without waiting, writing or taking the lease.
 ///
 /// # Errors
-/// When the world was interrupted.
+/// When the runner must stop, for example because the process is being terminated.
 pub fn plan_once<W, S>(
     world: &mut W,
     operation: &dyn Operation<Step = S>,
@@ -85,7 +85,8 @@ where
         .map_err(interruption)
 }
 
-/// Why planning without a lease stopped.
+/// Converts the reason why planning stopped into an `Interrupted` error. It is for planning without
+/// a lease, where any other reason is a bug.
 fn interruption(stop: StopReason) -> Interrupted {
     match stop {
         StopReason::Interrupted(interrupted) => interrupted,
@@ -106,8 +107,9 @@ pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Inter
             Ok(Outcome::Refused(problem))
         }
         Acquisition::Held(mut lease) => {
-            // Later stages find the lease already in this run's name, so only this stage knows that
-            // the lease's previous holder may still write to the journal.
+            // If the lease was taken from another holder, write the journal once, so that a late
+            // write by that holder conflicts. This must happen here, because later stages of the
+            // run find the lease already in this run's name.
             if lease.is_inherited()
                 && let Ok(stored) = read_journal(world, &mut lease)?
                 && let Ok(journal) = Journal::verify(&stored)

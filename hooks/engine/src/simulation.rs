@@ -1,9 +1,9 @@
 //! A simulated world for tests: a model of the servers, a virtual clock, an in-memory journal and
 //! lease, and fault injection.
 //!
-//! It also checks the engine. A command is a violation if its intent is not written, if its step
-//! has not observed first, or if another runner has taken the lease. So is writing a journal that
-//! does not verify.
+//! It also checks the engine. It records a violation if a runner performs a command before the
+//! step's start is in the journal, before the step has observed the cluster, or after another
+//! runner has taken the lease. Writing a journal that does not verify is also a violation.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -29,7 +29,8 @@ const STORE_MILLISECONDS: u64 = 5;
 /// The number of interactions after which a case is considered an infinite loop.
 const INTERACTIONS: usize = 200_000;
 
-/// A product with its Kubernetes objects, as far as an operation can see and change them.
+/// A simulated cluster: the servers and their Kubernetes objects, as far as an operation can see
+/// and change them.
 pub trait Simulation: Clone {
     /// A read-only request to a server or to Kubernetes.
     type Query: Clone + Debug + Ord;
@@ -50,12 +51,14 @@ pub trait Simulation: Clone {
     /// When the command is declined or gets no response.
     fn perform(&mut self, now: Moment, command: &Self::Command) -> Result<(), CommandFault>;
 
-    /// How many requests the real command takes. The harness also stops it after each but the last.
+    /// How many separate requests the real command consists of. The test harness also interrupts
+    /// the command after each request except the last.
     fn requests(&self, _command: &Self::Command) -> usize {
         1
     }
 
-    /// Carries out only the first `requests` of a command, as when its Job or its connection ends between two of them.
+    /// Applies only the first `requests` requests of a command. This simulates a Job or a
+    /// connection that ends partway through the command.
     fn perform_partly(&mut self, _now: Moment, _command: &Self::Command, _requests: usize) {}
 
     /// Advances the simulated time to `to`, so that pods start and brokers register.
@@ -123,11 +126,11 @@ pub enum Fault {
     Overtaken,
 }
 
-/// The kind of an interaction.
+/// The kind of read or write that a runner makes in the simulated world.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum InteractionKind {
-    /// A batch of queries. If the world compares responses, this lists the indices of the queries
-    /// whose stale response would differ from the current one.
+    /// A batch of queries. After [`SimulatedWorld::comparing`], this lists the indices of the
+    /// queries whose stale response would differ from the current one.
     Ask(Vec<usize>),
     /// A command.
     Perform,
@@ -162,7 +165,7 @@ impl InteractionKind {
     }
 }
 
-/// One interaction of a runner with its world.
+/// One read or write that a runner makes in the simulated world.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Interaction {
     /// The kind of read or write.
@@ -176,7 +179,8 @@ pub struct Interaction {
 pub struct SharedState<S> {
     /// The simulated servers and Kubernetes objects.
     pub simulation: S,
-    /// The simulation before its last change, for stale responses.
+    /// The simulated cluster as it was before its last change. It is used to produce stale
+    /// responses.
     previous: Option<S>,
     /// The current simulated time.
     pub clock: Moment,
@@ -195,14 +199,15 @@ pub struct SharedState<S> {
     performed_at_spot: usize,
     /// The names of the steps of the plan that was opened last.
     pub plan: Vec<String>,
-    /// The first violation that was detected.
+    /// The first broken invariant or engine rule that was detected, which fails the test case.
     pub violation: Option<String>,
     interactions: usize,
     /// How many commands took effect.
     pub performed: usize,
     /// How many writes of the journal took effect.
     pub journal_writes: usize,
-    /// Whether the state before the last change is kept.
+    /// Whether the simulated cluster's state before its last change is kept, to produce stale
+    /// responses.
     remembers: bool,
 }
 
@@ -247,12 +252,13 @@ impl<S: Simulation> SharedState<S> {
         }
     }
 
-    /// Starts keeping the state before the last change, for stale responses.
+    /// Starts keeping the simulated cluster's state before its last change, to produce stale
+    /// responses.
     pub fn remember(&mut self) {
         self.remembers = true;
     }
 
-    /// Records a violation, unless one is already recorded.
+    /// Records a broken invariant or engine rule, unless one is already recorded.
     pub fn violated(&mut self, why: impl FnOnce() -> String) {
         if self.violation.is_none() {
             self.violation = Some(why());
@@ -430,7 +436,7 @@ enum WriteAccess {
     Untouched,
     /// Another runner has taken over and finished.
     Overtaken,
-    /// A journal write or lease renewal was refused, so it must stop.
+    /// A journal write or lease renewal was refused, so this runner must stop.
     Refused,
 }
 
@@ -453,13 +459,13 @@ pub struct SimulatedWorld<'a, S> {
     pub reports: Vec<Report>,
     dead: bool,
     right: WriteAccess,
-    /// Whether it has observed since the last outcome in the journal.
+    /// Whether the runner has queried the cluster since it last wrote a result to the journal.
     looked: bool,
     /// Whether to record which stale responses would differ from the current ones.
     compares: bool,
-    /// The number of requests of each command, by its index in the trace.
+    /// How many requests each command consists of, by the command's index in `trace`.
     pub(crate) requests: BTreeMap<usize, usize>,
-    /// If set, only this many requests of the faulted command take effect.
+    /// If set, the command at which the fault is injected stops after this many of its requests.
     cut: Option<usize>,
 }
 
@@ -503,7 +509,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         self
     }
 
-    /// Lets only the first `requests` of the faulted command take effect.
+    /// Makes the command at which the fault is injected stop after its first `requests` requests.
     #[must_use]
     pub fn stopping_after(mut self, requests: usize) -> Self {
         self.cut = Some(requests);
@@ -517,7 +523,8 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         self
     }
 
-    /// Makes this runner take turns with others, as number `place` of the turnstile.
+    /// Makes this runner take turns with other runners. `turnstile` is the scheduler that they
+    /// share, and `place` is this runner's index in it.
     #[must_use]
     pub fn with_turnstile(mut self, turnstile: &Arc<ThreadScheduler>, place: usize) -> Self {
         self.turnstile = Some((Arc::clone(turnstile), place));
@@ -604,7 +611,8 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         }
     }
 
-    /// The store's response to a write that a fault keeps from taking effect.
+    /// Returns the error for a journal or lease write, if the injected fault keeps the write from
+    /// taking effect.
     fn refusal(&mut self, fault: Option<Fault>, stops: bool) -> Result<(), StoreFault> {
         match fault {
             Some(Fault::Conflict) => {
@@ -627,7 +635,8 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         }
     }
 
-    /// The store's response to a write that took effect.
+    /// Returns the result of a journal or lease write that took effect. It is an error if the
+    /// injected fault loses the response or kills the runner.
     fn confirmation(&mut self, fault: Option<Fault>) -> Result<(), StoreFault> {
         match fault {
             Some(Fault::AnswerLost) => {
@@ -718,7 +727,8 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             if let Some(previous) = &mut ground.previous {
                 previous.advance(now);
             }
-            // One copy can serve all queries, because the comparison only selects the cases to run.
+            // Copy the previous state once for all queries. That is accurate enough, because
+            // comparing stale and current responses only selects which test cases to run.
             let mut earlier = ground.previous.clone().filter(|_| self.compares && !blind);
             for (index, query) in queries.iter().enumerate() {
                 let stale = fault == Some(Fault::Stale(index));
@@ -816,7 +826,8 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
     fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
         let (read, touch) = {
             let ground = locked(&self.ground);
-            // Skip verification for progress notes, which are frequent and outside the seal.
+            // Skip verification for progress notes, which are frequent and not covered by the
+            // journal's checksum.
             if is_note(&ground.journal, journal) {
                 (None, InteractionKind::WriteNote)
             } else {
@@ -937,14 +948,15 @@ pub use self::ThreadScheduler as Turnstile;
 struct SchedulerState {
     /// The random state that selects the next runner.
     random: u64,
-    /// The random states that decide freezes. One per runner, so that thread order has no effect.
+    /// The random number generator states that decide when a runner is suspended. Each runner has
+    /// its own, so that the order of the threads has no effect.
     freezing: Vec<u64>,
     runners: Vec<RunnerState>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum RunnerState {
-    /// The runner is working, or has not reached the turnstile yet.
+    /// The runner is working, or has not yet asked the scheduler for a turn.
     Working,
     /// The runner is ready to continue at this time.
     Waiting(Moment),
@@ -972,7 +984,7 @@ impl ThreadScheduler {
     fn pass<S: Simulation>(&self, place: usize, ground: &SharedStateHandle<S>, milliseconds: u64) {
         let mut turns = locked(&self.turns);
         let mut from = locked(ground).clock + milliseconds;
-        // Freeze the runner at one interaction in fifty.
+        // With a chance of one in fifty, suspend the runner for 1 to 40 simulated seconds.
         if let Some(random) = turns.freezing.get_mut(place)
             && draw(random, 50) == 0
         {

@@ -6,7 +6,7 @@ use std::fmt::{Debug, Display};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Milliseconds since the Unix epoch, on the world's clock.
+/// A time in milliseconds since the Unix epoch, on the real or the simulated clock.
 pub type Moment = u64;
 
 /// Whether a plan is moving forward or rolling back.
@@ -18,15 +18,16 @@ pub enum Direction {
     Undoing,
 }
 
-/// The limits of one step. The engine never exceeds them.
+/// The timeout and retry limits of one step. The engine never exceeds them.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, serde::Deserialize)]
 pub struct Limits {
     /// How long the step may take from its first observation in this run, waits included.
     pub seconds: u64,
-    /// How many times its commands may be performed in one run.
+    /// How many times the step's commands may be performed in one run.
     pub attempts: u32,
-    /// The maximum number of consecutive unconfirmed attempts. Set it for a step that needs so many
-    /// `attempts` that it would otherwise fail for a long time without making progress.
+    /// The maximum number of consecutive attempts in which a command is declined or gets no
+    /// response. Set it for a step that needs so many `attempts` that it would otherwise fail for a
+    /// long time without making progress.
     #[serde(default = "any", skip_serializing_if = "is_any")]
     pub failures: u32,
     /// How many rounds of queries one observation may need.
@@ -129,7 +130,7 @@ pub struct Progress {
 pub struct Problem {
     /// The affected object or values field.
     pub object: String,
-    /// The observed state, and the allowed one.
+    /// The cause: the state that was observed, and the state that would be allowed.
     pub why: String,
     /// The action that the user should take.
     pub remedy: String,
@@ -205,8 +206,8 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
         seen: &Responses<Self::Query, Self::Answer>,
     ) -> Verdict<Self::Command>;
 
-    /// Whether the plan can still be undone once this step has started. A plan whose started steps
-    /// are all undoable is before its point of no return.
+    /// Whether the plan can still be undone once this step has started. A plan can be rolled back
+    /// only while all of its started steps are undoable.
     fn undoable(&self) -> bool {
         true
     }
@@ -228,7 +229,8 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
         false
     }
 
-    /// Whether, at this step, servers are stopped that only later steps of the plan start again. A newer run must then wait.
+    /// Whether servers are stopped during this step, and only later steps of the plan start them
+    /// again. If so, a newer run must wait instead of taking over.
     #[doc(hidden)]
     fn holds_servers(&self, _is_started: bool) -> bool {
         false
@@ -265,7 +267,7 @@ pub enum PlanningOutcome<S> {
 /// The former name of [`PlanningOutcome`].
 pub use self::PlanningOutcome as Planning;
 
-/// When Helm runs operations.
+/// The Helm hook phase in which an operation runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Ord, PartialOrd)]
 pub enum Phase {
     /// Before Helm changes anything.
@@ -293,7 +295,8 @@ pub trait Operation {
     /// Its name, verb first: `change_name_servers`.
     fn name(&self) -> &'static str;
 
-    /// When Helm runs it, `before` or `after`; part of a plan's identity.
+    /// The Helm hook phase in which the operation runs, `before` or `after`. It is part of a plan's
+    /// identity.
     fn phase(&self) -> &'static str;
 
     /// A digest of the desired state. A plan is resumed only under the fingerprint that it was

@@ -1,4 +1,4 @@
-//! Decides when a run counts as only waiting, so that a newer run may take over.
+//! Decides when the run that holds the lease counts as idle, so that a newer run may take over.
 //!
 //! Normally the holder notices its successor and releases the lease. Older versions of the program
 //! do not, so the successor watches their journal and revokes the lease.
@@ -11,8 +11,9 @@ use crate::world::World;
 /// notes.
 const IDLE_MILLISECONDS: u64 = 6_000;
 
-/// The extra time before a run that has stopped servers counts as idle. After that, the servers may
-/// need the newer run in order to start.
+/// The extra time before a run counts as idle if its plan has stopped servers that it still has to
+/// start again. The wait is limited, because the servers may be unable to start without the newer
+/// run's changes.
 pub(crate) const HOLDING_MILLISECONDS: u64 = 300_000;
 
 /// Whether a lease holder that has changed nothing since `idle_since` should give up the lease now.
@@ -29,7 +30,8 @@ struct JournalPosition {
 }
 
 impl JournalPosition {
-    /// Returns `None` for a step that has not reported a wait.
+    /// Reads the lease holder's position from the journal. Returns `None` if a plan is open and its
+    /// current step has not reported that it is waiting.
     fn of(journal: &Journal) -> Option<Self> {
         let Some(open) = journal.open() else {
             return Some(Self {

@@ -28,7 +28,7 @@ pub type Work<'a> = &'a (dyn Fn(&Control) -> Result<String, Problem> + Sync);
 pub struct Task {
     /// Its name in the journal, the log and Events.
     pub name: &'static str,
-    /// Whether it is cancelled as soon as a newer Job wants the lease.
+    /// Whether the task is cancelled as soon as a newer Job wants the lease.
     pub yields: bool,
     /// Writes a log line, from any thread.
     pub log: fn(&str),
@@ -137,7 +137,8 @@ impl Drop for FinishGuard<'_> {
     }
 }
 
-/// Called at every tick, with the status if the record must be written.
+/// A callback that is run periodically while a task works. It gets the task's status if that must
+/// be written to the journal.
 type TickCallback<'a> = &'a mut dyn FnMut(Option<String>) -> Result<(), StopReason>;
 
 /// Runs `work` on a thread, and cancels it if `tick` fails. Returns only after the thread has ended.
@@ -188,8 +189,8 @@ fn abandon_if_unresponsive(control: &Control, stall: &Problem, tick: TickCallbac
 fn watch(control: &Control, tick: TickCallback) -> Result<Option<Problem>, StopReason> {
     let (mut reported, mut reports, mut silence) = (Instant::now(), 0, Duration::ZERO);
     loop {
-        // Only this wait counts toward the work's progress timeout, because the work may itself be
-        // waiting for a slow `tick`.
+        // Count only the time in this wait toward the task's progress timeout. Time spent in the
+        // `tick` callback is excluded, because the task may itself be waiting for that callback.
         let began = Instant::now();
         control.wait(TICK, |state| {
             state.is_finished || state.submitted > state.saved

@@ -9,8 +9,8 @@ pub struct Interrupted {
     pub why: String,
 }
 
-/// Permission to run commands until a deadline. Only the engine issues one, while it holds the
-/// lease.
+/// Permission to run commands until a deadline. Only the engine issues permits, and only while it
+/// holds the lease.
 #[derive(Clone, Copy, Debug)]
 pub struct Permit {
     epoch: u64,
@@ -22,7 +22,7 @@ impl Permit {
         Self { epoch, until }
     }
 
-    /// The epoch of the lease under which the permit was issued.
+    /// The epoch (acquisition count) of the lease under which the permit was issued.
     #[must_use]
     pub fn epoch(&self) -> u64 {
         self.epoch
@@ -92,7 +92,7 @@ pub struct LeaseRecord {
     pub holder: Option<String>,
     /// The number of times that the lease has been acquired.
     pub epoch: u64,
-    /// How long it is valid after a renewal, in milliseconds.
+    /// How long the lease is valid after a renewal, in milliseconds.
     pub duration: u64,
     /// An opaque value that changes with each renewal. A runner that waits for the lease times
     /// these changes on its own clock, and never trusts the holder's clock.
@@ -104,8 +104,8 @@ pub struct LeaseRecord {
 pub enum Priority {
     /// This run waits until the lease is released or expires.
     Queue,
-    /// This run is newer than a lease holder that does not yield by itself, and revokes the lease
-    /// if that holder is only waiting.
+    /// This run is newer than the lease holder, and that holder does not release the lease by
+    /// itself. This run revokes the lease if the holder is idle.
     Preempt,
     /// A newer run has started, so this one must not take the lease.
     Yield,
@@ -193,7 +193,8 @@ pub trait World {
         false
     }
 
-    /// The pause between two observations that no command separates, given the usual one, in milliseconds.
+    /// The pause in milliseconds between two observations with no command in between. `usual` is
+    /// the configured poll interval, which is also the default.
     fn idle_poll(&self, usual: u64) -> u64 {
         usual
     }

@@ -13,7 +13,8 @@ use crate::resources::{Resources, Transport, TransportError};
 
 /// The Kubernetes API, with the caller's RBAC permissions.
 pub trait Api: Sync {
-    /// Requests an object or a list. Errors refer to it as `object`.
+    /// Sends a request for a Kubernetes object or list, and parses the response. Error messages use
+    /// `object` as the name of what was requested.
     fn ask<T: DeserializeOwned + Send>(
         &self,
         object: &str,
@@ -49,7 +50,8 @@ pub trait Api: Sync {
     }
 }
 
-/// [`Api`] as a trait object, so that a query is compiled once for all callers.
+/// [`Api`] as a trait object, so that code that uses it is compiled only once, and not for each
+/// implementation.
 pub trait DynApi: Transport<Refusal> {
     /// See [`Api::client`].
     fn client(&self, namespace: &str) -> Option<Client>;

@@ -119,7 +119,7 @@ impl Client {
             && !ContextSelection::current().names_a_cluster()
     }
 
-    /// A client over an existing connection.
+    /// Wraps an existing `kube` client, and binds it to `namespace`.
     #[must_use]
     pub fn over(api: kube::Client, namespace: &str) -> Self {
         Self {
@@ -128,7 +128,7 @@ impl Client {
         }
     }
 
-    /// The same connection for another namespace.
+    /// Creates a client that shares this client's connection, but is bound to another namespace.
     #[must_use]
     pub fn in_namespace(&self, namespace: &str) -> Self {
         Self::over(self.api.clone(), namespace)

@@ -202,9 +202,9 @@ impl Client {
     }
 
     /// Writes `data` to a ConfigMap with server-side apply. This replaces the keys that an earlier
-    /// call set, and leaves Helm's keys alone. A missing ConfigMap is created; unlike with a plain
-    /// create, a Role can limit that to one name. With `owners`, Kubernetes deletes the ConfigMap
-    /// after the last of those PVCs.
+    /// call set, and leaves Helm's keys alone. A missing ConfigMap is created. RBAC can restrict
+    /// server-side apply to one object name, which it cannot do for a `create` request. If `owners`
+    /// lists PVCs, Kubernetes deletes the ConfigMap once all of them are deleted.
     ///
     /// # Errors
     /// When the request fails.

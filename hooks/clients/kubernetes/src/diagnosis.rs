@@ -60,7 +60,8 @@ impl Finding {
         rest.is_some_and(|rest| rest.starts_with([' ', ':']))
     }
 
-    /// Whether the scheduler rejects the nodes for lacking the pod's volume, and none for lacking resources.
+    /// Whether the pod is unschedulable because nodes cannot reach its volume, and no node was
+    /// rejected for insufficient resources.
     #[must_use]
     pub fn is_about_volume_node(&self) -> bool {
         let says = |phrases: &[&str]| phrases.iter().any(|phrase| self.message.contains(phrase));
@@ -340,7 +341,8 @@ impl Client {
         findings
     }
 
-    /// Whether one of the last lines of a container's log has one of `phrases`. A log that cannot be read has none.
+    /// Whether the last lines of a container's log contain one of `phrases`. Returns `false` if the
+    /// log cannot be read.
     pub async fn log_mentions(&self, pod: &str, container: &str, phrases: &[&str]) -> bool {
         let parameters = LogParams {
             container: Some(container.to_owned()),

@@ -1,4 +1,5 @@
-//! Objects as JSON, by a kind that is chosen at run time. These are wrappers around [`Resources`], which new code uses directly.
+//! Access to Kubernetes objects as untyped JSON, for kinds that are chosen at run time. These are
+//! wrappers around [`Resources`], which new code uses directly.
 
 use kube::api::ListParams;
 use serde_json::{Value, json};
@@ -144,7 +145,8 @@ impl Objects<'_> {
             .await
     }
 
-    /// Creates an object with server-side apply. Unlike a plain create, a Role can limit that to one name.
+    /// Creates an object with server-side apply. RBAC can restrict that to one object name, which
+    /// it cannot do for a `create` request.
     ///
     /// # Errors
     /// When the request fails.

@@ -58,7 +58,7 @@ pub enum Error {
     Unreadable {
         /// The kind and name of the object.
         object: String,
-        /// The defect, and the expected content.
+        /// What is wrong with the object's content, and what was expected.
         why: String,
     },
 }
@@ -190,7 +190,8 @@ fn declined(code: u16) -> bool {
     (400..500).contains(&code) && code != 408
 }
 
-/// The innermost cause, because the outer ones only name layers of the library.
+/// The message of the error's innermost cause. The outer errors only name layers of the `kube`
+/// library.
 fn root(error: &kube::Error) -> String {
     let mut cause: &dyn std::error::Error = error;
     while let Some(inner) = cause.source() {

@@ -25,11 +25,11 @@ const PIPE_STALL: Duration = Duration::from_mins(5);
 /// The result of a program that has exited.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Output {
-    /// Why it failed, as the kubelet reports it. `None` if it exited with code 0.
+    /// Why the program failed, as the kubelet reports it. `None` if it exited with code 0.
     pub failure: Option<String>,
-    /// Its standard output.
+    /// The program's standard output.
     pub stdout: String,
-    /// Its standard error.
+    /// The program's standard error.
     pub stderr: String,
 }
 
@@ -241,7 +241,8 @@ async fn finish(pod: &str, mut process: AttachedProcess) -> Result<Output> {
     })
 }
 
-/// Copies until the input ends. A receiver that has stopped reading reports why in its exit status.
+/// Copies `from` to `to` until the input ends. Write errors are ignored, because a receiving
+/// program that has stopped reading reports the reason in its exit status.
 async fn forward(
     pod: &str,
     from: Option<impl AsyncRead + Unpin>,

@@ -28,7 +28,8 @@ pub fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
     conditions.iter().find(|condition| condition.type_ == kind)
 }
 
-/// The container that runs a pod's server or hook. A service mesh may have put its proxy first.
+/// The container that runs a pod's server or hook. It is found by name, because a service mesh may
+/// have injected its proxy as the first container.
 #[must_use]
 pub fn main_container(pod: &PodSpec) -> Option<&Container> {
     // The container names in order of preference. `proxy` comes last, because an injected sidecar

@@ -27,7 +27,8 @@ impl Forward {
         self.address
     }
 
-    /// Why the last connection did not reach the pod. Its client sees only that it was closed.
+    /// Why the last forwarded connection did not reach the pod. The code that opened the connection
+    /// sees only that it was closed.
     #[must_use]
     pub fn failure(&self) -> Option<String> {
         self.failure

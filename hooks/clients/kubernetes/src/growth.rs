@@ -239,8 +239,8 @@ pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> 
     rendering.is_ok_and(|rendering| rendering.git_ops) || is_rollback(wanted, applied)
 }
 
-/// Whether the Helm revision `wanted` is older than the deployed one, which the ConfigMap `stands`
-/// records.
+/// Whether the Helm revision `wanted` is older than the deployed revision. `stands` is the
+/// ConfigMap that records the deployed revision.
 #[must_use]
 pub fn is_rollback(wanted: Option<u64>, stands: Option<&ConfigMap>) -> bool {
     let stands = input::revision(&|key| stands?.data.get(key).cloned());

@@ -25,7 +25,8 @@ use crate::resources::preconditions;
 
 /// The container variable that records which node holds each pod's HostPath data, as `pod=node` words.
 pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
-/// A node label that no node has. It distinguishes the hook's node affinity from a user's.
+/// A node label that no node has. The hook's node affinity requires the label to be absent, which
+/// distinguishes that affinity from one that a user configured.
 const PIN_MARKER: &str = "midships/host-path-pin";
 /// The StatefulSet annotation that lets running pods count as up to date after the hook pins them
 /// to their nodes. Its value is `GENERATION REVISION`: at that generation, the pod template differs
@@ -34,7 +35,8 @@ const EQUIVALENT_ANNOTATION: &str = "midships/revision-before-pin";
 /// The PVC annotation with the last time at which the PVC was known to be unused, in milliseconds
 /// since the Unix epoch.
 const UNUSED_ANNOTATION: &str = "midships/unused-at";
-/// Objects created within this many milliseconds were created together: no server starts, stores data and is replaced so quickly.
+/// Objects whose creation times differ by at most this many milliseconds count as created together.
+/// The interval is too short for a server to start, store data and be replaced.
 pub const CREATED_TOGETHER: Moment = 10_000;
 /// If a pod was created within this many milliseconds after its PVC was annotated as unused, it is
 /// taken to come from the same Helm upgrade that wrote the annotation.
@@ -61,15 +63,15 @@ pub struct Inventory {
 pub struct Workload {
     /// The StatefulSet's spec and status.
     pub set: StatefulSet,
-    /// Its `resourceVersion`.
+    /// The StatefulSet's `resourceVersion`.
     pub version: String,
-    /// Its `metadata.generation`.
+    /// The StatefulSet's `metadata.generation`.
     pub generation: i64,
-    /// When it was created.
+    /// When the StatefulSet was created.
     pub created: Moment,
-    /// The name of its first container.
+    /// The name of the first container in the StatefulSet's pod template.
     pub container: String,
-    /// Whether deleting it deletes its PVCs.
+    /// Whether deleting the StatefulSet also deletes its PVCs.
     pub deletes_claims: bool,
     /// The required node affinity of its pod template.
     pub affinity: Affinity,
@@ -95,9 +97,9 @@ pub enum Affinity {
 pub struct ObservedPod {
     /// The pod's spec and status.
     pub pod: Pod,
-    /// When it was created.
+    /// When the pod was created.
     pub created: Moment,
-    /// Whether it is ready, or may have been earlier.
+    /// Whether the pod is ready, or may have been ready earlier.
     pub was_ready: bool,
 }
 
@@ -109,9 +111,9 @@ pub use self::ObservedPod as Member;
 pub struct ObservedClaim {
     /// The PVC's identity and size.
     pub claim: Claim,
-    /// When it was created.
+    /// When the PVC was created.
     pub created: Moment,
-    /// Whether it refers to no volume and no data source, so that deleting it loses nothing.
+    /// Whether the PVC refers to no volume and no data source, so that deleting it loses nothing.
     pub is_blank: bool,
     /// When a hook Job last found that no server had used the PVC.
     pub unused_at: Option<Moment>,
@@ -258,7 +260,8 @@ fn has_ready_server(pod: &core::Pod) -> bool {
 
 impl From<core::Pod> for ObservedPod {
     fn from(pod: core::Pod) -> Self {
-        // The kubelet sets Ready to false when it accepts the pod. A later transition means that the pod was ready in between.
+        // Find out whether the pod has ever been ready. The kubelet sets `Ready` to false when it
+        // accepts the pod, so a later transition time means that the pod was ready in between.
         let was_ready = pod.status.as_ref().is_some_and(|status| {
             let accepted = moment(status.start_time.as_ref());
             status.conditions.iter().flatten().any(|condition| {

@@ -12,9 +12,9 @@ use crate::error::Result;
 /// A hook Job.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Job {
-    /// When it was created, by the API server's clock, to the second.
+    /// When the Job was created, by the API server's clock, to the second.
     pub created: Moment,
-    /// Whether it has neither completed nor failed.
+    /// Whether the Job has neither completed nor failed.
     pub is_unfinished: bool,
 }
 

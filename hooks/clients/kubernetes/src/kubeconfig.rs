@@ -94,7 +94,8 @@ impl ContextSelection {
     }
 }
 
-/// Only the first line of the error is kept, because the parser goes on to quote the file, which has credentials.
+/// Formats the error for a kubeconfig that cannot be used. Only the first line of the parser's
+/// error is kept, because the rest quotes the file, which contains credentials.
 fn unusable(path: &Path, error: &KubeconfigError) -> String {
     let why = error.to_string();
     format!(
@@ -141,7 +142,8 @@ pub(crate) async fn load(selection: &ContextSelection) -> Result<Config, String>
 async fn configure(file: Kubeconfig) -> Result<Config, KubeconfigError> {
     let explicit = proxy_url(&file);
     let mut config = Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?;
-    // kube 5.0 compares NO_PROXY with the proxy's address instead of the server's.
+    // Read the proxy variables and select the proxy here, because kube 5.0 compares NO_PROXY with
+    // the proxy's address instead of the API server's.
     let variable = |name: &str| {
         [name.to_uppercase(), name.to_owned()]
             .iter()

@@ -20,7 +20,7 @@ pub struct ContainerLog {
     pub pod: String,
     /// The name of the container.
     pub container: String,
-    /// Whether it is the log from before the last restart.
+    /// Whether this is the log from before the container's last restart.
     pub is_previous: bool,
     /// Whether it is the log of an init container that has succeeded.
     pub is_finished_init: bool,
@@ -42,7 +42,8 @@ impl ContainerLog {
             let has_previous = status
                 .last_state
                 .is_some_and(|last| last.terminated.is_some());
-            // For a container that waits to restart, the kubelet serves the last run as both logs.
+            // A container that is waiting to restart also has a current log: the kubelet serves its
+            // last run as both the current and the previous log.
             let has_current = has_previous || state.running.is_some() || state.terminated.is_some();
             let has_succeeded = state.terminated.is_some_and(|end| end.exit_code == 0);
             for (is_previous, exists) in [(true, has_previous), (false, has_current)] {
@@ -59,7 +60,8 @@ impl ContainerLog {
 }
 
 impl Client {
-    /// The pod with this name, if it exists. It is read from a list, which is all that the Roles of the Jobs allow.
+    /// The pod with this name, if it exists. It uses a list request, because the RBAC Roles of the
+    /// hook Jobs allow `list` but not `get` on pods.
     ///
     /// # Errors
     /// When the request fails.
@@ -92,7 +94,7 @@ impl Client {
             ..LogParams::default()
         };
         let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        // As bytes, because a log need not be valid UTF-8.
+        // Read the log as bytes, because it may not be valid UTF-8.
         let read = async {
             let stream = api.log_stream(&log.pod, &parameters).await;
             let stream = stream.map_err(|error| Error::of_call(object.clone(), &error))?;

@@ -23,7 +23,7 @@ pub struct StrandedPod {
     pub claim: String,
     /// The node that holds the volume.
     pub node: String,
-    /// Whether that node is deleted or out of service.
+    /// Whether the node that holds the volume is deleted or has the `out-of-service` taint.
     pub is_fenced: bool,
     /// Whether no Node object matches the volume. The node may still be about to register, under a
     /// name that differs from the one in the volume's node affinity.
@@ -66,7 +66,8 @@ fn is_named(node: &Node, name: &str) -> bool {
     own == name || own.split('.').next() == Some(name)
 }
 
-/// Whether a pod's node has stopped reporting. The node controller clears only `Ready`, while a kubelet also clears `ContainersReady`.
+/// Whether a pod's node has stopped reporting. In that case the node controller sets only the pod's
+/// `Ready` condition to false, whereas a working kubelet would also set `ContainersReady` to false.
 #[must_use]
 pub fn is_cut_off(pod: &Pod) -> bool {
     let has_gates = pod

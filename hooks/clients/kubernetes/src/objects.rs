@@ -65,25 +65,25 @@ pub enum Answer {
 /// The fields of a pod that operations use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pod {
-    /// Its name, which a StatefulSet reuses for the replacement pod.
+    /// The pod's name, which a StatefulSet reuses for the replacement pod.
     pub name: String,
-    /// Its UID, which distinguishes it from a replacement with the same name.
+    /// The pod's UID, which distinguishes it from a replacement with the same name.
     pub uid: String,
     /// The object's `metadata.labels`.
     pub labels: BTreeMap<String, String>,
-    /// Its IP address, once assigned.
+    /// The pod's IP address, once assigned.
     pub ip: Option<String>,
-    /// Its node, once it is scheduled.
+    /// The pod's node, once it is scheduled.
     pub node: Option<String>,
     /// Its `status.phase`: `Pending`, `Running`, `Succeeded`, `Failed` or `Unknown`.
     pub phase: String,
     /// Whether its `Ready` condition is true. It becomes false if the node stops reporting.
     pub ready: bool,
-    /// Whether it has a deletion timestamp.
+    /// Whether the pod has a deletion timestamp.
     pub terminating: bool,
     /// The total restart count of its containers.
     pub restarts: i64,
-    /// The StatefulSet revision from which it was created.
+    /// The StatefulSet revision from which the pod was created.
     pub revision: Option<String>,
     /// The image of its main container, as written in the spec.
     pub image: String,
@@ -123,11 +123,11 @@ pub struct StatefulSet {
     pub uid: String,
     /// The object's `metadata.labels`.
     pub labels: BTreeMap<String, String>,
-    /// Its `spec.replicas`, which defaults to 1.
+    /// The StatefulSet's `spec.replicas`, which defaults to 1.
     pub replicas: i64,
     /// How many of its pods are ready.
     pub ready_replicas: i64,
-    /// Whether it has a deletion timestamp.
+    /// Whether the StatefulSet has a deletion timestamp.
     pub deleting: bool,
     /// Where its pods store their data.
     pub data: DataVolume,
@@ -135,8 +135,8 @@ pub struct StatefulSet {
     pub environment: BTreeMap<String, String>,
     /// The image of its main container.
     pub image: String,
-    /// Its `status.updateRevision`, or `None` until the controller has observed the latest
-    /// generation.
+    /// The StatefulSet's `status.updateRevision`, or `None` until the controller has observed the
+    /// latest generation.
     pub revision: Option<String>,
     /// The digest of its pod template, from the chart's annotation.
     pub template: Option<String>,
@@ -159,7 +159,7 @@ impl StatefulSet {
 /// The storage of a StatefulSet's pods: its volume or claim template named `data`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataVolume {
-    /// There is no such volume.
+    /// The pods have no volume or claim template named `data`.
     #[default]
     None,
     /// An `emptyDir` volume, which is deleted with the pod.
@@ -191,14 +191,14 @@ pub struct ConfigMap {
     pub name: String,
     /// Its `resourceVersion`, for the precondition of [`Command::SetConfigMapKey`].
     pub version: String,
-    /// Its text by key. Binary data is left out.
+    /// The ConfigMap's text values by key. Binary data is left out.
     pub data: BTreeMap<String, String>,
 }
 
 /// The fields of a PVC that operations use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
-    /// Its name: the claim template's name, followed by the pod's.
+    /// The PVC's name: the claim template's name, followed by the pod's name.
     pub name: String,
     /// The object's UID, which changes if it is deleted and recreated.
     pub uid: String,
@@ -227,7 +227,7 @@ pub enum Command {
     SetConfigMapKey {
         /// The `ConfigMap`'s name.
         name: String,
-        /// The `resourceVersion` that it must have.
+        /// The `resourceVersion` that the ConfigMap must have.
         version: String,
         /// The key to set or remove.
         key: String,
@@ -238,9 +238,9 @@ pub enum Command {
     GrowClaim {
         /// The name of the PVC.
         name: String,
-        /// The UID that it must have.
+        /// The UID that the PVC must have.
         uid: String,
-        /// The `resourceVersion` that it must have.
+        /// The `resourceVersion` that the PVC must have.
         version: String,
         /// The new storage request in MiB.
         mebibytes: u64,
@@ -249,7 +249,7 @@ pub enum Command {
     OrphanPods {
         /// The name of the `StatefulSet`.
         name: String,
-        /// The UID that it must have.
+        /// The UID that the StatefulSet must have.
         uid: String,
     },
 }

@@ -152,7 +152,8 @@ pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<WorkloadChange> {
         _ if workload.affinity == Affinity::Custom => Affinity::Custom,
         _ if policy.custom_affinity => Affinity::None,
         Some((_, node)) if steers => only(node),
-        // A pod without data may go to any node.
+        // Remove the affinity while some pod has no recorded data node, because that pod may be
+        // scheduled on any node.
         _ if nodes.is_empty() || nodes.len() < policy.pods().count() => Affinity::None,
         _ => Affinity::Pinned(nodes.values().map(|node| (*node).to_owned()).collect()),
     };

@@ -96,7 +96,7 @@ impl ReleaseRef {
         })
     }
 
-    /// The first `ConfigMap` whose name is the release's with one of `suffixes`.
+    /// The first `ConfigMap` whose name is the release's full name followed by one of `suffixes`.
     #[must_use]
     pub fn named<'a>(&self, maps: &'a [ConfigMap], suffixes: &[&str]) -> Option<&'a ConfigMap> {
         maps.iter().find(|map| {

@@ -33,9 +33,9 @@ pub struct Revision {
     pub release: String,
     /// The revision's number, from 1.
     pub number: u64,
-    /// Its Helm status, such as `deployed` or `pending-upgrade`.
+    /// The revision's Helm status, such as `deployed` or `pending-upgrade`.
     pub status: String,
-    /// Its description, as `helm history` shows it.
+    /// The revision's description, as `helm history` shows it.
     pub description: String,
     secret: core::Secret,
     record: Value,
@@ -51,19 +51,19 @@ impl Revision {
         )
     }
 
-    /// The name of its top-level chart.
+    /// The name of the revision's top-level chart.
     #[must_use]
     pub fn chart(&self) -> Option<&str> {
         self.record.pointer("/chart/metadata/name")?.as_str()
     }
 
-    /// The objects that it applied, without hooks, as YAML documents.
+    /// The objects that this revision applied, without hooks, as YAML documents.
     #[must_use]
     pub fn manifest(&self) -> &str {
         self.record["manifest"].as_str().unwrap_or_default()
     }
 
-    /// When the API server created its record, in milliseconds since 1970.
+    /// When the API server created the revision's Secret, in milliseconds since 1970.
     #[doc(hidden)]
     #[must_use]
     pub fn created(&self) -> Option<u64> {
@@ -71,7 +71,7 @@ impl Revision {
         time.0.as_millisecond().try_into().ok()
     }
 
-    /// Whether Helm 4 used server-side apply for it.
+    /// Whether Helm 4 used server-side apply for this revision.
     #[must_use]
     pub fn is_server_side(&self) -> bool {
         self.record["apply_method"] == "ssa"

@@ -169,7 +169,8 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         }
     }
 
-    /// The list of the objects that match a label selector, in the format of an `Accept` header such as [`AS_METADATA`].
+    /// Lists the objects that match a label selector. `format` is the `Accept` header that selects
+    /// the form of the response, such as [`AS_METADATA`].
     pub async fn list_as<T: DeserializeOwned>(
         self,
         labels: &str,
@@ -241,7 +242,8 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         .await
     }
 
-    /// Creates or updates an object with server-side apply. Unlike a plain create, a Role can limit that to one name.
+    /// Creates or updates an object with server-side apply. RBAC can restrict that to one object
+    /// name, which it cannot do for a `create` request.
     pub async fn apply(self, object: Value, mode: ApplyMode) -> Result<K, E>
     where
         K: DeserializeOwned,
@@ -304,7 +306,8 @@ impl<E: TransportError> Resources<'_, Pod, E> {
     /// # Errors
     /// When the request fails.
     pub async fn evict(self, name: &str, uid: &str, dry_run: bool) -> Result<(), E> {
-        // kube's own eviction serializes these options as `delete_options`, which the API server ignores.
+        // Build the `Eviction` here, because the `kube` library's own eviction request serializes
+        // the delete options as `delete_options`, which the API server ignores.
         let eviction = Eviction {
             metadata: ObjectMeta {
                 name: Some(name.to_owned()),

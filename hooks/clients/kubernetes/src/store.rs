@@ -360,7 +360,8 @@ fn next_data(old: &ConfigMapData, lease: &LeaseRecord, now: Timestamp) -> Config
 /// The timestamp of the next renewal. It is always later than the previous one, so that renewals
 /// differ even if the runners' clocks disagree.
 fn next_mark(old: Option<&String>, now: Timestamp) -> Timestamp {
-    // Round for readability. One microsecond is also the minimum increment.
+    // Round the timestamp to microseconds so that it is easier to read. One microsecond is also the
+    // minimum increment between renewals.
     let now = now.round(Unit::Microsecond).unwrap_or(now);
     match old.and_then(|old| old.parse::<Timestamp>().ok()) {
         Some(old) if old >= now => {

@@ -27,8 +27,10 @@ pub(crate) fn open(mut configuration: Config, connect_timeout: Duration) -> Resu
     use_module_address(&mut configuration);
     PrivateKeyLoader::install();
     let client = match kube::Client::try_from(configuration.clone()) {
-        // rustls parses a client certificate only to compare it with the key, and cannot parse X.509 v1, which MicroK8s issues.
-        // The API server still verifies both.
+        // If rustls cannot parse the client certificate, retry without comparing it with the
+        // private key, which is the only reason that rustls parses it. This happens with X.509 v1
+        // certificates, which MicroK8s issues. The API server still verifies the certificate and
+        // the key.
         Err(kube::Error::RustlsTls(RustlsTlsError::InvalidPrivateKey(
             rustls::Error::InvalidCertificate(CertificateError::Other(_)),
         ))) => {

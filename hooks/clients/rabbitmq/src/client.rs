@@ -65,12 +65,14 @@ impl Client {
         password: SecretString,
         timeout: Duration,
     ) -> Result<Self, Error> {
-        // reqwest needs a provider even for plain HTTP. An error means that one is installed already.
+        // Install a rustls crypto provider, which reqwest needs even for plain HTTP. An error only
+        // means that a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let http = builder
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
-            // A restarted pod has a new IP, and a pooled connection to the old one would hang.
+            // Disable connection pooling. A restarted pod has a new IP, and a pooled connection to
+            // the old IP would hang.
             .pool_max_idle_per_host(0)
             .connect_timeout(timeout.min(Duration::from_secs(3)))
             .timeout(timeout)
@@ -177,7 +179,8 @@ async fn read(mut response: Response) -> Result<Vec<u8>, Error> {
 
 /// Sends a request, and repeats it under the node's `management.path_prefix` if there is one.
 ///
-/// The prefix is not configured here, because it differs between nodes during the rolling restart that changes it.
+/// The prefix is discovered from the node's redirect instead of being configured, because it
+/// differs between nodes during the rolling restart that changes it.
 pub(crate) async fn execute(request: RequestBuilder) -> Result<Response, Error> {
     let (http, request) = request.build_split();
     let request = request?;

@@ -17,9 +17,9 @@ const NODE_COLUMNS: &str = "name,running,being_drained,partitions,mem_alarm,disk
 pub struct Node {
     /// The node name, `rabbit@HOST`.
     pub name: String,
-    /// Whether RabbitMQ runs there and is reachable.
+    /// Whether RabbitMQ is running on this member and is reachable.
     pub running: bool,
-    /// Whether it is in maintenance mode.
+    /// Whether the member is in maintenance mode.
     pub being_drained: bool,
     /// The nodes from which it is partitioned. Only Mnesia reports any.
     pub partitions: Vec<String>,
@@ -54,7 +54,7 @@ fn number<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<u6
 #[derive(Clone, Debug, Default, Eq, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct Overview {
-    /// The name by which RabbitMQ identifies it.
+    /// The node name of the responding node.
     pub node: String,
     /// The name of its cluster.
     pub cluster_name: String,
@@ -81,7 +81,7 @@ pub struct Totals {
 /// A RabbitMQ feature flag and its state in the cluster.
 #[derive(Clone, Debug, Eq, PartialEq, Deserialize)]
 pub struct FeatureFlag {
-    /// The name by which RabbitMQ identifies it.
+    /// The name of the feature flag.
     pub name: String,
     /// `enabled`, `disabled`, `state_changing` or `unavailable`.
     pub state: String,

@@ -64,7 +64,7 @@ pub struct Binding {
 }
 
 impl Binding {
-    /// The queue or exchange that it routes to.
+    /// The queue or exchange that the binding routes to.
     #[must_use]
     pub fn target(&self) -> Id {
         let kind = if self.to_queue {
@@ -252,7 +252,8 @@ impl Client {
             path.push(exchange);
         }
         if matches!(id, Id::Binding(_)) {
-            // A binding's URL ends in a hash that only the server can compute.
+            // Look up the binding on the server, because its URL ends in a hash that only the
+            // server can compute.
             let bindings: Vec<Value> = self.get(address, &path, &[]).await?;
             let Some(binding) = bindings
                 .iter()

@@ -12,8 +12,8 @@ use crate::client::send;
 use crate::definitions::{Id, remove_internal};
 use crate::{Client, Error, passwords, portability};
 
-/// The number of entries per import request. The server limits the size of a body, and each new
-/// quorum queue holds an election.
+/// The maximum numbers of queues and bindings per import request. Imports are batched because the
+/// server limits the size of a request body, and each new quorum queue holds a leader election.
 const QUEUES: usize = 250;
 const BINDINGS: usize = 2_000;
 const GUEST: &str = "guest";
@@ -35,7 +35,8 @@ pub fn fields(binding: &RawValue) -> Value {
     serde_json::from_str(binding.get()).unwrap_or_default()
 }
 
-/// Whether a user is `guest` with the well-known password, or with a hash that does not rule that out.
+/// Whether a user is `guest` and may have the default password. A password hash that is not SHA-256
+/// cannot be checked, so it counts as the default password.
 fn is_default_guest(user: &Value) -> bool {
     const SHA256_LENGTH: usize = 48;
     user["name"] == GUEST
@@ -136,7 +137,8 @@ fn span(text: &str, value: &RawValue) -> Range<usize> {
     start..start + value.get().len()
 }
 
-/// Edits the sections of an export other than its bindings, which make up most of it and are not copied.
+/// Applies `edit` to the JSON text of a definitions export. The bindings make up most of the text,
+/// so they are left in place instead of being copied, and cannot be edited.
 ///
 /// # Errors
 /// When the text is not an export.
@@ -172,7 +174,8 @@ impl Client {
         while let Some(chunk) = response.chunk().await? {
             body.extend_from_slice(&chunk);
         }
-        // RabbitMQ 4.3 omits internal exchanges but keeps their bindings, which then cannot be imported.
+        // List the exchanges separately. The export of RabbitMQ 4.3 omits internal exchanges but
+        // keeps their bindings, which then cannot be imported.
         let columns = "vhost,name,type,durable,auto_delete,internal,arguments";
         let query = [("disable_stats", "true"), ("columns", columns)];
         let mut exchanges: Vec<Value> = self.get(address, &["exchanges"], &query).await?;
@@ -243,7 +246,8 @@ impl Client {
                 first["name"]
             ));
         }
-        // An export omits exclusive queues, but some versions keep their bindings.
+        // Drop the bindings whose queue or exchange is neither in the file nor in the cluster. An
+        // export omits exclusive queues, but some RabbitMQ versions still export their bindings.
         let mut absent = export.external_ends();
         let existing = self.objects(address, &absent).await?;
         absent.retain(|id| !existing.contains_key(id));

@@ -33,8 +33,8 @@ impl Client {
             .map(drop)
     }
 
-    /// Gives midships' own RabbitMQ user access to a virtual host. It has none to one that was
-    /// created after the last upgrade.
+    /// Gives midships' own RabbitMQ user access to a virtual host. That user has no access to
+    /// virtual hosts that were created after the last upgrade.
     ///
     /// # Errors
     /// When the request fails.

@@ -52,7 +52,8 @@ pub fn with_vhosts(json: &[u8]) -> Cow<'_, [u8]> {
     file.to_string().into_bytes().into()
 }
 
-/// The type of the queues that clients declare without one in a virtual host.
+/// A virtual host's default queue type, which applies to queues that clients declare without a
+/// type.
 #[must_use]
 pub fn default_queue_type(vhost: &Value) -> &str {
     [vhost, &vhost["metadata"]]
@@ -154,9 +155,9 @@ pub fn remove_policy_keys(sections: &mut Value, matches: impl Fn(&str) -> bool) 
             if policy["definition"] != json!({}) {
                 return true;
             }
-            // Only one policy applies to a queue, so deleting this one could expose its queues to
-            // the TTL of a lower-priority policy. If there is one, keep this policy with a harmless
-            // key.
+            // The policy's definition is now empty. Only one policy applies to a queue, so deleting
+            // it could expose its queues to the TTL of a lower-priority policy. If a lower-priority
+            // policy exists, keep this policy with a harmless key.
             policy["definition"] = if body.is_empty() {
                 json!({"queue-leader-locator": "client-local"})
             } else {

@@ -35,17 +35,17 @@ pub struct Queue {
     pub name: String,
     /// Whether it is a classic queue, a quorum queue or a stream.
     pub kind: QueueType,
-    /// For example `running`, `minority` or `down`.
+    /// The queue's state, such as `running`, `minority` or `down`.
     pub state: String,
-    /// The node of its leader, or its only node.
+    /// The node that hosts the queue's leader, or the only node of a non-replicated queue.
     pub node: String,
     /// The nodes with a replica. Empty for a classic queue.
     pub members: Vec<String>,
     /// The members that are running.
     pub online: Vec<String>,
-    /// Whether it survives a restart.
+    /// Whether the queue survives a restart.
     pub durable: bool,
-    /// Whether it is deleted with its connection.
+    /// Whether the queue is deleted when the connection that declared it closes.
     pub exclusive: bool,
     /// Ready and unacknowledged messages.
     pub messages: Option<u64>,
@@ -71,7 +71,8 @@ impl Queue {
     }
 }
 
-// The server repeats keys and uses null or "" for missing values, which a derived implementation rejects.
+// This conversion replaces a derived `Deserialize`, which would reject the server's responses: they
+// repeat keys, and use null or "" for missing values.
 impl From<Value> for Queue {
     fn from(queue: Value) -> Self {
         let text = |key: &str| queue[key].as_str().unwrap_or_default().to_owned();

@@ -11,7 +11,7 @@ use crate::{Client, Error, INTERNAL_USER};
 /// all of them.
 const FEW: usize = 200;
 
-/// The name of an object's list in a definitions export.
+/// The name of the section of a definitions export that lists objects of this kind.
 fn section(id: &Id) -> &'static str {
     match id {
         Id::Parameter(_) => "global_parameters",

@@ -5,7 +5,8 @@
 
 use std::time::Duration;
 
-/// How long a batch should block the source, on top of the duration of the fastest batch.
+/// The target for how long one `MIGRATE` batch blocks the source master, in addition to the
+/// duration of the fastest batch so far.
 const BUSY: Duration = Duration::from_millis(1);
 /// The fixed cost of a key, in bytes: one more key takes about as long to send as this much data.
 const KEY_BYTES: u64 = 1 << 10;
@@ -70,7 +71,8 @@ impl BatchLimit {
         let busy = took.saturating_sub(self.quickest);
         if busy > BUSY {
             self.most /= 2;
-        // A small batch that was fast is no evidence that a larger one would be.
+        // Double the limit only if the batch was fast and used more than half of the limit. A small
+        // batch that was fast does not show that a larger batch would be fast too.
         } else if busy < BUSY / 2 && weight(batch) > self.most / 2 {
             self.most *= 2;
         }

@@ -7,8 +7,8 @@ use crate::nodes::Nodes;
 use crate::replies::bytes;
 use crate::slots::{Slot, Slots};
 
-/// Limits the pipeline size: a pipeline for all slots takes 7 MB, and all masters are queried
-/// concurrently.
+/// The maximum number of slots whose keys are counted in one pipeline. It limits memory use: a
+/// pipeline for all slots takes 7 MB, and all masters are queried concurrently.
 const COUNTS_AT_ONCE: usize = 512;
 
 /// Queries and parses `CLUSTER NODES`.

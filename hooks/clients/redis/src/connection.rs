@@ -14,7 +14,8 @@ use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, error::Elapsed, timeout_at};
 
-/// The errors for `AUTH` on a server without a password: before version 6, and since.
+/// Parts of the error reply to `AUTH` from a server that has no password. The first is the text
+/// before Redis 6, and the second the text of later versions.
 const NO_PASSWORD: [&str; 2] = ["no password is set", "without any password configured"];
 /// The error for `AUTH` with a user name before version 6.
 const NO_USERS: &str = "wrong number of arguments for 'auth'";
@@ -222,7 +223,7 @@ impl Client {
         if self.database > 0 {
             let database = self.database.to_string();
             match connection.ask(&["SELECT", &database]).await {
-                // A Sentinel has no databases.
+                // Ignore an unknown `SELECT` command, because a Sentinel has no databases.
                 Err(CallError::Refused { refusal, .. }) if refusal.text.contains(UNKNOWN) => {}
                 answer => drop(answer?),
             }

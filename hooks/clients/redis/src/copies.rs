@@ -64,8 +64,8 @@ async fn existing_keys(
     Ok(left.map(|(name, _)| name).collect())
 }
 
-/// Restores each copy under another name in the same slot, and returns the keys for which no such
-/// name exists. The slots must be importing on the server.
+/// Writes each copy to the server with `RESTORE`, under a new name in the same slot. Returns the
+/// keys for which no such name can be formed. The slots must be importing on the server.
 pub(crate) async fn preserve(
     server: &mut Connection,
     copies: Vec<(Vec<u8>, KeyCopy)>,

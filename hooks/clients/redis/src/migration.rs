@@ -181,7 +181,8 @@ pub async fn carry(
     tally: &LiveProgress,
 ) -> Result<MigrationProgress, MoveError> {
     let end = Instant::now() + time;
-    // The mutex is fair, so no source can starve another that has half-migrated slots to finish.
+    // Create one mutex per target master, so that sources take turns. The mutex is fair, so no
+    // source can starve another source that has half-migrated slots to finish.
     let targets = tasks.iter().map(|task| (&task.to.id, Mutex::new(())));
     let turns: BTreeMap<&NodeId, Mutex<()>> = targets.collect();
     let of_sources = tasks.chunk_by(|one, other| one.from == other.from);
@@ -332,9 +333,9 @@ impl<'a> SlotMigrator<'a> {
             return Ok(());
         }
         // Mark the slots as importing, because the target otherwise redirects queries for their
-        // keys. This alone sends no clients to the target. Slots that it already imports keep their
-        // recorded source node: if this run is interrupted, that shows the next run that their keys
-        // have not been compared.
+        // keys. This alone sends no clients to the target. Do not mark slots again that the target
+        // is already importing. Their recorded source node must stay unchanged, because it tells
+        // the next run, if this run is interrupted, that their keys have not been compared.
         let unexpected = kept.without(&self.task.expected);
         let importing = set(&unexpected, &["IMPORTING", self.task.from.id.as_str()]);
         self.to.send_all(&importing).await?;
@@ -484,7 +485,7 @@ impl<'a> SlotMigrator<'a> {
 
     /// Sends keys in batches that each belong to one slot and block the source only briefly.
     async fn send(&mut self, keys: &[Vec<Key>]) -> Result<(), CallError> {
-        // Keys may have expired since they were counted.
+        // Skip slots that have no keys left. Their keys may have expired since they were counted.
         let left = keys.iter().filter(|keys| !keys.is_empty());
         let mut left: VecDeque<&[Key]> = left.map(Vec::as_slice).collect();
         let mut under_way = FuturesOrdered::new();
@@ -519,8 +520,8 @@ impl<'a> SlotMigrator<'a> {
                     // Retry with a single key, which then has the whole timeout to itself.
                     self.batches.limit_to_one_key();
                     left.push_front(some);
-                    // Wait here until the target responds again, so that the source and its clients
-                    // do not have to.
+                    // Wait in this process until the target responds again. Retrying `MIGRATE` at
+                    // once would block the source and its clients during that wait.
                     self.to.text(&["PING"]).await?;
                     continue;
                 }

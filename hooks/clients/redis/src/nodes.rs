@@ -83,7 +83,7 @@ pub enum NodesError {
     /// No line, or more than one, has the flag `myself`.
     #[snafu(display("CLUSTER NODES: {found} lines have the flag `myself`; expected one"))]
     Myself {
-        /// The number of lines with the flag.
+        /// The number of lines that have the `myself` flag.
         found: usize,
     },
     /// Two lines have the same node ID.
@@ -120,9 +120,11 @@ pub enum Link {
 /// The state of a slot that is migrating between two nodes. A server reports only its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Migration {
-    /// Migrating to this node. Clients are redirected there (`ASK`) for keys that are missing here.
+    /// The slot is migrating to the node with this ID. Clients are redirected there (`ASK`) for
+    /// keys that the queried server does not have.
     To(NodeId),
-    /// Importing from this node. Clients that it redirects are served.
+    /// The slot is being imported from the node with this ID. The queried server serves the clients
+    /// that this node redirects.
     From(NodeId),
 }
 
@@ -161,9 +163,9 @@ pub struct Node {
     pub epoch: u64,
     /// The state of the queried server's link to the node.
     pub link: Link,
-    /// The slots that it claims.
+    /// The slots that the node claims to own.
     pub slots: Slots,
-    /// Its migrating and importing slots. Known only for the queried server.
+    /// The node's migrating and importing slots. Known only for the queried server.
     pub migrations: BTreeMap<Slot, Migration>,
 }
 

@@ -42,9 +42,10 @@ pub enum Password {
 /// The state of a password rotation on one server or Sentinel.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Passwords {
-    /// The passwords that it accepts.
+    /// The passwords that the server or Sentinel accepts.
     pub taken: BTreeSet<Password>,
-    /// Whether it authenticates to its peers with the client's current password.
+    /// Whether the server or Sentinel authenticates to its peers with the client's current
+    /// password.
     pub shows: bool,
 }
 

@@ -326,7 +326,8 @@ async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
         // `CLUSTER RESET` deletes the keys only in memory. Without `FLUSHALL`, a restart would load
         // the former master's keys from disk again.
         match server.ask(&["FLUSHALL"]).await {
-            // With FLUSHALL in tuning.disabledCommands, overwrite the files with the empty data set.
+            // If `FLUSHALL` is disabled through `tuning.disabledCommands`, overwrite the AOF and
+            // RDB files with the empty data set instead.
             Err(CallError::Refused { refusal, .. }) if refusal.text.contains("unknown command") => {
                 if server
                     .text(&["INFO", "persistence"])

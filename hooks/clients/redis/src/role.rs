@@ -78,7 +78,7 @@ pub(crate) async fn change(
 }
 
 impl Connection {
-    /// Whether the server has a command and sends it to its replicas.
+    /// Whether the server supports `command` and propagates it to its replicas.
     ///
     /// # Errors
     /// When the server does not respond.
@@ -87,7 +87,8 @@ impl Connection {
         let flags = response
             .as_sequence()
             .and_then(|all| all.first()?.as_sequence()?.get(2)?.as_sequence());
-        // The flags of FUNCTION are on its subcommands.
+        // A command is replicated if it has the `write` flag. `FUNCTION` is a special case, because
+        // only its subcommands have flags.
         Ok(flags.is_some_and(|flags| {
             command.eq_ignore_ascii_case("FUNCTION")
                 || flags.contains(&Value::SimpleString("write".to_owned()))

@@ -15,7 +15,8 @@ use crate::slots::Slots;
 pub enum RoleChangeCommand {
     /// Write an RDB file in the background.
     Save,
-    /// Restart the server with its data, as a standby that replicates from the other site.
+    /// Restart the server with its data, as a standby that replicates from the primary cluster at
+    /// the other site.
     Demote,
     /// Restart from its RDB file as a cluster master.
     Promote,

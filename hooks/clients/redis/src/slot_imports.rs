@@ -70,7 +70,8 @@ fn parse(responses: &[Value]) -> Option<SlotImports> {
         let stage = match fields.text("state")? {
             "completed" => SlotMigrationState::Success,
             "canceled" => SlotMigrationState::Cancelled,
-            // Active tasks are listed first.
+            // The server lists its active tasks first, so the first `active` entries are running. A
+            // failed import among them will be retried.
             state if index < active && (is_import || state != "failed") => {
                 SlotMigrationState::UnderWay
             }
@@ -113,7 +114,8 @@ pub async fn run(client: &Client, tasks: &[Task], time: Duration) -> Result<(), 
         }
         sleep(POLL).await;
         for [mut source, mut target] in std::mem::take(&mut running) {
-            // The source finishes last, when gossip tells it about the new owner.
+            // Check the source as well as the target. The source finishes last, when it learns the
+            // slots' new owner through gossip.
             if is_active(&mut target).await? || is_active(&mut source).await? {
                 running.push([source, target]);
             }

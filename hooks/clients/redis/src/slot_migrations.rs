@@ -38,9 +38,9 @@ pub struct SlotMigration {
     pub slots: Slots,
     /// The source master, or `None` if the server knows of the migration only indirectly.
     pub from: Option<NodeId>,
-    /// The target master, or `None` as for `from`.
+    /// The target master, or `None` if the server knows of the migration only indirectly.
     pub to: Option<NodeId>,
-    /// Whether it is running, or how it ended.
+    /// Whether the migration is running, or how it ended.
     pub stage: SlotMigrationState,
     /// The server's status or error message. May be empty.
     pub message: String,
@@ -68,7 +68,8 @@ pub(crate) async fn list(server: &mut Connection) -> Result<Option<Vec<SlotMigra
 
 /// Whether an error reply means that the server lacks the subcommand.
 pub(crate) fn is_unknown(refusal: &Refusal) -> bool {
-    // Versions differ in capitalization and in the text that follows.
+    // Compare in lowercase and by substring, because server versions differ in the error's
+    // capitalization and in the text that follows.
     refusal.text.to_lowercase().contains("unknown subcommand")
 }
 

@@ -238,7 +238,7 @@ impl Slots {
         ranges
     }
 
-    /// Adds a range, a word at a time.
+    /// Adds the slots from `first` to `last`, setting one 64-bit word of the bitmap at a time.
     fn insert_range(&mut self, Slot(first): Slot, Slot(last): Slot) {
         let words = (0..=last)
             .step_by(WORD.into())

@@ -30,9 +30,10 @@ pub async fn set(
     send(server, &commands).await
 }
 
-/// Like [`set`], for a master that has other credentials than this release. The replica is
-/// configured with the master's credentials only while it is unlocked. While it is locked, it has
-/// the release's own password, which a password rotation and a promotion expect.
+/// Like [`set`], for a replica whose master has other credentials than this release. The replica
+/// has the master's credentials only while it is unlocked, that is, allowed to reconnect. While it
+/// is locked, it has this release's own password, because password rotation and promotion to master
+/// expect that password.
 ///
 /// # Errors
 /// When the server does not respond or rejects a setting.
@@ -72,7 +73,7 @@ pub async fn set_foreign(
 }
 
 async fn send(server: &Connection, commands: &Pipeline) -> Result<(), CallError> {
-    // The server's error could quote the password.
+    // Do not pass on the server's error message, because it could quote the password.
     if server.send(commands).await?.iter().any(Result::is_err) {
         return Err(server.malformed("OK for CONFIG SET"));
     }
@@ -92,7 +93,8 @@ async fn login(server: &Connection) -> Result<ReplicationCredentials, CallError>
         add(&mut queries, &["CONFIG", "GET", name]);
     }
     let responses = server.send_all(&queries).await?;
-    // Before version 7, a setting without a value is nil.
+    // The server supports ACL users if it returns an entry for `masteruser`. Check only that the
+    // entry exists, because before version 7 the value of an unset setting is nil.
     let has_users = responses
         .first()
         .and_then(redis::Value::as_sequence)

@@ -128,7 +128,7 @@ pub struct BrokerGroup {
 pub struct TopicRoute {
     /// The groups that have the topic, by broker name.
     pub brokers: BTreeMap<String, BrokerGroup>,
-    /// Their queues, by broker name.
+    /// The topic's queues on each broker group, by broker name.
     pub queues: BTreeMap<String, QueueRange>,
     /// The configuration of an ordered topic (`broker:queues;…`), if the name server has one and is
     /// configured to return it.
@@ -207,7 +207,8 @@ pub fn decode(request: &Request, frame: &Frame) -> Result<Answer, DecodeError> {
         (NOT_LEADER, Request::Elections { .. }) => Reply::Elections(None),
         (code, _) => {
             let remark = frame.remark.clone().unwrap_or_default();
-            // Brokers have no specific response code for a producer group without clients.
+            // Brokers have no specific response code for a producer group without clients, so
+            // recognize that case by the error text.
             let producers = matches!(request, Request::ProducerConnections { .. });
             if code == ERROR && producers && remark.contains(NO_PRODUCERS) {
                 return Ok(Answer {
@@ -349,7 +350,7 @@ fn route(root: &JsonNode) -> Result<TopicRoute, DecodeError> {
             .insert(node.field("brokerName").text()?, broker_group(&node)?);
     }
     for node in root.field("queueDatas").items()? {
-        // The field name was misspelled up to 4.8.0.
+        // Accept both spellings of the field. RocketMQ misspelled it up to version 4.8.0.
         let [flag, old] = ["topicSysFlag", "topicSynFlag"].map(|name| node.field(name));
         let range = QueueRange {
             read_queues: node.field("readQueueNums").count()?,

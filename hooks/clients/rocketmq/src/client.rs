@@ -297,7 +297,7 @@ impl Client {
         answer::decode(request, &frame).map_err(|source| undecodable(address, words, source))
     }
 
-    /// Like [`Self::call`], for a broker's messages.
+    /// Like [`Self::call`], but sends a [`MessageRequest`] to a broker.
     ///
     /// # Errors
     /// As [`Self::call`].
@@ -325,7 +325,8 @@ impl Client {
             })
     }
 
-    /// The unparsed body of a broker's response to a request that has only a code.
+    /// Sends a broker a request that has only a request code, and returns the unparsed response
+    /// body. `words` describes the request in error messages.
     ///
     /// # Errors
     /// As [`Self::call`].
@@ -351,7 +352,8 @@ impl Client {
         asked
     }
 
-    /// A broker's successful response to a request without a body.
+    /// Sends a broker a request that has header fields but no body, and returns the response frame
+    /// if it reports success.
     pub(crate) async fn call_for_frame(
         &self,
         address: &str,
@@ -458,7 +460,8 @@ impl Client {
         };
         match within(end, encryption.over(stream)).await {
             Ok(stream) => Ok(Box::new(stream)),
-            // A timeout does not show that the server lacks TLS, so it never leads to plaintext.
+            // Do not fall back to plaintext if TLS is required or the handshake timed out. A
+            // timeout does not show that the server lacks TLS.
             Err(source) if encryption.is_required() || is_timeout(&source) => {
                 Err(untrusted(address, words, source))
             }

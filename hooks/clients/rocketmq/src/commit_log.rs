@@ -20,7 +20,8 @@ pub struct CommitLog {
     pub start: u64,
     /// The offset after its last byte.
     pub end: u64,
-    /// How many bytes before the end the broker has not indexed, and so cannot serve.
+    /// The number of bytes at the end of the log that the broker has not indexed, and therefore
+    /// cannot serve.
     pub unindexed: u64,
     /// When the broker started, in Unix milliseconds.
     pub boot: u64,

@@ -34,7 +34,8 @@ pub struct ClientConnection {
 pub struct ConsumerConnections {
     /// The clients, sorted by ID.
     pub clients: Vec<ClientConnection>,
-    /// How they get messages: `CONSUME_PASSIVELY` (push), `CONSUME_ACTIVELY` (pull) or, since 5.0.0, `CONSUME_POP`.
+    /// How the clients get messages: `CONSUME_PASSIVELY` (push), `CONSUME_ACTIVELY` (pull) or,
+    /// since 5.0.0, `CONSUME_POP`.
     pub consume_type: Option<String>,
     /// `CLUSTERING` delivers each message to one member, and `BROADCASTING` to all members.
     pub message_model: Option<String>,

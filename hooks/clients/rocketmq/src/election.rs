@@ -39,8 +39,8 @@ pub struct Election {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ElectedBroker {
-    /// The ID that the controller assigned, starting at 1. A master keeps it, although other
-    /// components know the master as ID 0.
+    /// The ID that the controller assigned, starting at 1. A broker keeps this ID when it becomes
+    /// the master, although other RocketMQ components refer to the master as ID 0.
     pub id: i64,
     /// Its address, as `host:port`.
     pub address: String,

@@ -14,7 +14,8 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(2);
 /// How long the broker may be silent before the connection counts as dead. A broker sends a
 /// heartbeat every five seconds.
 const SILENCE: Duration = Duration::from_secs(12);
-/// A reported offset that acknowledges nothing, and is too far behind to count as in sync.
+/// The offset that this client reports to the broker instead of its real position. It is negative,
+/// so it acknowledges no data, and is too far behind for the client to count as in sync.
 const NOTHING: i64 = -(1 << 40);
 /// The connection states of the HA protocol in controller mode.
 const HANDSHAKE: u32 = 1;
@@ -30,7 +31,7 @@ pub struct Follower {
     has_controllers: bool,
     buffer: Vec<u8>,
     header: Vec<u8>,
-    /// The payload bytes of the current header that have not arrived yet.
+    /// The number of bytes that the last header announced and that have not arrived yet.
     left: u64,
     confirmed: u64,
     reported: Option<Instant>,
@@ -47,8 +48,8 @@ impl Follower {
     /// Connects to a broker's HA port, and requests the commit log from the end of `log` onwards.
     /// The broker must have data after that offset.
     ///
-    /// A master counts this first request as an acknowledgement, so never connect to one whose
-    /// sends wait for any follower.
+    /// A master counts this first request as an acknowledgement, so never connect to a master that
+    /// confirms messages to producers as soon as any follower has acknowledged them.
     ///
     /// # Errors
     /// When the broker cannot be reached.
@@ -99,7 +100,8 @@ impl Follower {
         Ok(follower)
     }
 
-    /// The offset up to which every in-sync broker has the log. Without controllers there is no such limit.
+    /// The commit log offset that every in-sync broker has reached. A broker without controllers
+    /// reports no such limit.
     #[must_use]
     pub fn confirmed(&self) -> u64 {
         self.confirmed

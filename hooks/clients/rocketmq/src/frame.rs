@@ -66,7 +66,7 @@ pub enum FrameError {
     TooLarge {
         /// The part that is too large.
         part: &'static str,
-        /// Its actual or declared size.
+        /// The actual or declared size of that part, in bytes.
         bytes: usize,
         /// The maximum size in bytes.
         limit: usize,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// The offset and body of a stored message.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Message {
-    /// Its queue offset, starting at 0.
+    /// The message's offset in its queue, starting at 0.
     pub offset: u64,
     /// The body as it is stored.
     pub body: Vec<u8>,
@@ -33,11 +33,11 @@ pub struct StoredMessage {
     pub flag: i32,
     /// RocketMQ's flags, which include the compression.
     pub system_flag: u32,
-    /// When it was produced, in Unix milliseconds.
+    /// When the message was produced, in Unix milliseconds.
     pub born: i64,
-    /// When it was stored, in Unix milliseconds.
+    /// When the broker stored the message, in Unix milliseconds.
     pub stored: i64,
-    /// How often its consumption has failed.
+    /// How many times consumers have failed to process the message.
     pub failures: u32,
     /// The system's and the user's properties.
     pub properties: BTreeMap<String, String>,
@@ -106,9 +106,9 @@ pub struct Record<'a> {
     pub offset: u64,
     /// Its offset in the commit log.
     pub log_offset: u64,
-    /// When it was produced, in Unix milliseconds.
+    /// When the message was produced, in Unix milliseconds.
     pub born: i64,
-    /// When it was stored, in Unix milliseconds.
+    /// When the broker stored the message, in Unix milliseconds.
     pub stored: i64,
     /// The body as it is stored.
     pub body: &'a [u8],

@@ -153,7 +153,8 @@ fn properties(message: &StoredMessage) -> String {
 }
 
 fn send(message: &StoredMessage, opaque: i32) -> Frame {
-    // The names are those of `SendMessageRequestHeaderV2`. `j` is the number of failures, and `l` their limit.
+    // The one-letter field names are those of RocketMQ's `SendMessageRequestHeaderV2`. `j` is the
+    // number of failed deliveries, and `l` is the limit for that number.
     let header = request(
         310,
         opaque,
@@ -268,7 +269,8 @@ impl MessageRequest {
         }
     }
 
-    /// `None` if the broker has accepted the request, but its response cannot be read.
+    /// Decodes the broker's response to this request. Returns `None` if the broker has accepted the
+    /// request, but its response cannot be read.
     pub(crate) fn decode(&self, frame: &Frame) -> Result<Option<MessageReply>, DecodeError> {
         const ORDERED: &[u8] = br#""PROP_CONSUMEORDERLY":"true""#;
         Ok(match (frame.code, self) {

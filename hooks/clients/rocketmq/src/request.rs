@@ -143,16 +143,18 @@ pub enum Request {
     DeleteSubscriptionGroup {
         /// The subscription group's name.
         group: String,
-        /// Whether to delete its offsets too. Brokers before 4.9.0 always keep them. If this is
-        /// false, 5.5.0 checks after the deletion whether the group is a lite group, which
-        /// recreates it on brokers that create groups automatically.
+        /// Whether to delete the group's offsets too. Brokers before 4.9.0 always keep them. If
+        /// this is false, a 5.5.0 broker looks the group up after the deletion, to check whether it
+        /// is a lite group. That lookup recreates the group if the broker creates groups
+        /// automatically.
         with_offsets: bool,
     },
     /// Request code 17, to a broker: creates a topic or replaces its whole configuration, and registers it with
     /// the name servers.
     ///
-    /// Of the pass-through fields, the request can carry only `topicFilterType`, `topicSysFlag` and
-    /// `attributes`. Version 4.x ignores attributes, and 4.5.0 to 4.9.7 also ignore `order`.
+    /// Of the fields in [`TopicConfiguration::other`], the request can carry only
+    /// `topicFilterType`, `topicSysFlag` and `attributes`. Version 4.x ignores attributes, and
+    /// 4.5.0 to 4.9.7 also ignore `order`.
     PutTopic {
         /// The desired configuration of the topic.
         configuration: TopicConfiguration,
@@ -482,7 +484,8 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
     match request {
         Request::TopicRoute { topic } => vec![
             ("topic", topic.clone()),
-            // Supported since 4.9.4. Older servers ignore it and write broker IDs as unquoted keys.
+            // Ask for standard JSON, which is supported since 4.9.4. Older servers ignore this
+            // field and write broker IDs as unquoted keys.
             ("acceptStandardJsonOnly", "true".to_owned()),
         ],
         Request::KeyValues { namespace } => vec![("namespace", namespace.clone())],
@@ -587,8 +590,8 @@ fn fields_of_offset(request: &Request) -> Vec<(&'static str, String)> {
     };
     let last = match request {
         Request::PutConsumerOffset { offset, .. } => ("commitOffset", offset.to_string()),
-        // Supported since 5.0.0. For a group without an offset, older brokers return 0 if the queue
-        // still has its first message.
+        // Ask the broker not to report 0 for a group without an offset. Brokers before 5.0.0 do not
+        // support this field, and return 0 if the queue still has its first message.
         _ => ("setZeroIfNotFound", "false".to_owned()),
     };
     vec![

@@ -82,7 +82,9 @@ impl Client {
             .body)
     }
 
-    /// The first or the next offset of a queue as the broker stores it, without the mapping of a static topic.
+    /// The offset of a queue's first message or, with `is_end`, the offset that its next message
+    /// will get. This is the broker's physical offset, without the offset mapping of a RocketMQ
+    /// static topic.
     ///
     /// # Errors
     /// As [`Self::call`].
@@ -114,7 +116,8 @@ impl Client {
     /// not measured, and `boot` changes not only on a restart but also when the broker's settings
     /// change.
     ///
-    /// Finding the start transfers a message, so the start of a `recent` report is kept unless the log may have been replaced.
+    /// Finding the start offset requires downloading a message. If the caller passes a `recent`
+    /// result, its start offset is reused, unless the log may have been replaced since.
     ///
     /// # Errors
     /// As [`Self::call`].

@@ -65,8 +65,9 @@ pub fn is_system_group(group: &str) -> bool {
 
 /// Whether RocketMQ creates this topic itself.
 ///
-/// Each cluster and broker has a system topic of the same name, which `is_their_name` must
-/// recognize. A retry or dead-letter topic is a system topic if its group is a system group.
+/// RocketMQ creates a system topic named after each cluster and each broker, so `is_their_name`
+/// must return whether a name is that of a cluster or a broker. A retry or dead-letter topic is a
+/// system topic if its group is a system group.
 pub fn is_system_topic(topic: &str, is_their_name: impl Fn(&str) -> bool) -> bool {
     let group = [RETRY_PREFIX, DEAD_LETTER_PREFIX]
         .iter()

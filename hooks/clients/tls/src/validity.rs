@@ -29,13 +29,15 @@ impl Validity {
             .nth(2)?;
         let mut times = members(validity).map(time);
         Some(Self {
-            // The parser rejects times before 1970.
+            // The DER parser rejects times before 1970, so use the Unix epoch for a start time that
+            // it cannot parse.
             start: times.next()?.unwrap_or(Timestamp::UNIX_EPOCH),
             end: times.next()??,
         })
     }
 
-    /// A chain is valid until its first certificate expires.
+    /// The validity of the certificate in a chain that expires first, because that ends the
+    /// validity of the whole chain.
     #[must_use]
     pub fn of_chain(certificates: &[CertificateDer<'_>]) -> Option<Self> {
         Self::each(certificates)?.min_by_key(|it| it.end)

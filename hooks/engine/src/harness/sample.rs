@@ -47,8 +47,8 @@ where
     O: Operation + Sync,
     O::Step: Step<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    // In the full test, the even-numbered interleavings of two runners are those in which no step
-    // is made to fail.
+    // Choose an even number for the interleaving of two runners. In the full test, the
+    // even-numbered interleavings are those in which no step is made to fail.
     let schedule = u64::from(seed)
         .checked_rem(harness.scenario.schedules)
         .map(|number| number & !1);

@@ -1,9 +1,9 @@
-//! The seed of sampled and generated tests.
+//! The random seed that selects the cases of sampled and generated tests.
 
 use std::process::Command;
 use std::sync::LazyLock;
 
-/// The environment variable that replays a sample.
+/// The environment variable that sets the random seed, to repeat the test cases of an earlier run.
 pub(super) const VARIABLE: &str = "MIDSHIPS_SAMPLE";
 
 static SEED: LazyLock<String> = LazyLock::new(|| {
@@ -16,7 +16,8 @@ static SEED: LazyLock<String> = LazyLock::new(|| {
     })
 });
 
-/// `MIDSHIPS_SAMPLE`, or else the Git commit, so that each commit tests other cases.
+/// The random seed for selecting test cases: `MIDSHIPS_SAMPLE`, or else the Git commit, so that
+/// each commit tests different cases.
 #[must_use]
 pub fn seed() -> &'static str {
     &SEED

@@ -54,7 +54,7 @@ pub struct FinishedPlan {
     pub ended: Moment,
     /// The lease epoch (acquisition count) of the runner that closed the plan.
     pub epoch: u64,
-    /// Why it failed, if it did.
+    /// Why the plan failed, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
 }
@@ -90,7 +90,7 @@ pub struct OpenPlan {
 }
 
 impl OpenPlan {
-    /// Whether everything that may have had an effect can be undone.
+    /// Whether the plan can be rolled back: every step that may have had an effect can be undone.
     #[must_use]
     pub fn reversible(&self) -> bool {
         self.state.reversible(&self.plan.undoable())
@@ -333,7 +333,8 @@ impl Journal {
         Ok(next.written())
     }
 
-    /// Writes plan, entries, history and seal as text.
+    /// Updates the stored text of the keys `plan`, `entries` and `history`, and their checksum in
+    /// `seal`.
     fn written(mut self) -> Self {
         let (plan, entries) = match &self.open {
             Some(open) => (open.text.clone(), lines(&open.entries)),
@@ -400,8 +401,9 @@ fn verify_open(plan_text: &str, entries_text: &str) -> Result<OpenPlan, Error> {
     })
 }
 
-/// Drops the events that led back to an earlier state, and rebuilds the hash chain. They do not
-/// affect the current state, and repeated retries would otherwise fill the journal.
+/// Drops each sequence of events that returned the plan to an earlier state, and rebuilds the hash
+/// chain. Those events do not affect the current state, and repeated retries would otherwise fill
+/// the journal.
 fn without_loops(undoable: &[bool], entries: &[Entry]) -> Result<Vec<Entry>, Error> {
     let mut state = State::Absent;
     let mut path: Vec<(State, &Entry)> = Vec::new();

@@ -69,7 +69,8 @@ pub enum Error {
     /// A plan cannot be opened while another is open.
     #[snafu(display("the journal already has an open plan"))]
     PlanOpen,
-    /// No longer returned, because names may repeat in a plan.
+    /// Two steps of a plan have the same name. This error is never returned, because step names may
+    /// repeat.
     #[snafu(display("the plan has two steps named {name}; step names must be unique"))]
     Twice {
         /// The repeated step name.

@@ -9,15 +9,17 @@ pub const CAPACITY: usize = 512 * 1024;
 /// How many finished plans are kept, one line each.
 pub const FINISHED_KEPT: usize = 20;
 
-/// How often a new runner may take over a plan before events that made no progress are dropped from
-/// the journal.
+/// How many times a new runner may take over a plan before the journal is compacted. Compaction
+/// drops the events that only returned the plan to an earlier state.
 pub const HANDOVERS_KEPT: usize = 50;
 
 /// The maximum length of a problem text, name or reason in the journal, in bytes of JSON.
 pub(super) const TEXT_BYTES: usize = 400;
-/// An upper bound on the size of an entry without a problem.
+/// An upper bound on the size in bytes of a journal entry, not counting the `Problem` that a
+/// failure event contains.
 const ENTRY_BYTES: usize = 320;
-/// An upper bound on the size of a problem: three texts and their field names.
+/// An upper bound on the size in bytes of a serialized `Problem`: its three texts and their field
+/// names.
 const PROBLEM_BYTES: usize = 3 * TEXT_BYTES + 60;
 /// An upper bound on the size of the progress note.
 const PROGRESS_BYTES: usize = 3 * TEXT_BYTES + 400;

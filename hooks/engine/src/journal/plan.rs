@@ -19,7 +19,7 @@ const SHARED_BYTES: usize = 200;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// The format of this object.
+    /// The version number of the plan's storage format.
     pub format: u64,
     /// The operation's name.
     pub operation: String,
@@ -29,7 +29,7 @@ pub struct Plan {
     pub fingerprint: String,
     /// The midships version that created the plan.
     pub version: String,
-    /// The lease epoch in which the plan was created.
+    /// The lease epoch (acquisition count) of the runner that created the plan.
     pub epoch: u64,
     /// When the plan was created.
     pub made: Moment,
@@ -48,7 +48,7 @@ pub struct PlannedStep {
     pub name: String,
     /// Whether the plan can still be undone once this step has started.
     pub undoable: bool,
-    /// The limits that were in force when the plan was created.
+    /// The step's timeout and retry limits, as they were when the plan was created.
     pub limits: Limits,
     /// The serialized step, without its shared fields.
     pub step: serde_json::Value,

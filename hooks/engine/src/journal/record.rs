@@ -16,7 +16,7 @@ const PREFIX: &str = "task.";
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct TaskRecord {
-    /// Its progress or result, for display.
+    /// The task's progress or result, for display.
     pub status: String,
     /// When the record was last written to the journal.
     pub moment: Moment,

@@ -21,7 +21,7 @@ pub enum Event {
         /// The step's index in the plan.
         step: usize,
     },
-    /// A step's condition was observed to hold.
+    /// An observation has confirmed that a step reached its goal.
     Succeeded {
         /// The step's index in the plan.
         step: usize,
@@ -208,7 +208,7 @@ impl State {
         }
     }
 
-    /// Whether everything that may have had an effect can be undone.
+    /// Whether the plan can be rolled back: every step that may have had an effect can be undone.
     #[must_use]
     pub fn reversible(&self, undoable: &[bool]) -> bool {
         undoable

@@ -10,7 +10,7 @@ use crate::step::Problem;
 
 /// Serializes a journal type to JSON. These types contain only data that always serializes.
 pub(super) fn text_of<T: Serialize>(value: &T) -> String {
-    // If serialization does fail, verification rejects the empty text.
+    // If serialization does fail, the empty result is rejected when the journal is verified.
     serde_json::to_string(value).unwrap_or_default()
 }
 

@@ -1,4 +1,5 @@
-//! The state of a run that holds the lease, and its fenced access to the journal.
+//! The state of a run that holds the lease, and its conditional writes to the journal, which fail
+//! once another run has taken over.
 
 use crate::journal::{self, Event, Journal, PlanOutcome, ProgressNote, State};
 use crate::lease::{self, Lease, StopReason};
@@ -12,7 +13,7 @@ const PAUSE_MILLISECONDS: u64 = 2_000;
 /// How long to retry journal requests that get no response.
 const JOURNAL_MILLISECONDS: u64 = 30_000;
 
-/// The delay between those retries.
+/// The delay between retries of a journal request that got no response.
 const RECHECK_MILLISECONDS: u64 = 250;
 
 pub(super) struct Runner<'a, W, S> {
@@ -22,7 +23,7 @@ pub(super) struct Runner<'a, W, S> {
     pub(super) identity: &'a str,
     pub(super) lease: &'a mut Lease,
     pub(super) journal: Journal,
-    /// When progress was last written.
+    /// When a progress note was last written to the journal.
     pub(super) noted: Option<Moment>,
 }
 
@@ -75,7 +76,7 @@ where
     }
 }
 
-/// The next version of a journal whose lease has a new holder.
+/// A copy of the journal whose progress note says that another run has taken over the lease.
 pub(super) fn taken_over(journal: &Journal, moment: Moment, lease: &Lease) -> Journal {
     journal.with_note(&ProgressNote {
         step: String::new(),

@@ -61,14 +61,17 @@ where
     ) -> Result<Outcome, StopReason> {
         let mut changed = false;
         if let Some(open) = self.journal.open().cloned() {
-            // Several operations can have one name, such as the transfers of a list of topics.
+            // Find the operation that created the open plan. Prefer one with the same fingerprint,
+            // because several operations can have the same name, such as one transfer for each
+            // topic in a list.
             let maker = operations
                 .iter()
                 .filter(|operation| operation.name() == open.plan.operation)
                 .min_by_key(|operation| operation.fingerprint() != open.plan.fingerprint);
             self.operation = maker.copied().unwrap_or(self.operation);
             match self.settle(&open)? {
-                // This operation has reached its desired state, but the others may not have.
+                // The resumed operation is done. Continue, because the run's other operations may
+                // still have work to do.
                 OpenPlanResolution::Ended(Outcome::Done { changed: settled })
                     if operations.len() > 1 =>
                 {
@@ -99,8 +102,9 @@ where
     fn settle(&mut self, open: &OpenPlan) -> Result<OpenPlanResolution, StopReason> {
         let plan = &open.plan;
         let same_operation = plan.operation == self.operation.name();
-        // The hook phase (before or after the upgrade) is ignored: a plan for the same desired
-        // state is continued, and this phase is planned afterwards.
+        // Check whether the open plan is for this run's operation and desired state. Its hook phase
+        // (before or after the upgrade) is ignored: such a plan is continued first, and this run's
+        // own phase is planned afterwards.
         let same = same_operation && plan.fingerprint == self.operation.fingerprint();
         if open.effective() == 0 && open.state != State::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
@@ -243,8 +247,9 @@ where
         }
     }
 
-    /// Observes several operations once, so that they share the pause before the confirming observation. Returns since when each has had
-    /// nothing to do.
+    /// Observes each operation once. Having nothing to do must be confirmed by a second observation
+    /// after a pause, and observing all operations first lets them share that pause. Returns, for
+    /// each operation, the time since which it has had nothing to do.
     fn observe_all_once(
         &mut self,
         operations: &[&'a dyn Operation<Step = S>],
@@ -332,7 +337,8 @@ where
         self.run_plan(&steps)
     }
 
-    /// Records and runs a plan. One that is too large for the journal is split, provided that it may end after any step.
+    /// Records a plan in the journal and runs it. A plan that is too large for the journal is split
+    /// into smaller plans, provided that it is safe to abandon at every step.
     fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, StopReason> {
         let now = self.world.now();
         let plan = match Plan::freeze(self.operation, steps, self.lease.epoch(), now) {

@@ -18,13 +18,14 @@ const REPORT_MILLISECONDS: u64 = 10_000;
 /// The maximum number of observations during the cleanup of an abandoned step.
 const LAST_LOOKS: u32 = 10;
 
-/// Whether a step's condition was reached.
+/// Whether a step reached its goal, or the problem with which it failed.
 pub(super) enum StepResult {
     Yes,
     No(Problem),
 }
 
-/// The result of one observation of a step. `Endless` means that it exceeded the limit on rounds.
+/// The result of one observation of a step. `Endless` means that the step still had queries to send
+/// after the maximum number of query rounds.
 enum ObservationResult<C> {
     Settled { verdict: Verdict<C>, relief: Vec<C> },
     Endless,
@@ -174,8 +175,9 @@ where
                 return Ok((StepResult::No(problem), effort));
             }
             match verdict {
-                // An observation may be stale. Trust it if it shows the step's own change;
-                // otherwise require the same verdict twice, one pause apart.
+                // An observation may be stale. Accept `Done` at once if the step has just run
+                // commands, because the observation then shows their effect. Otherwise require the
+                // same verdict twice, one pause apart.
                 Verdict::Done if done_before || acted => return Ok((StepResult::Yes, effort)),
                 Verdict::Fail(problem) if failed_before => {
                     self.run_cleanup(&mut effort, &relief)?;
@@ -215,13 +217,15 @@ where
                 }
             }
             if !done && !failed && takeover::should_yield(self.world, effort.needed_until()) {
-                // The newer run may fail before it resolves the plan, so clean up here.
+                // Run the step's cleanup commands before handing the lease to the newer run,
+                // because that run may fail before it deals with this plan.
                 self.run_cleanup(&mut effort, &relief)?;
                 return Err(StopReason::Yielded);
             }
             (done_before, failed_before) = (done, failed);
             acted = false;
-            // Keep the full poll interval between attempts, and before confirming a failure.
+            // The poll interval may be shortened only while the step has run no commands and has
+            // not failed. Keep the full interval between attempts, and before confirming a failure.
             let is_idle = effort.attempts == 0 && !failed;
             self.pause(if is_idle {
                 self.world.idle_poll(poll)
@@ -333,7 +337,8 @@ where
         told: &mut Option<(Moment, String)>,
     ) -> Result<(), StopReason> {
         let now = self.world.now();
-        // Elapsed seconds do not count as a change; other counters do.
+        // Log at once if the reason or the progress has changed. Ignore progress that only counts
+        // elapsed seconds.
         let counted = progress
             .as_ref()
             .filter(|progress| progress.unit != "seconds");
@@ -397,19 +402,20 @@ struct StepRun<'s, S> {
     limits: Limits,
     place: StepPosition,
     began: Moment,
-    /// When the step started, or when its last attempt was confirmed.
+    /// When the step started, or when all commands of an attempt last succeeded.
     idle_since: Moment,
     /// Whether the journal records that the step has started.
     started: bool,
     attempts: u32,
-    /// The number of consecutive unconfirmed attempts.
+    /// The number of consecutive attempts in which a command was declined or got no response.
     failures: u32,
-    /// The error of the last unconfirmed command.
+    /// The error of the last command that was declined or got no response.
     fault: Option<String>,
 }
 
 impl<S: Step> StepRun<'_, S> {
-    /// The time after which the step counts as idle and may yield to a newer run.
+    /// The time from which the step counts as idle, so that the runner may hand the lease to a
+    /// newer run.
     fn needed_until(&self) -> Moment {
         if self.step.holds_servers(self.started) {
             self.idle_since + takeover::HOLDING_MILLISECONDS

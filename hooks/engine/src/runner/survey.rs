@@ -11,7 +11,7 @@ use crate::world::World;
 pub(super) struct PlanningState<'a, S> {
     lease: Option<&'a mut Lease>,
     operation: &'a dyn Operation<Step = S>,
-    /// Since when every observation has found nothing to do.
+    /// The time since which every observation has found that the operation has nothing to do.
     pub(super) nothing_since: Option<Moment>,
 }
 
@@ -77,8 +77,8 @@ impl<S: Step> PlanningState<'_, S> {
                     });
                 }
                 settled => {
-                    // One observation may be stale, so "nothing to do" needs two, one poll interval
-                    // apart.
+                    // A single observation may be stale, so accept "nothing to do" only after two
+                    // observations that are one poll interval apart.
                     let since = self
                         .nothing_since
                         .map(|since| world.now().saturating_sub(since));

@@ -17,14 +17,16 @@ pub(super) struct TaskState {
     done: u64,
     total: u64,
     pub checkpoint: Value,
-    /// How many checkpoints were submitted, and how many of them are durable.
+    /// `submitted` counts the checkpoints that the task has passed in, and `saved` those that have
+    /// been written to the journal.
     pub submitted: u64,
     pub saved: u64,
     /// The time until which the lease allows the task to write to servers; `None` without a lease.
     pub permit: Option<Instant>,
     pub is_cancelled: bool,
     pub is_finished: bool,
-    /// How often the work has reported anything.
+    /// How many times the task has reported progress or paused. The watchdog uses it to detect a
+    /// stalled task.
     pub reports: u64,
     pub watchdog: Option<Watchdog>,
 }

@@ -11,9 +11,9 @@ use crate::error::Result;
 /// The state of a Job's newest pod.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum JobPodState {
-    /// Its container has not started, for this reason.
+    /// The pod's container has not started, for this reason.
     Pending(String),
-    /// Its container runs or has ended.
+    /// The pod's container is running or has ended.
     Started {
         /// The container's log up to now.
         log: String,
@@ -28,8 +28,9 @@ pub enum JobPodState {
 pub use self::JobPodState as Run;
 
 impl Client {
-    /// Starts a Job without retries, with edited container arguments. If `counts`, its success updates the CronJob's
-    /// `lastSuccessfulTime`. Returns its name, or `None` if the CronJob does not exist.
+    /// Starts a Job from a CronJob's template, without retries and with the container arguments
+    /// changed by `edit`. If `counts` is true, the Job's success updates the CronJob's
+    /// `lastSuccessfulTime`. Returns the Job's name, or `None` if the CronJob does not exist.
     ///
     /// # Errors
     /// When a request fails.
@@ -64,8 +65,9 @@ impl Client {
         .await
     }
 
-    /// Like [`Client::start_job`], on behalf of the running Job `parent` and with one more argument. The new Job gets the parent's
-    /// image, which knows that argument, and its node if they share a PVC.
+    /// Like [`Client::start_job`], on behalf of the running Job `parent` and with one more
+    /// argument. The new Job uses the parent's image, because that image supports the argument. It
+    /// runs on the parent's node if the two Jobs share a PVC.
     ///
     /// # Errors
     /// When a request fails.
