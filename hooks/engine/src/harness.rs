@@ -478,7 +478,7 @@ where
         let planned = runner::plan_only(&mut world, self.scenario.operation);
         let survey = self.scenario.operation.limits();
         let mut seconds = survey.seconds;
-        if let Ok(runner::Preview {
+        if let Ok(runner::DryRunResult {
             planning: crate::step::PlanningOutcome::Steps(steps),
             ..
         }) = planned
@@ -879,7 +879,7 @@ where
                 .map(|(place, name)| {
                     let (ground, turnstile) = (&ground, &turnstile);
                     scope.spawn(move || {
-                        let leaving = TurnstileGuard {
+                        let leaving = SchedulerExitGuard {
                             turnstile,
                             place,
                             ground,
@@ -1117,13 +1117,13 @@ fn crash_kinds(write: &InteractionKind) -> (FaultCaseKind, FaultCaseKind) {
 
 /// Removes a runner from the scheduler that lets two runners take turns (the turnstile) when its
 /// thread ends or panics, so that the other runner does not wait forever.
-struct TurnstileGuard<'a, S: Simulation> {
+struct SchedulerExitGuard<'a, S: Simulation> {
     turnstile: &'a ThreadScheduler,
     place: usize,
     ground: &'a SharedStateHandle<S>,
 }
 
-impl<S: Simulation> Drop for TurnstileGuard<'_, S> {
+impl<S: Simulation> Drop for SchedulerExitGuard<'_, S> {
     fn drop(&mut self) {
         self.turnstile.leave(self.place, self.ground);
     }

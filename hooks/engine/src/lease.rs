@@ -12,8 +12,8 @@
 use crate::remedy::Remedy::{Reapply, SkipHooks};
 use crate::report::Report;
 use crate::step::{Moment, Problem};
-use crate::takeover::HolderWatch;
-use crate::world::{Interrupted, LeaseRecord, Permit, Priority, StoreFault, World};
+use crate::takeover::LeaseHolderWatcher;
+use crate::world::{CommandPermit, Interrupted, LeasePriority, LeaseRecord, StoreFault, World};
 
 /// How long the lease is valid after a renewal.
 pub const DURATION_MILLISECONDS: u64 = 15_000;
@@ -55,7 +55,7 @@ impl From<Interrupted> for StopReason {
 }
 
 /// The result of an attempt to acquire the lease.
-pub(crate) enum Acquisition {
+pub(crate) enum LeaseAcquisition {
     /// This runner holds the lease.
     Held(Lease),
     /// The Lease object does not exist.
@@ -80,14 +80,17 @@ pub(crate) struct Lease {
 type RenewalId = (Option<String>, u64, String);
 
 /// Takes the lease, waiting while another runner holds it.
-pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisition, StopReason> {
+pub(crate) fn take<W: World>(
+    world: &mut W,
+    identity: &str,
+) -> Result<LeaseAcquisition, StopReason> {
     let began = world.now();
     let mut last: Option<(RenewalId, Moment)> = None;
     // If a write to acquire the lease got no response, this holds the epoch that it tried to start
     // and the time at which it was first sent.
     let mut unanswered: Option<(u64, Moment)> = None;
     let mut last_read = began;
-    let mut watch = HolderWatch::default();
+    let mut watch = LeaseHolderWatcher::default();
     loop {
         let record = match world.read_lease() {
             Ok(record) => record,
@@ -99,7 +102,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
                 continue;
             }
             Err(StoreFault::Missing { object }) => {
-                return Ok(Acquisition::Missing(missing("lease", object)));
+                return Ok(LeaseAcquisition::Missing(missing("lease", object)));
             }
             Err(fault) => return Err(stopped(&described("reading the lease", &fault))),
         };
@@ -109,7 +112,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
             && record.epoch == epoch
             && record.holder.as_deref() == Some(identity)
         {
-            return Ok(Acquisition::Held(Lease {
+            return Ok(LeaseAcquisition::Held(Lease {
                 record,
                 identity: identity.to_owned(),
                 since,
@@ -117,7 +120,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
             }));
         }
         let priority = world.priority(&record);
-        if priority == Priority::Yield {
+        if priority == LeasePriority::Yield {
             return Err(StopReason::Yielded);
         }
         let is_kept = world.keeps_lease() && record.holder.as_deref() == Some(identity);
@@ -133,9 +136,9 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
             if now.saturating_sub(seen) <= silence {
                 let waited = now.saturating_sub(began);
                 if waited > PATIENCE_MILLISECONDS {
-                    return Ok(Acquisition::Refused(busy(&holder, waited)));
+                    return Ok(LeaseAcquisition::Refused(busy(&holder, waited)));
                 }
-                if priority == Priority::Preempt
+                if priority == LeasePriority::Preempt
                     && watch.is_idle(world)
                     && let Some(mark) = revoke(world, &holder, record)
                 {
@@ -159,7 +162,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Acquisitio
         let since = world.now();
         match world.write_lease(&wanted) {
             Ok(record) => {
-                return Ok(Acquisition::Held(Lease {
+                return Ok(LeaseAcquisition::Held(Lease {
                     record,
                     identity: identity.to_owned(),
                     since,
@@ -271,11 +274,11 @@ impl Lease {
     }
 
     /// Issues a permit for one command. It expires one command timeout before the lease does.
-    pub(crate) fn permit<W: World>(&mut self, world: &mut W) -> Result<Permit, StopReason> {
+    pub(crate) fn permit<W: World>(&mut self, world: &mut W) -> Result<CommandPermit, StopReason> {
         self.keep(world)?;
         let valid = self.record.duration.min(DURATION_MILLISECONDS);
         let until = self.since + valid.saturating_sub(COMMAND_TIMEOUT_MILLISECONDS);
-        Ok(Permit::new(self.record.epoch, until))
+        Ok(CommandPermit::new(self.record.epoch, until))
     }
 
     /// Converts a failed journal or lease request into the reason to stop.

@@ -17,17 +17,20 @@ pub enum Deployer {
 
 /// The release and deployment tool that the advice in error messages refers to.
 #[derive(Clone, Debug)]
-pub struct Deployment {
+pub struct RemedyContext {
     deployer: Deployer,
     /// The arguments of `helm rollback` that select the applied revision.
     applied: Option<String>,
 }
 
+/// The former name of [`RemedyContext`].
+pub use self::RemedyContext as Deployment;
+
 /// The release that this process works on. It is global, so that steps can word the advice in their
 /// error messages without storing the release in the journal.
-static CURRENT: RwLock<Deployment> = RwLock::new(Deployment::by(Deployer::Helm));
+static CURRENT: RwLock<RemedyContext> = RwLock::new(RemedyContext::by(Deployer::Helm));
 
-impl Deployment {
+impl RemedyContext {
     /// Describes a release that `deployer` manages, without the release's name or revision.
     #[must_use]
     pub const fn by(deployer: Deployer) -> Self {
@@ -81,7 +84,7 @@ impl Deployment {
 }
 
 impl Deployer {
-    /// The tool of the current [`Deployment`].
+    /// The tool of the current [`RemedyContext`].
     #[must_use]
     pub fn current() -> Self {
         CURRENT
@@ -92,7 +95,7 @@ impl Deployer {
 }
 
 /// An action that the user takes with the deployment tool. It displays as an instruction for the
-/// current [`Deployment`].
+/// current [`RemedyContext`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Remedy {
@@ -128,7 +131,7 @@ mod tests {
     fn gitops_tools_get_no_helm_command() {
         for deployer in [Deployer::ArgoCd, Deployer::Flux] {
             for remedy in [Upgrade, Rollback, Reapply, SkipHooks, UndoTransfer] {
-                let text = Deployment::by(deployer)
+                let text = RemedyContext::by(deployer)
                     .of("orders", "shop", Some(2))
                     .render(remedy);
                 assert!(
@@ -141,7 +144,7 @@ mod tests {
 
     #[test]
     fn a_repair_names_the_applied_revision_and_reuses_no_values() {
-        let text = Deployment::by(Deployer::Helm)
+        let text = RemedyContext::by(Deployer::Helm)
             .of("orders", "shop", Some(2))
             .render(Reapply);
         assert!(text.ends_with("`helm rollback orders 2 -n shop`"), "{text}");

@@ -71,7 +71,7 @@ where
     }
     let repairs: Vec<_> = operations
         .iter()
-        .map(|&operation| Repair {
+        .map(|&operation| SelfHealingOperation {
             operation,
             identity,
         })
@@ -95,12 +95,12 @@ fn obstacle_of<S>(planning: &PlanningOutcome<S>) -> Option<String> {
 }
 
 /// Wraps an operation for self-healing, so that it is skipped instead of waiting or being refused.
-struct Repair<'a, S> {
+struct SelfHealingOperation<'a, S> {
     operation: &'a dyn Operation<Step = S>,
     identity: &'a str,
 }
 
-impl<S: Step> Operation for Repair<'_, S> {
+impl<S: Step> Operation for SelfHealingOperation<'_, S> {
     type Step = S;
 
     fn name(&self) -> &'static str {

@@ -12,7 +12,7 @@ mod survey;
 use self::context::{Runner, taken_over};
 use self::survey::survey;
 use crate::journal::{self, Journal};
-use crate::lease::{self, Acquisition, Lease, StopReason};
+use crate::lease::{self, Lease, LeaseAcquisition, StopReason};
 use crate::report::Report;
 use crate::step::{Operation, PlanningOutcome, Problem, Step};
 use crate::world::{Interrupted, StoreFault, World};
@@ -26,13 +26,16 @@ pub use crate::report::Outcome;
 
 /// The result of a dry run, which writes nothing and does not take the lease.
 #[derive(Clone, Debug)]
-pub struct Preview<S> {
+pub struct DryRunResult<S> {
     /// A description of the journal, if it has an open plan or is unreadable. A real run would have
     /// to resolve that first.
     pub open: Option<String>,
     /// The result of planning.
     pub planning: PlanningOutcome<S>,
 }
+
+/// The former name of [`DryRunResult`].
+pub use self::DryRunResult as Preview;
 
 /// Plans an operation without writing anything or taking the lease.
 ///
@@ -41,7 +44,7 @@ pub struct Preview<S> {
 pub fn plan_only<W, S>(
     world: &mut W,
     operation: &dyn Operation<Step = S>,
-) -> Result<Preview<S>, Interrupted>
+) -> Result<DryRunResult<S>, Interrupted>
 where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
@@ -50,7 +53,7 @@ where
     let planning = survey(operation, None, None)
         .poll_until_decided(world)
         .map_err(interruption)?;
-    Ok(Preview { open, planning })
+    Ok(DryRunResult { open, planning })
 }
 
 /// Describes the journal if a plan is open or the journal cannot be read.
@@ -103,10 +106,10 @@ fn interruption(stop: StopReason) -> Interrupted {
 /// When the runner was killed or lost the lease.
 pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Interrupted> {
     let acquired = lease::take(world, identity).and_then(|taking| match taking {
-        Acquisition::Missing(problem) | Acquisition::Refused(problem) => {
+        LeaseAcquisition::Missing(problem) | LeaseAcquisition::Refused(problem) => {
             Ok(Outcome::Refused(problem))
         }
-        Acquisition::Held(mut lease) => {
+        LeaseAcquisition::Held(mut lease) => {
             // If the lease was taken from another holder, write the journal once, so that a late
             // write by that holder conflicts. This must happen here, because later stages of the
             // run find the lease already in this run's name.
@@ -174,8 +177,8 @@ where
         Ok(outcome)
     };
     let mut lease = match lease::take(world, identity) {
-        Ok(Acquisition::Held(lease)) => lease,
-        Ok(Acquisition::Missing(problem)) => {
+        Ok(LeaseAcquisition::Held(lease)) => lease,
+        Ok(LeaseAcquisition::Missing(problem)) => {
             return match without_store(world, first, None, problem) {
                 Ok(outcome) => ended(world, outcome),
                 Err(StopReason::Superseded | StopReason::Yielded) => {
@@ -184,7 +187,7 @@ where
                 Err(StopReason::Interrupted(interrupted)) => Err(interrupted),
             };
         }
-        Ok(Acquisition::Refused(problem)) => return ended(world, Outcome::Refused(problem)),
+        Ok(LeaseAcquisition::Refused(problem)) => return ended(world, Outcome::Refused(problem)),
         Err(StopReason::Superseded | StopReason::Yielded) => {
             return ended(world, Outcome::Superseded);
         }

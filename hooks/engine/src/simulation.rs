@@ -12,9 +12,9 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use crate::journal::{self, Event, Journal, OpenPlan, State};
 use crate::lease::COMMAND_TIMEOUT_MILLISECONDS;
 use crate::report::Report;
-use crate::step::{Direction, Moment, Unanswered};
+use crate::step::{Direction, Moment, RequestFailure};
 use crate::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, StoreFault, StoredJournal, World,
 };
 
 /// The start time of simulated clocks: the first second of 2026.
@@ -43,7 +43,7 @@ pub trait Simulation: Clone {
     ///
     /// # Errors
     /// When the queried object does not respond.
-    fn ask(&mut self, now: Moment, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
+    fn ask(&mut self, now: Moment, query: &Self::Query) -> Result<Self::Answer, RequestFailure>;
 
     /// Carries out a command.
     ///
@@ -650,7 +650,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         }
     }
 
-    fn watch(&self, ground: &mut SharedState<S>, permit: &Permit) {
+    fn watch(&self, ground: &mut SharedState<S>, permit: &CommandPermit) {
         let state = ground
             .open
             .as_ref()
@@ -675,8 +675,8 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
     }
 }
 
-fn lost(what: &str) -> Unanswered {
-    Unanswered {
+fn lost(what: &str) -> RequestFailure {
+    RequestFailure {
         object: "the simulated product".to_owned(),
         why: what.to_owned(),
     }
@@ -712,7 +712,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
     fn ask(
         &mut self,
         queries: &[Self::Query],
-    ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
+    ) -> Result<Vec<Result<Self::Answer, RequestFailure>>, Interrupted> {
         let fault = self.begin(InteractionKind::Ask(Vec::new()))?;
         let mut answers = Vec::with_capacity(queries.len());
         let mut differing = Vec::new();
@@ -761,7 +761,11 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
         Ok(answers)
     }
 
-    fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(
+        &mut self,
+        command: &Self::Command,
+        permit: &CommandPermit,
+    ) -> Result<(), CommandFault> {
         let fault = self
             .begin(InteractionKind::Perform)
             .map_err(CommandFault::Interrupted)?;

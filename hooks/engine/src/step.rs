@@ -60,12 +60,15 @@ impl Default for Limits {
 
 /// Why a query failed: the server was unreachable, timed out or sent an invalid response.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Unanswered {
+pub struct RequestFailure {
     /// The queried object, as an administrator would name it, such as `pod a-broker-0-master-0`.
     pub object: String,
     /// The error message.
     pub why: String,
 }
+
+/// The former name of [`RequestFailure`].
+pub use self::RequestFailure as Unanswered;
 
 /// Numbers that a waiting step passes to its next observation in the same run.
 ///
@@ -81,7 +84,7 @@ pub struct Responses<Q: Ord, A> {
     /// The values that the step saved in its last `Wait` verdict.
     pub memory: Memory,
     /// Every query sent in this observation, with its response.
-    pub answers: BTreeMap<Q, Result<A, Unanswered>>,
+    pub answers: BTreeMap<Q, Result<A, RequestFailure>>,
 }
 
 /// The former name of [`Responses`].
@@ -109,7 +112,7 @@ impl<Q: Ord, A> Responses<Q, A> {
 
     /// The response to a query, or `None` if it has not been sent in this observation.
     #[must_use]
-    pub fn answer(&self, query: &Q) -> Option<&Result<A, Unanswered>> {
+    pub fn answer(&self, query: &Q) -> Option<&Result<A, RequestFailure>> {
         self.answers.get(query)
     }
 }

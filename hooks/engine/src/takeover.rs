@@ -52,11 +52,11 @@ impl JournalPosition {
 
 /// Follows another run's progress through the journal.
 #[derive(Debug, Default)]
-pub(crate) struct HolderWatch {
+pub(crate) struct LeaseHolderWatcher {
     last: Option<(JournalPosition, Moment)>,
 }
 
-impl HolderWatch {
+impl LeaseHolderWatcher {
     /// Reads the journal and returns whether the lease holder has stopped making progress.
     pub(crate) fn is_idle<W: World>(&mut self, world: &mut W) -> bool {
         let stored = world.read_journal().ok();

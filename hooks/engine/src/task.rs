@@ -8,9 +8,11 @@ mod control;
 use std::thread;
 use std::time::{Duration, Instant};
 
-pub use self::control::Control;
+pub use self::control::TaskHandle;
+/// The former name of [`TaskHandle`].
+pub use self::control::TaskHandle as Control;
 use crate::journal::TaskRecord;
-use crate::lease::{self, Acquisition, Lease, StopReason};
+use crate::lease::{self, Lease, LeaseAcquisition, StopReason};
 use crate::report::{Outcome, Report};
 use crate::runner::{read_journal, tell_end, write_journal};
 use crate::step::Problem;
@@ -21,7 +23,7 @@ const TICK: Duration = Duration::from_secs(1);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The body of a task. It returns a one-line summary.
-pub type Work<'a> = &'a (dyn Fn(&Control) -> Result<String, Problem> + Sync);
+pub type Work<'a> = &'a (dyn Fn(&TaskHandle) -> Result<String, Problem> + Sync);
 
 /// The options for running a task: its name, whether it yields the lease, and its log.
 #[derive(Clone, Copy, Debug)]
@@ -49,10 +51,10 @@ impl Task {
     ) -> Result<Outcome, Interrupted> {
         let began = world.now();
         let ended = lease::take(world, identity).and_then(|taking| match taking {
-            Acquisition::Missing(problem) | Acquisition::Refused(problem) => {
+            LeaseAcquisition::Missing(problem) | LeaseAcquisition::Refused(problem) => {
                 Ok(Outcome::Refused(problem))
             }
-            Acquisition::Held(mut lease) => {
+            LeaseAcquisition::Held(mut lease) => {
                 let ended = self.with_lease(world, &mut lease, work);
                 if matches!(ended, Ok(_) | Err(StopReason::Yielded)) {
                     lease.release(world);
@@ -73,7 +75,7 @@ impl Task {
     /// Runs `work` without a lease. Checkpoints last only as long as this call.
     #[must_use]
     pub fn run_detached(&self, work: Work) -> Outcome {
-        let control = Control::new(self.name, StoredJournal::default(), self.log);
+        let control = TaskHandle::new(self.name, StoredJournal::default(), self.log);
         supervise(&control, work, &mut |_| Ok(()))
             .map_or(Outcome::Superseded, |(outcome, _)| outcome)
     }
@@ -88,7 +90,7 @@ impl Task {
             Ok(journal) => journal,
             Err(problem) => return Ok(Outcome::Refused(problem)),
         };
-        let control = Control::new(self.name, journal.clone(), self.log);
+        let control = TaskHandle::new(self.name, journal.clone(), self.log);
         let mut commit = |world: &mut W, lease: &mut Lease, status: String| {
             let checkpoint = control.state().checkpoint.clone();
             TaskRecord {
@@ -129,7 +131,7 @@ impl Task {
 }
 
 /// Marks the work as finished, even if it panics.
-struct FinishGuard<'a>(&'a Control);
+struct FinishGuard<'a>(&'a TaskHandle);
 
 impl Drop for FinishGuard<'_> {
     fn drop(&mut self) {
@@ -143,7 +145,7 @@ type TickCallback<'a> = &'a mut dyn FnMut(Option<String>) -> Result<(), StopReas
 
 /// Runs `work` on a thread, and cancels it if `tick` fails. Returns only after the thread has ended.
 fn supervise(
-    control: &Control,
+    control: &TaskHandle,
     work: Work,
     tick: TickCallback,
 ) -> Result<(Outcome, String), StopReason> {
@@ -175,7 +177,7 @@ fn supervise(
 }
 
 /// Ends the process, with the reason in the journal, if the cancelled work does not return.
-fn abandon_if_unresponsive(control: &Control, stall: &Problem, tick: TickCallback) {
+fn abandon_if_unresponsive(control: &TaskHandle, stall: &Problem, tick: TickCallback) {
     thread::sleep(TICK);
     let state = control.state();
     if let Some(watchdog) = state.watchdog.filter(|_| !state.is_finished) {
@@ -186,7 +188,7 @@ fn abandon_if_unresponsive(control: &Control, stall: &Problem, tick: TickCallbac
 }
 
 /// Returns when the work has finished, or with a problem when it has stalled.
-fn watch(control: &Control, tick: TickCallback) -> Result<Option<Problem>, StopReason> {
+fn watch(control: &TaskHandle, tick: TickCallback) -> Result<Option<Problem>, StopReason> {
     let (mut reported, mut reports, mut silence) = (Instant::now(), 0, Duration::ZERO);
     loop {
         // Count only the time in this wait toward the task's progress timeout. Time spent in the

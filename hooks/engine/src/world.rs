@@ -1,6 +1,6 @@
 //! The engine's interface to the outside: a clock, queries, commands, the journal and the lease.
 
-use crate::step::{Moment, Problem, Unanswered};
+use crate::step::{Moment, Problem, RequestFailure};
 
 /// The runner must stop immediately, because it was killed or lost the lease.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -12,12 +12,15 @@ pub struct Interrupted {
 /// Permission to run commands until a deadline. Only the engine issues permits, and only while it
 /// holds the lease.
 #[derive(Clone, Copy, Debug)]
-pub struct Permit {
+pub struct CommandPermit {
     epoch: u64,
     until: Moment,
 }
 
-impl Permit {
+/// The former name of [`CommandPermit`].
+pub use self::CommandPermit as Permit;
+
+impl CommandPermit {
     pub(crate) fn new(epoch: u64, until: Moment) -> Self {
         Self { epoch, until }
     }
@@ -39,10 +42,10 @@ impl Permit {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum CommandFault {
     /// There was no response, so the command may have taken effect. The engine observes again.
-    Unanswered(Unanswered),
+    Unanswered(RequestFailure),
     /// The command was rejected or a precondition failed, so nothing changed. The engine observes
     /// again.
-    Declined(Unanswered),
+    Declined(RequestFailure),
     /// The runner must stop at once.
     Interrupted(Interrupted),
 }
@@ -101,7 +104,7 @@ pub struct LeaseRecord {
 
 /// How a run that wants the lease ranks against other runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Priority {
+pub enum LeasePriority {
     /// This run waits until the lease is released or expires.
     Queue,
     /// This run is newer than the lease holder, and that holder does not release the lease by
@@ -110,6 +113,9 @@ pub enum Priority {
     /// A newer run has started, so this one must not take the lease.
     Yield,
 }
+
+/// The former name of [`LeasePriority`].
+pub use self::LeasePriority as Priority;
 
 /// All I/O of a runner. The real implementation talks to servers and Kubernetes; tests use a
 /// simulated one.
@@ -138,13 +144,17 @@ pub trait World {
     fn ask(
         &mut self,
         queries: &[Self::Query],
-    ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted>;
+    ) -> Result<Vec<Result<Self::Answer, RequestFailure>>, Interrupted>;
 
     /// Performs one command, unless the permit would expire before it can have taken effect.
     ///
     /// # Errors
     /// When the command was declined or got no response, or the runner must stop.
-    fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault>;
+    fn perform(
+        &mut self,
+        command: &Self::Command,
+        permit: &CommandPermit,
+    ) -> Result<(), CommandFault>;
 
     /// Reads the journal.
     ///
@@ -173,8 +183,8 @@ pub trait World {
     /// Decides whether this run waits for the lease, revokes it or yields, given the lease that was
     /// just read. The lease is taken only if it has not changed since, so the decision cannot rest
     /// on outdated data in the Lease.
-    fn priority(&mut self, _lease: &LeaseRecord) -> Priority {
-        Priority::Queue
+    fn priority(&mut self, _lease: &LeaseRecord) -> LeasePriority {
+        LeasePriority::Queue
     }
 
     /// Whether a newer run wants the lease. Polled while this run holds it and is only waiting.

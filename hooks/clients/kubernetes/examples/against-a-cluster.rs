@@ -6,7 +6,9 @@
 use std::error::Error;
 use std::io::Write;
 
-use midships_client_kubernetes::{Answer, Client, Command, DataVolume, Pod, Query, Reason, Store};
+use midships_client_kubernetes::{
+    Answer, Client, Command, DataVolume, JournalAndLeaseStore, Pod, Query, Reason,
+};
 use midships_engine::world::{CommandFault, LeaseRecord, StoreFault};
 
 /// The full name of the Helm release that the test objects belong to.
@@ -95,8 +97,8 @@ async fn reads(client: &Client) -> Outcome {
 }
 
 async fn journal(client: &Client) -> Outcome {
-    let mut first = Store::new(client.clone(), CLUSTER);
-    let mut second = Store::new(client.clone(), CLUSTER);
+    let mut first = JournalAndLeaseStore::new(client.clone(), CLUSTER);
+    let mut second = JournalAndLeaseStore::new(client.clone(), CLUSTER);
     let mut mine = first.read_journal().await.map_err(fault)?;
     let mut theirs = second.read_journal().await.map_err(fault)?;
     mine.data.insert("plan".to_owned(), "mine".to_owned());
@@ -122,7 +124,7 @@ async fn journal(client: &Client) -> Outcome {
         stale == Err(StoreFault::Conflict),
         "a writer that read anew meanwhile is refused under its old version",
     )?;
-    let mut absent = Store::new(client.clone(), "tried-absent");
+    let mut absent = JournalAndLeaseStore::new(client.clone(), "tried-absent");
     let missing = absent.read_journal().await;
     expect(
         matches!(missing, Err(StoreFault::Missing { .. })),
@@ -131,8 +133,8 @@ async fn journal(client: &Client) -> Outcome {
 }
 
 async fn lease(client: &Client) -> Outcome {
-    let mut first = Store::new(client.clone(), CLUSTER);
-    let mut second = Store::new(client.clone(), CLUSTER);
+    let mut first = JournalAndLeaseStore::new(client.clone(), CLUSTER);
+    let mut second = JournalAndLeaseStore::new(client.clone(), CLUSTER);
     let free = first.read_lease().await.map_err(fault)?;
     expect(
         free.holder.is_none() && free.epoch == 0,
@@ -222,7 +224,7 @@ async fn keys(client: &Client) -> Outcome {
 }
 
 async fn events(client: &Client) -> Outcome {
-    let mut store = Store::new(client.clone(), CLUSTER);
+    let mut store = JournalAndLeaseStore::new(client.clone(), CLUSTER);
     store.read_journal().await.map_err(fault)?;
     for reason in [Reason::OperationStarted, Reason::OperationRefused] {
         store
@@ -298,7 +300,7 @@ async fn rights(client: &Client) -> Outcome {
         return Err("another ConfigMap was written".into());
     };
     said(&format!("ok: declined: {}: {}", why.object, why.why))?;
-    let mut store = Store::new(client.clone(), "tried-foreign");
+    let mut store = JournalAndLeaseStore::new(client.clone(), "tried-foreign");
     let fault = store.read_lease().await;
     expect(
         matches!(fault, Err(StoreFault::Forbidden { .. })),

@@ -52,7 +52,7 @@ pub trait Api: Sync {
 
 /// [`Api`] as a trait object, so that code that uses it is compiled only once, and not for each
 /// implementation.
-pub trait DynApi: Transport<Refusal> {
+pub trait DynApi: Transport<UserFacingError> {
     /// See [`Api::client`].
     fn client(&self, namespace: &str) -> Option<Client>;
     /// See [`Api::is_in_cluster`].
@@ -65,7 +65,7 @@ pub trait DynApi: Transport<Refusal> {
     fn context(&self) -> Option<&str>;
 }
 
-impl<A: Api> Transport<Refusal> for A {
+impl<A: Api> Transport<UserFacingError> for A {
     fn send<'a>(
         &'a self,
         object: &'a str,
@@ -104,24 +104,27 @@ impl<A: Api> DynApi for A {
 pub fn resources<'a, K: Resource<DynamicType = ()>>(
     api: &'a dyn DynApi,
     namespace: Option<&str>,
-) -> Resources<'a, K, Refusal> {
+) -> Resources<'a, K, UserFacingError> {
     Resources::of(api, namespace)
 }
 
 /// A failed request, in a form that the CLI and the console can show to the user.
 #[derive(Clone, Debug, Eq, PartialEq, Snafu)]
 #[snafu(display("{detail}"))]
-pub struct Refusal {
+pub struct UserFacingError {
     /// The HTTP status code that classifies the failure.
     pub status: u16,
     /// The message for the user: the cause, the allowed alternatives and the next step.
     pub detail: String,
 }
 
-/// The result of a request made on behalf of a user.
-pub type Result<T, E = Refusal> = std::result::Result<T, E>;
+/// The former name of [`UserFacingError`].
+pub use self::UserFacingError as Refusal;
 
-impl Refusal {
+/// The result of a request made on behalf of a user.
+pub type Result<T, E = UserFacingError> = std::result::Result<T, E>;
+
+impl UserFacingError {
     /// Creates a 404 error: the object does not exist.
     pub fn absent(detail: impl Into<String>) -> Self {
         let detail = detail.into();
@@ -150,7 +153,7 @@ impl Refusal {
     }
 }
 
-impl From<Error> for Refusal {
+impl From<Error> for UserFacingError {
     fn from(error: Error) -> Self {
         Self {
             status: match error {
@@ -162,7 +165,7 @@ impl From<Error> for Refusal {
     }
 }
 
-impl TransportError for Refusal {
+impl TransportError for UserFacingError {
     fn is_not_found(&self) -> bool {
         self.status == 404
     }

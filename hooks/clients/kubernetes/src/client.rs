@@ -35,14 +35,17 @@ pub const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
 const PAGE: u32 = 32;
 
 /// A namespaced Kubernetes resource type.
-pub trait Namespaced:
+pub trait NamespacedResource:
     Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
 {
 }
 
+/// The former name of [`NamespacedResource`].
+pub use self::NamespacedResource as Namespaced;
+
 impl<
     K: Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned,
-> Namespaced for K
+> NamespacedResource for K
 {
 }
 
@@ -153,7 +156,7 @@ impl Client {
     /// The objects of a kind in the namespace. The API server records this program as the manager of the fields that it writes, so that
     /// Helm's server-side apply leaves them alone.
     #[must_use]
-    pub fn resources<K: Namespaced>(&self) -> Resources<'_, K> {
+    pub fn resources<K: NamespacedResource>(&self) -> Resources<'_, K> {
         Resources::of(self, Some(&self.namespace)).managed_by(FIELD_MANAGER)
     }
 
@@ -189,7 +192,7 @@ impl Client {
     ///
     /// # Errors
     /// When the request fails.
-    pub async fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>> {
+    pub async fn get<K: NamespacedResource>(&self, name: &str) -> Result<Option<K>> {
         self.resources().find(name).await
     }
 
@@ -197,7 +200,7 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    pub async fn list<K: Namespaced>(&self, labels: &str) -> Result<Vec<K>> {
+    pub async fn list<K: NamespacedResource>(&self, labels: &str) -> Result<Vec<K>> {
         self.list_with(labels, Some).await
     }
 
@@ -205,7 +208,7 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    pub async fn list_with<K: Namespaced, T>(
+    pub async fn list_with<K: NamespacedResource, T>(
         &self,
         labels: &str,
         convert: impl Fn(K) -> Option<T>,
@@ -225,7 +228,7 @@ impl Client {
     }
 
     /// The objects of a kind that belong to a release, sorted by name.
-    pub(crate) async fn of_cluster<K: Namespaced, T: From<K>>(
+    pub(crate) async fn of_cluster<K: NamespacedResource, T: From<K>>(
         &self,
         kind: &str,
         cluster: &str,
@@ -237,7 +240,7 @@ impl Client {
         .await
     }
 
-    pub(crate) async fn pages<K: Namespaced, T>(
+    pub(crate) async fn pages<K: NamespacedResource, T>(
         &self,
         object: String,
         selector: ListParams,

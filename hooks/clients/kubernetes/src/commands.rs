@@ -8,7 +8,7 @@ use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::DeleteParams;
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::CommandFault;
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::json;
@@ -125,7 +125,7 @@ impl Client {
         let mut found = found.map_err(|error| precondition_fault(&error, version))?;
         let current = found.metadata.resource_version.clone().unwrap_or_default();
         if current != version {
-            return Err(CommandFault::Declined(Unanswered {
+            return Err(CommandFault::Declined(RequestFailure {
                 object: format!("ConfigMap {name}"),
                 why: format!(
                     "modified concurrently: resourceVersion is {current}, expected {version}"
@@ -237,7 +237,7 @@ fn precondition_fault(error: &Error, version: &str) -> CommandFault {
 }
 
 fn declined(error: &Error, why: String) -> CommandFault {
-    CommandFault::Declined(Unanswered {
+    CommandFault::Declined(RequestFailure {
         object: error.object().to_owned(),
         why,
     })

@@ -164,13 +164,13 @@ impl SuspectObject<'_> {
 
 /// The objects of a release that a diagnosis is based on.
 #[derive(Debug, Default)]
-struct Workloads {
+struct ReleaseObjects {
     pods: Vec<core::Pod>,
     sets: Vec<apps::StatefulSet>,
     claims: Vec<core::PersistentVolumeClaim>,
 }
 
-impl Workloads {
+impl ReleaseObjects {
     fn unready_pods(&self) -> impl Iterator<Item = &core::Pod> {
         self.pods.iter().filter(|pod| {
             let labels = pod.metadata.labels.as_ref();
@@ -359,7 +359,7 @@ impl Client {
             self.of_cluster::<apps::StatefulSet, _>("StatefulSets", cluster),
             self.of_cluster::<core::PersistentVolumeClaim, _>("PVCs", cluster),
         );
-        let workloads = Workloads {
+        let workloads = ReleaseObjects {
             pods: pods.unwrap_or_default(),
             sets: sets.unwrap_or_default(),
             claims: claims.unwrap_or_default(),
@@ -468,7 +468,7 @@ mod tests {
         let diagnose = |replicas: u8, phase: &str, condition: &str| -> Vec<String> {
             let set = json!({"metadata": {"name": "a"}, "status": {"replicas": replicas}});
             let claim = json!({"metadata": {"name": "data-a-0"}, "status": {"phase": phase}});
-            let workloads = Workloads {
+            let workloads = ReleaseObjects {
                 pods: vec![pod(
                     &json!({"conditions": [{"type": condition, "status": "True"}]}),
                 )],

@@ -49,16 +49,19 @@ impl Kind {
 
 /// The objects of one kind in the client's namespace.
 #[derive(Clone, Copy, Debug)]
-pub struct Objects<'a> {
+pub struct DynamicObjectApi<'a> {
     client: &'a Client,
     kind: Kind,
 }
 
+/// The former name of [`DynamicObjectApi`].
+pub use self::DynamicObjectApi as Objects;
+
 impl Client {
     /// The objects of a kind.
     #[must_use]
-    pub fn objects(&self, kind: Kind) -> Objects<'_> {
-        Objects { client: self, kind }
+    pub fn objects(&self, kind: Kind) -> DynamicObjectApi<'_> {
+        DynamicObjectApi { client: self, kind }
     }
 
     /// The Warning Events of the namespace.
@@ -83,7 +86,7 @@ impl Client {
     }
 }
 
-impl<'a> Objects<'a> {
+impl<'a> DynamicObjectApi<'a> {
     fn resources(self) -> Resources<'a, Value> {
         let (Kind { api, name }, namespace) = (self.kind, self.client.namespace());
         let path = format!("/{api}/namespaces/{namespace}/{}s", name.to_lowercase());
@@ -96,7 +99,7 @@ impl<'a> Objects<'a> {
     }
 }
 
-impl Objects<'_> {
+impl DynamicObjectApi<'_> {
     /// The objects that match a label selector.
     ///
     /// # Errors

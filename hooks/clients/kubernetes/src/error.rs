@@ -1,7 +1,7 @@
 //! The errors of Kubernetes API calls, and their conversion to the error types of the engine that
 //! runs operations.
 
-use midships_engine::step::Unanswered;
+use midships_engine::step::RequestFailure;
 use midships_engine::world::{CommandFault, StoreFault};
 use snafu::Snafu;
 
@@ -113,7 +113,7 @@ impl Error {
 
     /// Converts the error of a read request to the error type of the engine that runs operations.
     #[must_use]
-    pub fn unanswered(&self) -> Unanswered {
+    pub fn unanswered(&self) -> RequestFailure {
         let why = match self {
             Self::Refused { code, message, .. } => {
                 format!("the Kubernetes API refused: {message} (code {code})")
@@ -126,7 +126,7 @@ impl Error {
             | Self::NoConfiguration { why }
             | Self::Unusable { why } => why.clone(),
         };
-        Unanswered {
+        RequestFailure {
             object: self.object().to_owned(),
             why,
         }
@@ -138,7 +138,7 @@ impl Error {
     pub fn command_fault(&self) -> CommandFault {
         match self {
             Self::Refused { code, causes, .. } if *code == 429 && causes.iter().any(|cause| cause == "DisruptionBudget") => {
-                CommandFault::Declined(Unanswered {
+                CommandFault::Declined(RequestFailure {
                     object: self.object().to_owned(),
                     why: "eviction blocked by a PodDisruptionBudget: another pod that it covers is not ready".to_owned(),
                 })

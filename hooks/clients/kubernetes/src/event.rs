@@ -7,7 +7,7 @@ use k8s_openapi::jiff::Timestamp;
 
 use crate::client::FIELD_MANAGER;
 use crate::error::Result;
-use crate::store::Store;
+use crate::store::JournalAndLeaseStore;
 
 /// The length in bytes at which an Event's message is truncated. The newer Events API allows 1,024.
 const LONGEST: usize = 1_000;
@@ -63,7 +63,7 @@ impl Reason {
     }
 }
 
-impl Store {
+impl JournalAndLeaseStore {
     /// Creates an Event on the ConfigMap that holds the release's operation journal. It needs only
     /// the permission to create Events.
     ///
@@ -115,7 +115,13 @@ impl Store {
     }
 }
 
-fn event(store: &Store, reason: Reason, text: &str, reporter: &str, now: Timestamp) -> core::Event {
+fn event(
+    store: &JournalAndLeaseStore,
+    reason: Reason,
+    text: &str,
+    reporter: &str,
+    now: Timestamp,
+) -> core::Event {
     let about = store.journal_reference();
     let namespace = store.client().namespace().to_owned();
     core::Event {

@@ -14,13 +14,16 @@ use crate::error::Result;
 
 /// A loopback port whose connections lead to a pod. Dropping it closes the port and the connections.
 #[derive(Debug)]
-pub struct Forward {
+pub struct PortForward {
     address: SocketAddr,
     failure: Arc<Mutex<Option<String>>>,
     task: AbortHandle,
 }
 
-impl Forward {
+/// The former name of [`PortForward`].
+pub use self::PortForward as Forward;
+
+impl PortForward {
     /// The address to connect to.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
@@ -38,7 +41,7 @@ impl Forward {
     }
 }
 
-impl Drop for Forward {
+impl Drop for PortForward {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -58,7 +61,7 @@ impl Client {
     ///
     /// # Errors
     /// When no loopback port can be opened.
-    pub fn forward(&self, pod: &str, port: u16) -> io::Result<Forward> {
+    pub fn forward(&self, pod: &str, port: u16) -> io::Result<PortForward> {
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
         let (address, listener) = (listener.local_addr()?, TcpListener::from_std(listener)?);
@@ -77,7 +80,7 @@ impl Client {
                 });
             }
         });
-        Ok(Forward {
+        Ok(PortForward {
             address,
             failure,
             task: task.abort_handle(),

@@ -14,14 +14,17 @@ pub const REPLACE_ANNOTATION: &str = "midships/replace-with";
 
 /// A PVC and its desired minimum size.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct GrownClaim {
+pub struct DesiredClaimSize {
     /// The name of the PVC.
     pub name: String,
     /// The desired size in MiB.
     pub mebibytes: u64,
 }
 
-impl GrownClaim {
+/// The former name of [`DesiredClaimSize`].
+pub use self::DesiredClaimSize as GrownClaim;
+
+impl DesiredClaimSize {
     /// The desired size for the data PVC of `pod`.
     #[must_use]
     pub fn of(pod: &str, mebibytes: u64) -> Self {
@@ -50,7 +53,7 @@ impl GrownClaim {
 
 /// A request to expand a PVC, which applies only if the PVC is unchanged since it was observed.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct ClaimGrowth {
+pub struct ClaimExpansionRequest {
     /// The name of the PVC.
     pub name: String,
     /// The UID that the PVC must have.
@@ -61,7 +64,10 @@ pub struct ClaimGrowth {
     pub mebibytes: u64,
 }
 
-impl ClaimGrowth {
+/// The former name of [`ClaimExpansionRequest`].
+pub use self::ClaimExpansionRequest as ClaimGrowth;
+
+impl ClaimExpansionRequest {
     /// The command that patches the PVC.
     #[must_use]
     pub fn command(&self) -> Command {
@@ -78,7 +84,7 @@ impl ClaimGrowth {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ClaimExpansionProgress {
     /// The PVCs whose storage request still has to be raised.
-    pub told: Vec<ClaimGrowth>,
+    pub told: Vec<ClaimExpansionRequest>,
     /// The PVCs that are expanding, each with the status that Kubernetes reports.
     pub under_way: Vec<String>,
 }
@@ -90,7 +96,10 @@ pub use self::ClaimExpansionProgress as Growth;
 ///
 /// # Errors
 /// When one of the PVCs no longer exists.
-pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<ClaimExpansionProgress, Problem> {
+pub fn growth(
+    grown: &[DesiredClaimSize],
+    claims: &[Claim],
+) -> Result<ClaimExpansionProgress, Problem> {
     let mut growth = ClaimExpansionProgress::default();
     for wanted in grown {
         let Some(claim) = claims.iter().find(|claim| claim.name == wanted.name) else {
@@ -101,7 +110,7 @@ pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<ClaimExpansionPr
             });
         };
         if !wanted.is_asked(claim) {
-            growth.told.push(ClaimGrowth {
+            growth.told.push(ClaimExpansionRequest {
                 name: claim.name.clone(),
                 uid: claim.uid.clone(),
                 version: claim.version.clone(),
@@ -162,7 +171,7 @@ pub fn clear_room(
             Some(pod) => return Err(pod.described()),
             None => return Err(format!("pod {name} does not exist")),
         }
-        let wanted = GrownClaim::of(&name, mebibytes);
+        let wanted = DesiredClaimSize::of(&name, mebibytes);
         let claim = claims.iter().find(|claim| claim.name == wanted.name);
         if !claim.is_some_and(|claim| wanted.is_there(claim)) {
             return Err(format!("PVC {} has not been expanded yet", wanted.name));
@@ -217,10 +226,10 @@ impl ResizedStatefulSet<'_> {
 
     /// The PVCs of the StatefulSet that need expansion.
     #[must_use]
-    pub fn growing(&self, claims: &[Claim]) -> Vec<GrownClaim> {
+    pub fn growing(&self, claims: &[Claim]) -> Vec<DesiredClaimSize> {
         let pods = (0..self.set.replicas).map(|ordinal| format!("{}-{ordinal}", self.set.name));
-        let wanted = pods.map(|pod| GrownClaim::of(&pod, self.after));
-        let mut wanted: Vec<GrownClaim> = wanted.collect();
+        let wanted = pods.map(|pod| DesiredClaimSize::of(&pod, self.after));
+        let mut wanted: Vec<DesiredClaimSize> = wanted.collect();
         wanted.retain(|wanted| {
             let claim = claims.iter().find(|claim| claim.name == wanted.name);
             self.after > self.before && claim.is_some_and(|claim| !wanted.is_there(claim))

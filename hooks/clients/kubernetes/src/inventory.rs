@@ -49,7 +49,7 @@ const RECENT: Moment = 3_600_000;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Inventory {
     /// The StatefulSets that have the release's label.
-    pub workloads: Vec<Workload>,
+    pub workloads: Vec<ObservedStatefulSet>,
     /// The pods that have the release's label.
     pub members: Vec<ObservedPod>,
     /// The PVCs that have the release's label.
@@ -60,7 +60,7 @@ pub struct Inventory {
 
 /// A StatefulSet with its creation time, generation and node affinity.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Workload {
+pub struct ObservedStatefulSet {
     /// The StatefulSet's spec and status.
     pub set: StatefulSet,
     /// The StatefulSet's `resourceVersion`.
@@ -79,6 +79,9 @@ pub struct Workload {
     /// which the hook pins pods to nodes.
     pub revision_before_pin: Option<String>,
 }
+
+/// The former name of [`ObservedStatefulSet`].
+pub use self::ObservedStatefulSet as Workload;
 
 /// The required node affinity of a pod template.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -138,7 +141,7 @@ pub enum WorkloadChange {
     /// data, and a matching node affinity.
     Pin {
         /// The StatefulSet as it was observed.
-        workload: Workload,
+        workload: ObservedStatefulSet,
         /// The new value of [`DATA_NODES_VARIABLE`].
         record: String,
         /// The new node affinity. An affinity that the user configured is left as it is.
@@ -153,7 +156,7 @@ pub enum WorkloadChange {
 /// The former name of [`WorkloadChange`].
 pub use self::WorkloadChange as Change;
 
-impl Workload {
+impl ObservedStatefulSet {
     /// The names of the pods that the StatefulSet should have.
     pub fn pods(&self) -> impl Iterator<Item = String> + '_ {
         (0..self.set.replicas).map(|ordinal| format!("{}-{ordinal}", self.set.name))
@@ -163,7 +166,7 @@ impl Workload {
 impl Inventory {
     /// The StatefulSet of this name.
     #[must_use]
-    pub fn workload(&self, set: &str) -> Option<&Workload> {
+    pub fn workload(&self, set: &str) -> Option<&ObservedStatefulSet> {
         self.workloads.iter().find(|found| found.set.name == set)
     }
 
@@ -192,7 +195,7 @@ impl Inventory {
 
     /// Whether no server has ever served from a pod's volume. False when in doubt.
     #[must_use]
-    pub fn is_unused(&self, workload: &Workload, pod: &str) -> bool {
+    pub fn is_unused(&self, workload: &ObservedStatefulSet, pod: &str) -> bool {
         let member = self.member(pod);
         if member.is_some_and(|member| member.was_ready) {
             return false;
@@ -294,7 +297,7 @@ impl From<core::PersistentVolumeClaim> for ObservedClaim {
     }
 }
 
-impl From<apps::StatefulSet> for Workload {
+impl From<apps::StatefulSet> for ObservedStatefulSet {
     fn from(set: apps::StatefulSet) -> Self {
         let generation = set.metadata.generation.unwrap_or_default();
         let spec = set.spec.as_ref();
@@ -344,7 +347,7 @@ fn affinity_of(pod: &core::PodSpec) -> Option<Affinity> {
 }
 
 /// The strategic merge patch of [`WorkloadChange::Pin`]. It touches only fields that the chart does not render, so Helm preserves them.
-fn pin_patch(workload: &Workload, record: &str, affinity: &Affinity) -> Value {
+fn pin_patch(workload: &ObservedStatefulSet, record: &str, affinity: &Affinity) -> Value {
     let mut pod = json!({"containers": [{"name": workload.container, "env": [
         {"name": DATA_NODES_VARIABLE, "value": record},
         {"name": "MIDSHIPS_NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
@@ -443,9 +446,9 @@ mod tests {
 
     /// One StatefulSet and its bound PVC, both created at time 0, and a pod created later that has never been ready.
     fn down(pod_created: Moment) -> Inventory {
-        let mut workload = Workload {
+        let mut workload = ObservedStatefulSet {
             generation: 1,
-            ..Workload::default()
+            ..ObservedStatefulSet::default()
         };
         workload.set.name = "s".to_owned();
         workload.set.replicas = 1;
@@ -488,7 +491,7 @@ mod tests {
         let mut rejected = down(0);
         rejected.members.clear();
         assert!(rejected.never_served("s"));
-        let doubts: [fn(&mut Workload); 3] = [
+        let doubts: [fn(&mut ObservedStatefulSet); 3] = [
             |set| set.deletes_claims = true,
             |set| set.generation = 2,
             |set| set.set.replicas = 0,
@@ -547,11 +550,11 @@ mod tests {
         let mut set: apps::StatefulSet =
             serde_json::from_value(pin_patch(&before, "s-0=a", &affinity)).unwrap();
         set.metadata.generation = Some(2);
-        let after = Workload::from(set.clone());
+        let after = ObservedStatefulSet::from(set.clone());
         assert_eq!(after.affinity, affinity);
         assert_eq!(after.set.environment[DATA_NODES_VARIABLE], "s-0=a");
         assert_eq!(after.revision_before_pin.as_deref(), Some("r1"));
         set.metadata.generation = Some(3);
-        assert_eq!(Workload::from(set).revision_before_pin, None);
+        assert_eq!(ObservedStatefulSet::from(set).revision_before_pin, None);
     }
 }

@@ -1,7 +1,8 @@
 //! The Kubernetes API client of the hook Jobs, the CLI and the console.
 //!
 //! Every request for an object is made by [`Resources`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with those
-//! of a user. [`Store`] holds the journal and the lease, and [`release`] reads Helm's record of a release.
+//! of a user. [`JournalAndLeaseStore`] holds the journal and the lease, and [`release`] reads
+//! Helm's record of a release.
 //!
 //! Operations send a [`Query`] or a [`Command`], and see the simplified types of [`objects`].
 //! [`diagnosis`] explains why a pod does not start, [`nodes`] decides when a node counts as lost,
@@ -36,7 +37,9 @@ pub mod resources;
 pub mod store;
 mod transport;
 
-pub use caller::{DynApi, Refusal};
+/// The former name of [`UserFacingError`].
+pub use caller::UserFacingError as Refusal;
+pub use caller::{DynApi, UserFacingError};
 pub use client::{Client, TIMEOUT};
 pub use error::Error;
 pub use event::Reason;
@@ -51,4 +54,6 @@ pub use release::Revision;
 /// The former name of [`ApplyMode`].
 pub use resources::ApplyMode as Apply;
 pub use resources::{ApplyMode, Resources};
-pub use store::Store;
+pub use store::JournalAndLeaseStore;
+/// The former name of [`JournalAndLeaseStore`].
+pub use store::JournalAndLeaseStore as Store;

@@ -9,12 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_engine::step::{Memory, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::inventory::{Affinity, DATA_NODES_VARIABLE, Inventory, Workload, WorkloadChange};
+use crate::inventory::{
+    Affinity, DATA_NODES_VARIABLE, Inventory, ObservedStatefulSet, WorkloadChange,
+};
 use crate::objects::{DataVolume, Pod};
 
 /// The settings for keeping one StatefulSet's pods on the nodes that hold their `hostPath` data.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Policy {
+pub struct NodePinningPolicy {
     /// The name of the StatefulSet.
     pub set: String,
     /// The desired number of pods.
@@ -28,6 +30,9 @@ pub struct Policy {
     /// What to do with a pod that is scheduled on another node than the one with its data.
     pub relocation: MisplacedPodPolicy,
 }
+
+/// The former name of [`NodePinningPolicy`].
+pub use self::NodePinningPolicy as Policy;
 
 /// The policy for a pod that runs on the wrong node. All pods of a StatefulSet share one affinity, so a pod can land on a sibling's node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -46,7 +51,7 @@ pub enum MisplacedPodPolicy {
 /// The former name of [`MisplacedPodPolicy`].
 pub use self::MisplacedPodPolicy as Relocation;
 
-impl Policy {
+impl NodePinningPolicy {
     /// The names of the desired pods.
     pub fn pods(&self) -> impl Iterator<Item = String> + '_ {
         (0..self.replicas).map(|ordinal| format!("{}-{ordinal}", self.set))
@@ -67,8 +72,8 @@ pub fn absent_from(pod: &Pod) -> Option<&str> {
 /// The node that holds each pod's data, by pod name. Omits pods whose node is unknown or was
 /// declared lost by the user.
 fn data_nodes<'a>(
-    policy: &Policy,
-    workload: &'a Workload,
+    policy: &NodePinningPolicy,
+    workload: &'a ObservedStatefulSet,
     inventory: &'a Inventory,
 ) -> BTreeMap<String, &'a str> {
     let known = policy.pods().filter_map(|name| {
@@ -100,7 +105,11 @@ fn wait(why: String) -> Verdict<WorkloadChange> {
 /// Labels pods with the current StatefulSet revision, so that they are not restarted. This applies
 /// to pods whose revision differs only in the node pinning, and that already run on the node with
 /// their data.
-fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Vec<WorkloadChange> {
+fn relabelling(
+    workload: &ObservedStatefulSet,
+    revision: &str,
+    inventory: &Inventory,
+) -> Vec<WorkloadChange> {
     let Some(before) = workload
         .revision_before_pin
         .as_ref()
@@ -121,7 +130,7 @@ fn relabelling(workload: &Workload, revision: &str, inventory: &Inventory) -> Ve
 /// The next change that ties a StatefulSet's pods to the nodes with their data. Returns `Done` once
 /// that holds for every pod whose node is known.
 #[must_use]
-pub fn next(policy: &Policy, inventory: &Inventory) -> Verdict<WorkloadChange> {
+pub fn next(policy: &NodePinningPolicy, inventory: &Inventory) -> Verdict<WorkloadChange> {
     let name = &policy.set;
     let Some(workload) = inventory
         .workload(name)
@@ -217,13 +226,13 @@ mod tests {
     use crate::inventory::ObservedPod;
 
     /// A StatefulSet whose pods are ready on these nodes, after the hook has pinned it.
-    fn pinned(nodes: &[&str]) -> (Policy, Inventory) {
-        let policy = Policy {
+    fn pinned(nodes: &[&str]) -> (NodePinningPolicy, Inventory) {
+        let policy = NodePinningPolicy {
             set: "s".to_owned(),
             replicas: nodes.len().try_into().unwrap(),
-            ..Policy::default()
+            ..NodePinningPolicy::default()
         };
-        let mut workload = Workload::default();
+        let mut workload = ObservedStatefulSet::default();
         workload.set.name.clone_from(&policy.set);
         workload.set.replicas = policy.replicas;
         workload.set.revision = Some("r".to_owned());
@@ -259,7 +268,7 @@ mod tests {
     }
 
     /// Applies changes as Kubernetes would, with a scheduler that always takes the last allowed node. Returns the evictions.
-    fn settle(policy: &Policy, inventory: &mut Inventory) -> usize {
+    fn settle(policy: &NodePinningPolicy, inventory: &mut Inventory) -> usize {
         let mut evictions = 0;
         for _ in 0..20 {
             let commands = match next(policy, inventory) {
@@ -358,7 +367,7 @@ mod tests {
         for (replicas, custom_affinity) in [(2, false), (1, true)] {
             let (policy, mut inventory) = pinned(&["a"]);
             settle(
-                &Policy {
+                &NodePinningPolicy {
                     replicas,
                     custom_affinity,
                     ..policy

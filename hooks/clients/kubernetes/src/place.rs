@@ -5,7 +5,7 @@ use kube::{Resource, ResourceExt};
 use midships_model::input::Input;
 use serde::de::DeserializeOwned;
 
-use crate::caller::{DynApi, Refusal, Result, resources};
+use crate::caller::{DynApi, Result, UserFacingError, resources};
 use crate::objects::CLUSTER_LABEL;
 use crate::resources::Resources;
 
@@ -39,7 +39,7 @@ impl ReleaseRef {
     pub fn resources<'a, K: Resource<DynamicType = ()>>(
         &self,
         api: &'a dyn DynApi,
-    ) -> Resources<'a, K, Refusal> {
+    ) -> Resources<'a, K, UserFacingError> {
         resources(api, Some(&self.namespace))
     }
 
@@ -89,7 +89,7 @@ impl ReleaseRef {
     /// When there is none.
     pub fn applied_map<'a>(&self, maps: &'a [ConfigMap]) -> Result<&'a ConfigMap> {
         self.named(maps, &APPLIED).ok_or_else(|| {
-            Refusal::absent(format!(
+            UserFacingError::absent(format!(
                 "midships release `{}` not found in namespace {}",
                 self.full_name, self.namespace
             ))
@@ -113,7 +113,7 @@ impl ReleaseRef {
 /// When this version cannot parse it.
 pub fn input_of(map: &ConfigMap) -> Result<Input> {
     Input::read(&|key| map.data.as_ref()?.get(key).cloned()).map_err(|error| {
-        Refusal::unusable(format!(
+        UserFacingError::unusable(format!(
             "ConfigMap {}: cannot parse desired.json: {error}; to rewrite it, run `helm upgrade` with a chart version that \
              matches this program",
             map.name_any()

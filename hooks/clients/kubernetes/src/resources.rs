@@ -64,7 +64,7 @@ impl<K, E> fmt::Debug for Resources<'_, K, E> {
 type BuiltRequest = Result<Request<Vec<u8>>, request::Error>;
 
 #[derive(Deserialize)]
-struct Page<K> {
+struct ListPage<K> {
     items: Option<Vec<K>>,
     metadata: Option<meta::ListMeta>,
 }
@@ -158,7 +158,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
     {
         let (object, mut found) = (self.object(""), Vec::new());
         loop {
-            let page: Page<K> =
+            let page: ListPage<K> =
                 read(self.transport, &object, self.requests.list(&selector)).await?;
             found.extend(page.items.into_iter().flatten().filter_map(&mut convert));
             let token = page.metadata.and_then(|metadata| metadata.continue_);

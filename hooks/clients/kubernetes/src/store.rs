@@ -38,7 +38,7 @@ type ConfigMapData = BTreeMap<String, String>;
 /// It caches the objects as last read or written, because an update must preserve Helm's labels and
 /// annotations, which the engine does not see.
 #[derive(Debug)]
-pub struct Store {
+pub struct JournalAndLeaseStore {
     client: Client,
     journal: CachedConfigMap,
     lease: CachedConfigMap,
@@ -48,6 +48,9 @@ pub struct Store {
     /// main journal.
     section: &'static str,
 }
+
+/// The former name of [`JournalAndLeaseStore`].
+pub use self::JournalAndLeaseStore as Store;
 
 /// The name of a ConfigMap, and its last observed content.
 #[derive(Debug)]
@@ -135,7 +138,7 @@ impl Client {
     }
 }
 
-impl Store {
+impl JournalAndLeaseStore {
     /// Creates a store for the journal `<full_name>-journal` and the lease
     /// `<full_name>-operations`.
     #[must_use]
@@ -239,7 +242,7 @@ impl Store {
     /// `resourceVersion` would make that process lose it.
     ///
     /// # Errors
-    /// As [`Store::write_lease`].
+    /// As [`JournalAndLeaseStore::write_lease`].
     pub async fn mark_free_lease(&mut self, key: &str, value: &str) -> Result<bool, StoreFault> {
         let lease = self.read_lease().await?;
         if self.lease_mark(key) != Some(value) && lease.holder.is_none() {
@@ -267,7 +270,7 @@ impl Store {
     /// wrote it. Returns whether it was released.
     ///
     /// # Errors
-    /// As [`Store::write_lease`].
+    /// As [`JournalAndLeaseStore::write_lease`].
     pub async fn release_lease(&mut self, holder: &str) -> Result<bool, StoreFault> {
         let Some(seen) = &self.lease.seen else {
             return Ok(false);

@@ -63,13 +63,13 @@ pub struct Overview {
     /// Its Erlang version.
     pub erlang_version: String,
     /// Cluster-wide counts.
-    pub object_totals: Totals,
+    pub object_totals: ObjectTotals,
 }
 
 /// Cluster-wide counts.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Deserialize)]
 #[serde(default)]
-pub struct Totals {
+pub struct ObjectTotals {
     /// The number of queues and streams.
     pub queues: u64,
     /// The number of exchanges.

@@ -23,7 +23,9 @@ mod selection;
 mod usage;
 
 pub use client::Client;
-pub use cluster::{FeatureFlag, Node, Overview, Totals};
+/// The former name of [`ObjectTotals`].
+pub use cluster::ObjectTotals as Totals;
+pub use cluster::{FeatureFlag, Node, ObjectTotals, Overview};
 pub use error::Error;
 pub use queues::{Queue, QueuePage, QueueType};
 

@@ -17,7 +17,7 @@ const MOST_BYTES: u64 = 1 << 20;
 
 /// A key to migrate.
 #[derive(Clone, Debug)]
-pub(crate) struct Key {
+pub(crate) struct KeyToMigrate {
     pub(crate) name: Vec<u8>,
     /// Its memory usage on the source, or 0 if unknown.
     pub(crate) bytes: u64,
@@ -44,7 +44,10 @@ impl Default for BatchLimit {
 
 impl BatchLimit {
     /// Splits `keys` into the next batch, which has at least one key, and the rest.
-    pub(crate) fn split<'a>(&self, keys: &'a [Key]) -> (&'a [Key], &'a [Key]) {
+    pub(crate) fn split<'a>(
+        &self,
+        keys: &'a [KeyToMigrate],
+    ) -> (&'a [KeyToMigrate], &'a [KeyToMigrate]) {
         let mut sum = 0;
         let fitting = keys.iter().take_while(|key| {
             let is_first = sum == 0;
@@ -56,7 +59,7 @@ impl BatchLimit {
 
     /// Whether a batch is a single key that exceeds the size limit. Such a batch blocks the source
     /// master for long, so the master should get time to serve its clients first.
-    pub(crate) fn is_heavy(&self, batch: &[Key]) -> bool {
+    pub(crate) fn is_heavy(&self, batch: &[KeyToMigrate]) -> bool {
         weight(batch) > self.most
     }
 
@@ -66,7 +69,7 @@ impl BatchLimit {
     }
 
     /// Adjusts the limit to how long a batch blocked the source.
-    pub(crate) fn adjust(&mut self, batch: &[Key], took: Duration) {
+    pub(crate) fn adjust(&mut self, batch: &[KeyToMigrate], took: Duration) {
         self.quickest = self.quickest.min(took);
         let busy = took.saturating_sub(self.quickest);
         if busy > BUSY {
@@ -80,7 +83,7 @@ impl BatchLimit {
     }
 }
 
-fn weight(batch: &[Key]) -> u64 {
+fn weight(batch: &[KeyToMigrate]) -> u64 {
     batch.iter().map(|key| key.bytes + KEY_BYTES).sum()
 }
 
@@ -88,9 +91,9 @@ fn weight(batch: &[Key]) -> u64 {
 mod tests {
     use super::*;
 
-    fn keys(number: usize, bytes: u64) -> Vec<Key> {
+    fn keys(number: usize, bytes: u64) -> Vec<KeyToMigrate> {
         let name = Vec::new();
-        vec![Key { name, bytes }; number]
+        vec![KeyToMigrate { name, bytes }; number]
     }
 
     /// The number of small keys per batch after several batches, each of which took a round trip

@@ -70,7 +70,7 @@ pub enum CallError {
         /// The server's address.
         address: String,
         /// The server's error reply to `AUTH`.
-        refusal: Refusal,
+        refusal: ErrorReply,
     },
     /// Commands may have been sent, but not all responses arrived.
     #[snafu(display("{address} did not respond: {source}"))]
@@ -86,7 +86,7 @@ pub enum CallError {
         /// The server's address.
         address: String,
         /// The server's error reply.
-        refusal: Refusal,
+        refusal: ErrorReply,
     },
     /// The response does not have the form that the command should return.
     #[snafu(display("{address} returned {found}; expected {expected}"))]
@@ -133,14 +133,17 @@ pub fn is_about_credentials(error: &str) -> bool {
 
 /// An error reply from a server: an uppercase error code and a message.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Refusal {
+pub struct ErrorReply {
     /// The error code, such as `CLUSTERDOWN` or `ERR`.
     pub code: String,
     /// The message after the code.
     pub text: String,
 }
 
-impl fmt::Display for Refusal {
+/// The former name of [`ErrorReply`].
+pub use self::ErrorReply as Refusal;
+
+impl fmt::Display for ErrorReply {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {}", self.code, self.text)
     }
@@ -247,7 +250,7 @@ impl Drop for Connection {
 }
 
 /// The response to one command: a value or an error reply.
-pub type Answer = Result<Value, Refusal>;
+pub type Answer = Result<Value, ErrorReply>;
 
 impl Connection {
     /// The server's address.
@@ -277,7 +280,7 @@ impl Connection {
         &mut self,
         user: Option<&str>,
         password: &SecretString,
-    ) -> Result<Option<Refusal>, CallError> {
+    ) -> Result<Option<ErrorReply>, CallError> {
         let mut users = vec![user, None];
         users.dedup();
         for user in users {
@@ -333,7 +336,7 @@ impl Connection {
     }
 
     /// Wraps an error reply with the server's address.
-    pub(crate) fn refused(&self, refusal: Refusal) -> CallError {
+    pub(crate) fn refused(&self, refusal: ErrorReply) -> CallError {
         CallError::Refused {
             address: self.address.clone(),
             refusal,
@@ -389,7 +392,7 @@ pub fn add(commands: &mut Pipeline, words: &[&str]) {
 
 fn answer(value: Value) -> Answer {
     match value {
-        Value::ServerError(error) => Err(Refusal {
+        Value::ServerError(error) => Err(ErrorReply {
             code: error.code().to_owned(),
             text: error.details().unwrap_or_default().to_owned(),
         }),

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use redis::{Pipeline, Value};
 use sha2::{Digest, Sha256};
 
-use crate::connection::{CallError, Connection, Refusal};
+use crate::connection::{CallError, Connection, ErrorReply};
 use crate::replies::bytes;
 
 /// A password hash that matches no password. The chart's `users.sh` adds it to every user from
@@ -53,9 +53,9 @@ pub(crate) async fn copy_users(
     for (name, answer) in users.keys().zip(target.send(&commands).await?) {
         // Replace the server's error message, because it quotes the rejected ACL rule, which may be
         // a password hash.
-        answer.map_err(|Refusal { code, .. }| {
+        answer.map_err(|ErrorReply { code, .. }| {
             let text = format!("ACL SETUSER failed for user {name:?}");
-            target.refused(Refusal { code, text })
+            target.refused(ErrorReply { code, text })
         })?;
     }
     Ok(())

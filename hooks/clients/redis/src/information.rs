@@ -5,15 +5,18 @@ use std::str::FromStr;
 
 /// The fields that one server reported, by name.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Information(BTreeMap<String, String>);
+pub struct InfoFields(BTreeMap<String, String>);
 
-impl FromIterator<(String, String)> for Information {
+/// The former name of [`InfoFields`].
+pub use self::InfoFields as Information;
+
+impl FromIterator<(String, String)> for InfoFields {
     fn from_iter<T: IntoIterator<Item = (String, String)>>(fields: T) -> Self {
         Self(fields.into_iter().collect())
     }
 }
 
-impl Information {
+impl InfoFields {
     /// Parses an `INFO` response. Skips lines that are not `name:value`, which some modules write.
     #[must_use]
     pub fn of(text: &str) -> Self {

@@ -2,7 +2,7 @@
 //!
 //! [`Client`] holds the credentials, timeouts and TLS settings. [`Client::call`] sends one typed
 //! [`Request`] and returns an [`Answer`]; [`Client::connect`] opens a [`Connection`] for raw
-//! commands. [`Nodes`] and [`Information`] are the parsed responses to `CLUSTER NODES` and `INFO`,
+//! commands. [`Nodes`] and [`InfoFields`] are the parsed responses to `CLUSTER NODES` and `INFO`,
 //! and [`Slots`] is a set of hash slots.
 //!
 //! Start with [`request`], which lists the supported requests. Slots move key by key in
@@ -28,13 +28,27 @@ mod slot_sizes;
 pub mod slots;
 pub mod sync_lock;
 
-pub use connection::{CallError, Client, Connection, Credentials, Refusal, Timeouts};
-pub use information::Information;
+/// The former name of [`ErrorReply`].
+pub use connection::ErrorReply as Refusal;
+pub use connection::{CallError, Client, Connection, Credentials, ErrorReply, Timeouts};
+pub use information::InfoFields;
+/// The former name of [`InfoFields`].
+pub use information::InfoFields as Information;
 pub use midships_client_tls::{Authorities, Encryption, Identity, TlsError};
-pub use nodes::{Health, Link, Migration, Node, NodeId, Nodes, NodesError, Role};
+/// The former name of [`ClusterBusLinkState`].
+pub use nodes::ClusterBusLinkState as Link;
+/// The former name of [`MigrationDirection`].
+pub use nodes::MigrationDirection as Migration;
+pub use nodes::{
+    ClusterBusLinkState, Health, MigrationDirection, Node, NodeId, Nodes, NodesError, Role,
+};
 /// The former name of [`PasswordHolder`].
 pub use passwords::PasswordHolder as Holder;
-pub use passwords::{Password, PasswordHolder, Passwords};
+/// The former name of [`PasswordMatch`].
+pub use passwords::PasswordMatch as Password;
+/// The former name of [`PasswordRotationState`].
+pub use passwords::PasswordRotationState as Passwords;
+pub use passwords::{PasswordHolder, PasswordMatch, PasswordRotationState};
 pub use request::{Answer, Failover, Request};
 /// The former name of [`SlotMigrationState`].
 pub use slot_migrations::SlotMigrationState as Stage;

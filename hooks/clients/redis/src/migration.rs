@@ -16,12 +16,12 @@ use secrecy::ExposeSecret;
 use snafu::Snafu;
 use tokio::sync::Mutex;
 
-use crate::batches::{BatchLimit, Key};
+use crate::batches::{BatchLimit, KeyToMigrate};
 pub use crate::cluster::counts;
 use crate::cluster::{names, nodes, set};
-use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
+use crate::connection::{Answer, CallError, Client, Connection, Credentials, ErrorReply, add};
 use crate::copies;
-use crate::information::Information;
+use crate::information::InfoFields;
 use crate::nodes::NodeId;
 use crate::slots::{Slot, Slots};
 
@@ -246,7 +246,7 @@ async fn migrate_task(
 /// Whether the server must learn a slot's new owner through gossip from that owner, because an
 /// earlier `CLUSTER SETSLOT` is unsafe on its version.
 async fn needs_gossip(server: &mut Connection) -> Result<bool, CallError> {
-    let program = Information::of(&server.text(&["INFO", "server"]).await?);
+    let program = InfoFields::of(&server.text(&["INFO", "server"]).await?);
     let version = program.text("redis_version");
     Ok(has_unclaimed_slot_bug(
         version.ok_or_else(|| server.malformed("a server version"))?,
@@ -457,7 +457,7 @@ impl<'a> SlotMigrator<'a> {
     }
 
     /// Lists the source's next keys in each slot, with their sizes.
-    async fn keys(&self, slots: &Slots) -> Result<Vec<Vec<Key>>, CallError> {
+    async fn keys(&self, slots: &Slots) -> Result<Vec<Vec<KeyToMigrate>>, CallError> {
         let names = names(
             &self.from,
             slots.iter().map(|slot| (slot, KEYS_AT_ONCE)).collect(),
@@ -475,7 +475,7 @@ impl<'a> SlotMigrator<'a> {
                 Some(Ok(Value::Int(bytes))) => u64::try_from(bytes).unwrap_or_default(),
                 _ => 0,
             };
-            Key { name, bytes }
+            KeyToMigrate { name, bytes }
         };
         let of_slots = names.into_iter();
         Ok(of_slots
@@ -484,10 +484,10 @@ impl<'a> SlotMigrator<'a> {
     }
 
     /// Sends keys in batches that each belong to one slot and block the source only briefly.
-    async fn send(&mut self, keys: &[Vec<Key>]) -> Result<(), CallError> {
+    async fn send(&mut self, keys: &[Vec<KeyToMigrate>]) -> Result<(), CallError> {
         // Skip slots that have no keys left. Their keys may have expired since they were counted.
         let left = keys.iter().filter(|keys| !keys.is_empty());
-        let mut left: VecDeque<&[Key]> = left.map(Vec::as_slice).collect();
+        let mut left: VecDeque<&[KeyToMigrate]> = left.map(Vec::as_slice).collect();
         let mut under_way = FuturesOrdered::new();
         let mut last = Instant::now();
         loop {
@@ -544,7 +544,7 @@ impl<'a> SlotMigrator<'a> {
         let said = refusal.text.trim_end_matches('.');
         let text = format!("{said}; the migration target was {}", self.task.to.address);
         let code = refusal.code;
-        self.from.refused(Refusal { code, text })
+        self.from.refused(ErrorReply { code, text })
     }
 }
 
@@ -553,7 +553,7 @@ impl<'a> SlotMigrator<'a> {
 fn migrate(
     MigrationPeer { host, port, .. }: &MigrationPeer,
     credentials: Option<&Credentials>,
-    keys: &[Key],
+    keys: &[KeyToMigrate],
 ) -> Pipeline {
     let mut commands = Pipeline::new();
     let command = commands.cmd("MIGRATE");
@@ -594,7 +594,7 @@ fn take_group(left: &mut VecDeque<(Slot, u64)>, most_slots: usize, most_keys: u6
 
 /// Whether an error reply to `CLUSTER SETSLOT NODE` is a real failure. A source that has learned of
 /// losing its last slot is already a replica of the target, and replicas reject the command.
-fn is_refused(refusal: &Refusal) -> bool {
+fn is_refused(refusal: &ErrorReply) -> bool {
     !refusal.text.contains("use SETSLOT only with masters")
 }
 

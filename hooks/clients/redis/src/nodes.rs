@@ -110,16 +110,19 @@ pub enum Role {
 
 /// The state of the queried server's cluster bus link to a node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Link {
+pub enum ClusterBusLinkState {
     /// The link is up, or the node is the queried server itself.
     Connected,
     /// The link is down.
     Disconnected,
 }
 
+/// The former name of [`ClusterBusLinkState`].
+pub use self::ClusterBusLinkState as Link;
+
 /// The state of a slot that is migrating between two nodes. A server reports only its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Migration {
+pub enum MigrationDirection {
     /// The slot is migrating to the node with this ID. Clients are redirected there (`ASK`) for
     /// keys that the queried server does not have.
     To(NodeId),
@@ -127,6 +130,9 @@ pub enum Migration {
     /// that this node redirects.
     From(NodeId),
 }
+
+/// The former name of [`MigrationDirection`].
+pub use self::MigrationDirection as Migration;
 
 /// A node's health, as seen by the queried server.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -162,11 +168,11 @@ pub struct Node {
     /// The configuration epoch. If two nodes claim a slot, the higher epoch wins.
     pub epoch: u64,
     /// The state of the queried server's link to the node.
-    pub link: Link,
+    pub link: ClusterBusLinkState,
     /// The slots that the node claims to own.
     pub slots: Slots,
     /// The node's migrating and importing slots. Known only for the queried server.
-    pub migrations: BTreeMap<Slot, Migration>,
+    pub migrations: BTreeMap<Slot, MigrationDirection>,
 }
 
 impl Node {
@@ -180,7 +186,7 @@ impl Node {
     #[must_use]
     pub fn expected(&self) -> Slots {
         let expected = self.migrations.iter().filter_map(|(slot, migration)| {
-            let is_expected = matches!(migration, Migration::From(_));
+            let is_expected = matches!(migration, MigrationDirection::From(_));
             is_expected.then_some(*slot)
         });
         expected.collect()
@@ -273,8 +279,8 @@ fn parse_line(text: &str) -> Result<(Node, bool), NodesError> {
         Health::Well
     };
     let link = match *link {
-        "connected" => Link::Connected,
-        "disconnected" => Link::Disconnected,
+        "connected" => ClusterBusLinkState::Connected,
+        "disconnected" => ClusterBusLinkState::Disconnected,
         text => {
             return UnreadableSnafu {
                 what: "connected or disconnected",
@@ -333,11 +339,11 @@ fn parse_address(text: &str) -> Result<(String, u16, u16, String), NodesError> {
 }
 
 /// Parses a migrating slot (`SLOT->-ID`) or an importing slot (`SLOT-<-ID`).
-fn migration(text: &str) -> Result<(Slot, Migration), NodesError> {
+fn migration(text: &str) -> Result<(Slot, MigrationDirection), NodesError> {
     if let Some((slot, id)) = text.split_once("->-") {
-        Ok((parse_slot(slot)?, Migration::To(id.parse()?)))
+        Ok((parse_slot(slot)?, MigrationDirection::To(id.parse()?)))
     } else if let Some((slot, id)) = text.split_once("-<-") {
-        Ok((parse_slot(slot)?, Migration::From(id.parse()?)))
+        Ok((parse_slot(slot)?, MigrationDirection::From(id.parse()?)))
     } else {
         UnreadableSnafu {
             what: "a migrating or importing slot",

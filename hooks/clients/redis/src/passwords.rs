@@ -10,7 +10,7 @@ use redis::Value;
 use secrecy::{ExposeSecret, SecretString};
 use sha2::{Digest, Sha256};
 
-use crate::connection::{CallError, Connection, Credentials, Refusal};
+use crate::connection::{CallError, Connection, Credentials, ErrorReply};
 
 /// The user of clients that authenticate without a user name.
 const USER: &str = "default";
@@ -30,7 +30,7 @@ pub use self::PasswordHolder as Holder;
 
 /// Identifies a password by comparison with the client's credentials, without revealing it.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Password {
+pub enum PasswordMatch {
     /// The client's current password.
     Current,
     /// The client's previous password.
@@ -39,15 +39,21 @@ pub enum Password {
     Other,
 }
 
+/// The former name of [`PasswordMatch`].
+pub use self::PasswordMatch as Password;
+
 /// The state of a password rotation on one server or Sentinel.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Passwords {
+pub struct PasswordRotationState {
     /// The passwords that the server or Sentinel accepts.
-    pub taken: BTreeSet<Password>,
+    pub taken: BTreeSet<PasswordMatch>,
     /// Whether the server or Sentinel authenticates to its peers with the client's current
     /// password.
     pub shows: bool,
 }
+
+/// The former name of [`PasswordRotationState`].
+pub use self::PasswordRotationState as Passwords;
 
 /// Queries the state of the password rotation.
 ///
@@ -57,7 +63,7 @@ pub(crate) async fn rotation_state(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &PasswordHolder,
-) -> Result<Passwords, CallError> {
+) -> Result<PasswordRotationState, CallError> {
     let user = server.ask(&["ACL", "GETUSER", USER]).await?;
     let digests = digests(&user).ok_or_else(|| server.malformed("an ACL GETUSER response"))?;
     let question: &[&str] = match holder {
@@ -68,11 +74,11 @@ pub(crate) async fn rotation_state(
     let wanted = digest(&credentials.password);
     let previous = credentials.previous.as_ref().map(digest);
     let known = |digest: &Option<String>| match digest {
-        Some(digest) if *digest == wanted => Password::Current,
-        Some(digest) if Some(digest) == previous.as_ref() => Password::Previous,
-        _ => Password::Other,
+        Some(digest) if *digest == wanted => PasswordMatch::Current,
+        Some(digest) if Some(digest) == previous.as_ref() => PasswordMatch::Previous,
+        _ => PasswordMatch::Other,
     };
-    Ok(Passwords {
+    Ok(PasswordRotationState {
         taken: digests.iter().map(known).collect(),
         shows: has_password(&shown, &credentials.password),
     })
@@ -137,7 +143,7 @@ async fn set_password(
         // Replace the server's message, which may quote the password.
         Err(CallError::Refused { address, refusal }) => Err(CallError::Refused {
             address,
-            refusal: Refusal {
+            refusal: ErrorReply {
                 code: refusal.code,
                 text: format!("`{}` was rejected", setting.join(" ")),
             },

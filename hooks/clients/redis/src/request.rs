@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use redis::{Pipeline, Value};
 
 use crate::cluster::{counts, nodes, set};
-use crate::connection::{CallError, Client, Connection, Credentials, Refusal, add};
-use crate::information::Information;
+use crate::connection::{CallError, Client, Connection, Credentials, ErrorReply, add};
+use crate::information::InfoFields;
 use crate::nodes::{NodeId, Nodes};
-use crate::passwords::{self, PasswordHolder, Passwords};
+use crate::passwords::{self, PasswordHolder, PasswordRotationState};
 use crate::replies::pairs;
 use crate::role::{self, RoleChange};
 use crate::slot_imports::{self, SlotImports};
@@ -156,7 +156,7 @@ pub enum Answer {
     /// The response to [`Request::Nodes`]: the server's view of the cluster.
     Nodes(Nodes),
     /// The response to [`Request::Cluster`], [`Request::Information`] and [`Request::RoleStatus`].
-    Information(Information),
+    Information(InfoFields),
     /// The response to [`Request::Keys`]: the number of keys.
     Keys(u64),
     /// The response to [`Request::KeyCounts`]: keys per slot, without the empty slots.
@@ -167,9 +167,9 @@ pub enum Answer {
     /// The response to [`Request::Configuration`]. Settings that the server does not know are omitted.
     Configuration(BTreeMap<String, String>),
     /// The response to [`Request::Passwords`]: the state of the password rotation.
-    Passwords(Passwords),
+    Passwords(PasswordRotationState),
     /// The response to [`Request::Replicas`]: the Sentinel's fields for each replica.
-    Replicas(Vec<Information>),
+    Replicas(Vec<InfoFields>),
     /// The response to [`Request::SlotSizes`]: bytes per slot, without the empty slots.
     SlotSizes(Vec<(Slot, u64)>),
     /// The response to [`Request::Users`]: the names of the ACL users.
@@ -207,11 +207,11 @@ impl Client {
             }
             Request::Cluster => {
                 let text = server.text(&["CLUSTER", "INFO"]).await?;
-                Ok(Answer::Information(Information::of(&text)))
+                Ok(Answer::Information(InfoFields::of(&text)))
             }
             Request::Information(section) => {
                 let text = server.text(&["INFO", section]).await?;
-                Ok(Answer::Information(Information::of(&text)))
+                Ok(Answer::Information(InfoFields::of(&text)))
             }
             Request::Keys => match server.ask(&["DBSIZE"]).await? {
                 Value::Int(keys) if keys >= 0 => Ok(Answer::Keys(keys.unsigned_abs())),
@@ -345,7 +345,7 @@ async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
 }
 
 /// Whether an error reply only means that an earlier attempt of the request already took effect.
-fn is_repeated(request: &Request, refusal: &Refusal) -> bool {
+fn is_repeated(request: &Request, refusal: &ErrorReply) -> bool {
     refusal.text.contains(match request {
         Request::Forget(_) => "Unknown node",
         Request::StopMonitoring(_) => "No such master",
@@ -441,13 +441,13 @@ async fn configuration(server: &mut Connection, names: &[String]) -> Result<Answ
 }
 
 /// Parses the response to `SENTINEL SLAVES`.
-fn replicas(value: &Value) -> Option<Vec<Information>> {
+fn replicas(value: &Value) -> Option<Vec<InfoFields>> {
     let Value::Array(replicas) = value else {
         return None;
     };
     let known = replicas
         .iter()
-        .map(|replica| pairs(replica).map(Information::from_iter));
+        .map(|replica| pairs(replica).map(InfoFields::from_iter));
     known.collect()
 }
 
@@ -475,7 +475,7 @@ mod tests {
             (&valkey, &migrate, "slots that the source has given", false),
             (&redis, &Request::Forget(to), "who is forgotten twice", true),
         ] {
-            let refusal = Refusal {
+            let refusal = ErrorReply {
                 code: "ERR".to_owned(),
                 text: answers[state]["answer"].as_str().unwrap().to_owned(),
             };

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use redis::{Pipeline, Value};
 
-use crate::connection::{CallError, Connection, Credentials, Refusal, add};
-use crate::information::Information;
+use crate::connection::{CallError, Connection, Credentials, ErrorReply, add};
+use crate::information::InfoFields;
 use crate::replies::pairs;
 
 /// The setting with the address that a replica reports to its master.
@@ -28,7 +28,7 @@ pub struct RoleChange {
 /// Reads `INFO` and the settings that show whether the server is a standby of another release, and
 /// whether its writes are blocked. One connection reads them all, because a proxy may route a
 /// second connection to another server.
-pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallError> {
+pub(crate) async fn status(server: &mut Connection) -> Result<InfoFields, CallError> {
     let mut commands = Pipeline::new();
     for setting in [ANNOUNCED_IP, MIN_REPLICAS, MAX_LAG] {
         add(&mut commands, &["CONFIG", "GET", setting]);
@@ -36,7 +36,7 @@ pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallE
     // Read the settings before `INFO`. If they show that writes are blocked, the replication offset
     // in `INFO` was then read after the block took effect.
     let settings = server.send(&commands).await?;
-    let info = Information::of(&server.text(&["INFO"]).await?);
+    let info = InfoFields::of(&server.text(&["INFO"]).await?);
     // Sentinels and hosted servers have no CONFIG command.
     let settings = settings.iter().flatten().filter_map(pairs).flatten();
     let info = info
@@ -68,7 +68,7 @@ pub(crate) async fn change(
     };
     for result in results {
         if let Value::ServerError(error) = result {
-            return Err(server.refused(Refusal {
+            return Err(server.refused(ErrorReply {
                 code: error.code().to_owned(),
                 text: error.details().unwrap_or_default().to_owned(),
             }));

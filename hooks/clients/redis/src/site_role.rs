@@ -4,7 +4,7 @@
 use redis::Pipeline;
 
 use crate::connection::{CallError, Connection, add};
-use crate::information::Information;
+use crate::information::InfoFields;
 use crate::role::{self, ANNOUNCED_IP};
 use crate::slots::Slots;
 
@@ -40,7 +40,7 @@ const ORDER: &str = "midships-order-";
 /// Whether a server's [`Request::RoleStatus`](crate::Request::RoleStatus) shows a pending role
 /// change, which its next restart would carry out.
 #[must_use]
-pub fn has_order(status: &Information) -> bool {
+pub fn has_order(status: &InfoFields) -> bool {
     status
         .text(ANNOUNCED_IP)
         .is_some_and(|it| it.starts_with(ORDER))

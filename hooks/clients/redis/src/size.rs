@@ -1,14 +1,14 @@
 //! Measures how much data a server has, and detects whether another copy of that data, such as a
 //! backup, has lost part of it.
 
-use crate::information::Information;
+use crate::information::InfoFields;
 
 const MEBIBYTE: u64 = 1 << 20;
 
 /// The amount of data in one copy of a Redis data set.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Size {
+pub struct DataSetSize {
     /// The number of keys.
     pub keys: u64,
     /// The number of keys without an expiry, if known.
@@ -17,7 +17,10 @@ pub struct Size {
     pub bytes: Option<u64>,
 }
 
-impl Size {
+/// The former name of [`DataSetSize`].
+pub use self::DataSetSize as Size;
+
+impl DataSetSize {
     /// Creates a size from key counts and memory usage.
     #[must_use]
     pub fn new(keys: u64, permanent: Option<u64>, bytes: Option<u64>) -> Self {
@@ -30,7 +33,7 @@ impl Size {
 
     /// The size that `INFO` reports.
     #[must_use]
-    pub fn of(info: &Information) -> Self {
+    pub fn of(info: &InfoFields) -> Self {
         let sum = |field: &str| -> u64 {
             let databases = info
                 .all()
@@ -72,7 +75,7 @@ impl Size {
     }
 }
 
-impl std::iter::Sum for Size {
+impl std::iter::Sum for DataSetSize {
     fn sum<I: Iterator<Item = Self>>(sizes: I) -> Self {
         let add = |one: Option<u64>, other: Option<u64>| one?.checked_add(other?);
         sizes.fold(Self::new(0, Some(0), Some(0)), |sum, size| {

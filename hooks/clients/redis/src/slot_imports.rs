@@ -10,7 +10,7 @@ use redis::{Pipeline, Value};
 use tokio::time::{Instant, sleep};
 
 use crate::connection::{CallError, Client, Connection, add};
-use crate::information::Information;
+use crate::information::InfoFields;
 use crate::migration::Task;
 use crate::replies::pairs;
 use crate::slot_migrations::{SlotMigration, SlotMigrationState, is_unknown};
@@ -62,10 +62,10 @@ fn parse(responses: &[Value]) -> Option<SlotImports> {
         return None;
     };
     let now: u64 = str::from_utf8(now).ok()?.parse().ok()?;
-    let active: usize = Information::of(str::from_utf8(cluster).ok()?).value(ACTIVE)?;
+    let active: usize = InfoFields::of(str::from_utf8(cluster).ok()?).value(ACTIVE)?;
     let mut imports = SlotImports::default();
     for (index, task) in tasks.iter().enumerate() {
-        let fields = Information::from_iter(pairs(task)?);
+        let fields = InfoFields::from_iter(pairs(task)?);
         let is_import = fields.text("operation")? == "import";
         let stage = match fields.text("state")? {
             "completed" => SlotMigrationState::Success,
@@ -146,7 +146,7 @@ fn is_repeated(error: &str) -> bool {
 }
 
 async fn is_active(server: &mut Connection) -> Result<bool, CallError> {
-    let cluster = Information::of(&server.text(&["CLUSTER", "INFO"]).await?);
+    let cluster = InfoFields::of(&server.text(&["CLUSTER", "INFO"]).await?);
     Ok(cluster.text(ACTIVE) != Some("0"))
 }
 

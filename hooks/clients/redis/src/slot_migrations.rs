@@ -7,8 +7,8 @@
 
 use redis::{Pipeline, Value};
 
-use crate::connection::{CallError, Connection, Refusal, add};
-use crate::information::Information;
+use crate::connection::{CallError, Connection, ErrorReply, add};
+use crate::information::InfoFields;
 use crate::nodes::NodeId;
 use crate::replies::pairs;
 use crate::slots::Slots;
@@ -67,7 +67,7 @@ pub(crate) async fn list(server: &mut Connection) -> Result<Option<Vec<SlotMigra
 }
 
 /// Whether an error reply means that the server lacks the subcommand.
-pub(crate) fn is_unknown(refusal: &Refusal) -> bool {
+pub(crate) fn is_unknown(refusal: &ErrorReply) -> bool {
     // Compare in lowercase and by substring, because server versions differ in the error's
     // capitalization and in the text that follows.
     refusal.text.to_lowercase().contains("unknown subcommand")
@@ -89,7 +89,7 @@ fn read(migrations: &Value, time: &Value) -> Option<Vec<SlotMigration>> {
 }
 
 fn parse_migration(migration: &Value, now: u64) -> Option<SlotMigration> {
-    let fields = Information::from_iter(pairs(migration)?);
+    let fields = InfoFields::from_iter(pairs(migration)?);
     let since: u64 = fields.value("last_update_time")?;
     Some(SlotMigration {
         name: fields.text("name")?.to_owned(),
@@ -199,7 +199,7 @@ pub(crate) mod tests {
         ] {
             let answer = &answers(text)["slot migrations of a server that has had none"];
             let (code, text) = answer.as_str().unwrap().split_once(' ').unwrap();
-            let refusal = Refusal {
+            let refusal = ErrorReply {
                 code: code.to_owned(),
                 text: text.to_owned(),
             };

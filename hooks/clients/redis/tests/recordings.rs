@@ -8,7 +8,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::{Health, Information, Link, Migration, Nodes, Role, Slot, Slots};
+use midships_client_redis::{
+    ClusterBusLinkState, Health, InfoFields, MigrationDirection, Nodes, Role, Slot, Slots,
+};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -80,7 +82,7 @@ fn who_is_met_has_no_role_yet() {
         assert!(met.is_meeting, "{version}");
         assert_eq!(
             (&met.role, met.link),
-            (&Role::Unknown, Link::Disconnected),
+            (&Role::Unknown, ClusterBusLinkState::Disconnected),
             "{version}"
         );
     }
@@ -119,8 +121,8 @@ fn a_slot_on_its_way_is_told_by_both_ends() {
     for (version, answers) in versions() {
         let source = nodes(&answers, "nodes of a source").myself;
         let target = nodes(&answers, "nodes of a target").myself;
-        let to = Migration::To(target.id.clone());
-        let from = Migration::From(source.id.clone());
+        let to = MigrationDirection::To(target.id.clone());
+        let from = MigrationDirection::From(source.id.clone());
         assert_eq!(source.migrations, BTreeMap::from([(slot, to)]), "{version}");
         assert_eq!(
             target.migrations,
@@ -147,7 +149,7 @@ fn a_master_that_has_failed_keeps_its_slots() {
         };
         assert_eq!(
             (failed.slots.clone(), failed.link),
-            (slots("5461-10921"), Link::Disconnected),
+            (slots("5461-10921"), ClusterBusLinkState::Disconnected),
             "{version}"
         );
         assert_eq!(seen.myself.slots, slots("0-5060,5062-5460"), "{version}");
@@ -157,7 +159,7 @@ fn a_master_that_has_failed_keeps_its_slots() {
 #[test]
 fn what_servers_tell_of_themselves_is_read() {
     for (version, answers) in versions() {
-        let of = |state: &str| Information::of(answers[state].answer.as_str().unwrap());
+        let of = |state: &str| InfoFields::of(answers[state].answer.as_str().unwrap());
         let cluster = of("cluster of a master");
         assert_eq!(cluster.text("cluster_state"), Some("ok"), "{version}");
         assert_eq!(

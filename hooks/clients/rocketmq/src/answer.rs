@@ -129,7 +129,7 @@ pub struct TopicRoute {
     /// The groups that have the topic, by broker name.
     pub brokers: BTreeMap<String, BrokerGroup>,
     /// The topic's queues on each broker group, by broker name.
-    pub queues: BTreeMap<String, QueueRange>,
+    pub queues: BTreeMap<String, TopicQueueSettings>,
     /// The configuration of an ordered topic (`broker:queues;…`), if the name server has one and is
     /// configured to return it.
     pub order: Option<String>,
@@ -138,7 +138,7 @@ pub struct TopicRoute {
 /// The queues of a topic on one broker.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct QueueRange {
+pub struct TopicQueueSettings {
     /// The number of read queues.
     pub read_queues: u32,
     /// The number of write queues.
@@ -148,6 +148,9 @@ pub struct QueueRange {
     /// The topic's system flag.
     pub system_flag: i64,
 }
+
+/// The former name of [`TopicQueueSettings`].
+pub use self::TopicQueueSettings as QueueRange;
 
 /// The version of a broker's metadata table, which brokers and name servers compare to detect
 /// changes.
@@ -352,7 +355,7 @@ fn route(root: &JsonNode) -> Result<TopicRoute, DecodeError> {
     for node in root.field("queueDatas").items()? {
         // Accept both spellings of the field. RocketMQ misspelled it up to version 4.8.0.
         let [flag, old] = ["topicSysFlag", "topicSynFlag"].map(|name| node.field(name));
-        let range = QueueRange {
+        let range = TopicQueueSettings {
             read_queues: node.field("readQueueNums").count()?,
             write_queues: node.field("writeQueueNums").count()?,
             permission: node.field("perm").count()?,

@@ -28,9 +28,9 @@ pub struct Election {
     /// The master's ID, or `None` while the group has no master.
     pub master: Option<i64>,
     /// The in-sync set: the master, and the replicas that have every message that it acknowledged.
-    pub in_sync: Vec<ElectedBroker>,
+    pub in_sync: Vec<RegisteredBroker>,
     /// The other brokers of the group.
-    pub not_in_sync: Vec<ElectedBroker>,
+    pub not_in_sync: Vec<RegisteredBroker>,
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
@@ -38,7 +38,7 @@ pub struct Election {
 /// A broker that is registered with the controller.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct ElectedBroker {
+pub struct RegisteredBroker {
     /// The ID that the controller assigned, starting at 1. A broker keeps this ID when it becomes
     /// the master, although other RocketMQ components refer to the master as ID 0.
     pub id: i64,
@@ -49,6 +49,9 @@ pub struct ElectedBroker {
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
+
+/// The former name of [`RegisteredBroker`].
+pub use self::RegisteredBroker as ElectedBroker;
 
 pub(crate) fn read(root: &JsonNode) -> Result<Elections, DecodeError> {
     root.field(GROUPS)
@@ -67,7 +70,7 @@ pub(crate) fn to_value(elections: &Elections) -> Value {
 
 impl Election {
     /// All brokers of the group that the controller knows.
-    pub fn brokers(&self) -> impl Iterator<Item = &ElectedBroker> {
+    pub fn brokers(&self) -> impl Iterator<Item = &RegisteredBroker> {
         self.in_sync.iter().chain(&self.not_in_sync)
     }
 
@@ -81,7 +84,7 @@ impl Election {
         let brokers = |field: &str| {
             let items = node.field(field).items()?;
             let brokers: Result<Vec<_>, DecodeError> =
-                items.iter().map(ElectedBroker::read).collect();
+                items.iter().map(RegisteredBroker::read).collect();
             brokers
         };
         Ok(Self {
@@ -93,8 +96,8 @@ impl Election {
     }
 
     fn to_value(&self) -> Value {
-        let brokers = |brokers: &[ElectedBroker]| {
-            Value::Array(brokers.iter().map(ElectedBroker::to_value).collect())
+        let brokers = |brokers: &[RegisteredBroker]| {
+            Value::Array(brokers.iter().map(RegisteredBroker::to_value).collect())
         };
         let mut known = vec![
             (IN_SYNC, brokers(&self.in_sync)),
@@ -107,7 +110,7 @@ impl Election {
     }
 }
 
-impl ElectedBroker {
+impl RegisteredBroker {
     fn read(node: &JsonNode) -> Result<Self, DecodeError> {
         Ok(Self {
             id: node.field("brokerId").integer()?,

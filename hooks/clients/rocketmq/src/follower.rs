@@ -26,7 +26,7 @@ const BROKER_ID: u64 = 1 << 40;
 
 /// A connection that receives a commit log from one offset on.
 #[derive(Debug)]
-pub struct Follower {
+pub struct CommitLogFollower {
     stream: TcpStream,
     has_controllers: bool,
     buffer: Vec<u8>,
@@ -38,13 +38,16 @@ pub struct Follower {
     heard: Instant,
 }
 
+/// The former name of [`CommitLogFollower`].
+pub use self::CommitLogFollower as Follower;
+
 fn number(bytes: &[u8]) -> u64 {
     bytes
         .iter()
         .fold(0, |sum, byte| sum << 8 | u64::from(*byte))
 }
 
-impl Follower {
+impl CommitLogFollower {
     /// Connects to a broker's HA port, and requests the commit log from the end of `log` onwards.
     /// The broker must have data after that offset.
     ///

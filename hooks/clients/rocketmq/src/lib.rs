@@ -37,24 +37,33 @@ pub mod tls;
 pub mod topic_list;
 pub mod version;
 
+/// The former name of [`TopicQueueSettings`].
+pub use answer::TopicQueueSettings as QueueRange;
 pub use answer::{
-    Answer, BrokerGroup, ClusterInfo, DataVersion, DecodeError, Message, QueueRange, Reply,
-    SubscriptionGroup, SubscriptionGroups, TopicConfiguration, TopicConfigurations, TopicRoute,
+    Answer, BrokerGroup, ClusterInfo, DataVersion, DecodeError, Message, Reply, SubscriptionGroup,
+    SubscriptionGroups, TopicConfiguration, TopicConfigurations, TopicQueueSettings, TopicRoute,
     decode,
 };
 pub use client::{CallError, Client, Timeouts, is_address};
 pub use connections::{ClientConnection, ConsumerConnections};
 pub use credentials::Credentials;
-pub use election::{ElectedBroker, Election, Elections};
+/// The former name of [`RegisteredBroker`].
+pub use election::RegisteredBroker as ElectedBroker;
+pub use election::{Election, Elections, RegisteredBroker};
 pub use frame::{Frame, FrameError};
 pub use message::StoredMessage;
 pub use message_requests::{MessageReply, MessageRequest};
+/// The former name of [`QueueOffsetRange`].
+pub use offsets::QueueOffsetRange as QueueExtent;
 pub use offsets::{
-    ConsumeStatistics, ConsumerOffsets, DelayOffsets, QueueExtent, QueueProgress, TopicStatistics,
+    ConsumeStatistics, ConsumerOffsets, DelayOffsets, QueueOffsetRange, QueueProgress,
+    TopicStatistics,
 };
 pub use recording::Recording;
 pub use replication::{ReplicaConnection, ReplicationStatus};
 pub use request::{Request, encode};
-pub use timers::{TimedMessages, TimerMetrics};
+/// The former name of [`TimerMessageCount`].
+pub use timers::TimerMessageCount as TimedMessages;
+pub use timers::{TimerMessageCount, TimerMetrics};
 pub use tls::{Authorities, Encryption, TlsError};
 pub use version::ProductVersion;

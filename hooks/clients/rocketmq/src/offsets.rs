@@ -20,7 +20,7 @@ const TABLE: &str = "offsetTable";
 #[serde(rename_all = "camelCase")]
 pub struct TopicStatistics {
     /// The offset range of each queue, sorted by broker, topic and queue ID.
-    pub queues: Vec<QueueExtent>,
+    pub queues: Vec<QueueOffsetRange>,
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
@@ -28,7 +28,7 @@ pub struct TopicStatistics {
 /// The range of offsets that a broker stores for one queue.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct QueueExtent {
+pub struct QueueOffsetRange {
     /// The broker's name.
     pub broker: String,
     /// The topic's name.
@@ -42,6 +42,9 @@ pub struct QueueExtent {
     /// When the last message was stored, in Unix milliseconds, or 0 if there is none.
     pub updated: i64,
 }
+
+/// The former name of [`QueueOffsetRange`].
+pub use self::QueueOffsetRange as QueueExtent;
 
 /// A consumer group's progress on one broker (`ConsumeStats` in RocketMQ).
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -97,7 +100,7 @@ pub struct DelayOffsets {
 impl TopicStatistics {
     pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let queues = by_queue(root, |(broker, topic, queue), value| {
-            Ok(QueueExtent {
+            Ok(QueueOffsetRange {
                 broker,
                 topic,
                 queue,
@@ -113,7 +116,7 @@ impl TopicStatistics {
     }
 
     pub(crate) fn to_value(&self) -> Value {
-        let queue = |queue: &QueueExtent| {
+        let queue = |queue: &QueueOffsetRange| {
             let value = Value::object([
                 ("lastUpdateTimestamp", Value::Integer(queue.updated)),
                 ("maxOffset", Value::Integer(queue.maximum_offset)),

@@ -746,7 +746,7 @@ pub enum Error {
 /// When the frame is a response, has an unknown request code, or is incomplete.
 pub fn requested(frame: &Frame) -> Result<Request, Error> {
     ensure!(!frame.is_answer(), NotARequestSnafu);
-    let header = Header { frame };
+    let header = RequestHeader { frame };
     let code = frame.code;
     Ok(match code {
         106 => Request::ClusterInfo,
@@ -814,7 +814,7 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
 }
 
 /// Reads a request about groups, their members and their offsets.
-fn decode_group_request(header: &Header) -> Result<Request, Error> {
+fn decode_group_request(header: &RequestHeader) -> Result<Request, Error> {
     let code = header.frame.code;
     let group = || header.text("consumerGroup");
     let topic = || header.text("topic");
@@ -857,11 +857,11 @@ fn decode_group_request(header: &Header) -> Result<Request, Error> {
 }
 
 /// The header of a request's frame.
-struct Header<'a> {
+struct RequestHeader<'a> {
     frame: &'a Frame,
 }
 
-impl Header<'_> {
+impl RequestHeader<'_> {
     fn text(&self, field: &'static str) -> Result<String, Error> {
         let code = self.frame.code;
         let text = self.frame.fields.get(field).cloned();

@@ -17,7 +17,7 @@ const COUNTS: &str = "timingCount";
 #[serde(rename_all = "camelCase")]
 pub struct TimerMetrics {
     /// The counts by destination topic.
-    pub topics: BTreeMap<String, TimedMessages>,
+    pub topics: BTreeMap<String, TimerMessageCount>,
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
@@ -25,17 +25,20 @@ pub struct TimerMetrics {
 /// The pending timer messages of one topic.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct TimedMessages {
+pub struct TimerMessageCount {
     /// The number of messages that are not delivered yet.
     pub count: i64,
     /// When the count last changed, in Unix milliseconds.
     pub changed: i64,
 }
 
+/// The former name of [`TimerMessageCount`].
+pub use self::TimerMessageCount as TimedMessages;
+
 impl TimerMetrics {
     pub(crate) fn read(root: &JsonNode) -> Result<Self, DecodeError> {
         let topic = |(name, node): (String, JsonNode)| {
-            let messages = TimedMessages {
+            let messages = TimerMessageCount {
                 count: node.field("count").integer()?,
                 changed: node.field("timeStamp").integer()?,
             };

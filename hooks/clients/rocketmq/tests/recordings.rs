@@ -14,8 +14,8 @@ use midships_client_rocketmq::fastjson::{self, Value};
 use midships_client_rocketmq::request::requested;
 use midships_client_rocketmq::system::{is_system_group, is_system_topic};
 use midships_client_rocketmq::{
-    Answer, BrokerGroup, ClusterInfo, DecodeError, Frame, Message, ProductVersion, QueueRange,
-    Recording, Reply, Request, TopicRoute, decode,
+    Answer, BrokerGroup, ClusterInfo, DecodeError, Frame, Message, ProductVersion, Recording,
+    Reply, Request, TopicQueueSettings, TopicRoute, decode,
 };
 
 /// The ordinal of each recorded version, and how many exchanges of it there are at least.
@@ -133,7 +133,7 @@ fn name_servers_list_what_was_registered() {
             BTreeSet::from([text("recorded-broker-0")]),
         )]),
     };
-    let range = QueueRange {
+    let range = TopicQueueSettings {
         read_queues: 4,
         write_queues: 4,
         permission: 6,

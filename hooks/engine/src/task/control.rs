@@ -53,14 +53,14 @@ impl TaskState {
 
 /// A task's access to the engine: permits, checkpoints, progress and cancellation.
 #[derive(Debug)]
-pub struct Control {
+pub struct TaskHandle {
     state: Mutex<TaskState>,
     changed: Condvar,
     journal: StoredJournal,
     log: fn(&str),
 }
 
-impl Control {
+impl TaskHandle {
     pub(super) fn new(name: &str, journal: StoredJournal, log: fn(&str)) -> Self {
         let state = TaskState {
             activity: "starting".to_owned(),

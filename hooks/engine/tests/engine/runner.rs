@@ -10,10 +10,10 @@ use midships_engine::simulation::{
     SimulatedWorld, Simulation, locked,
 };
 use midships_engine::step::{
-    Direction, Limits, Moment, Operation, PlanningOutcome, Problem, Responses, Unanswered,
+    Direction, Limits, Moment, Operation, PlanningOutcome, Problem, RequestFailure, Responses,
 };
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, StoreFault, StoredJournal, World,
 };
 
 use crate::toy::{Answer, ChangeSetting, Command, Product, Query, SERVERS, STEP_SECONDS, ToyStep};
@@ -128,14 +128,17 @@ impl World for Watched<'_> {
         self.world.pause(milliseconds)
     }
 
-    fn ask(&mut self, queries: &[Query]) -> Result<Vec<Result<Answer, Unanswered>>, Interrupted> {
+    fn ask(
+        &mut self,
+        queries: &[Query],
+    ) -> Result<Vec<Result<Answer, RequestFailure>>, Interrupted> {
         match self.former_keys.take_if(|_| queries == [Query::Keys]) {
             Some(keys) => Ok(vec![Ok(Answer::Keys(keys))]),
             None => self.world.ask(queries),
         }
     }
 
-    fn perform(&mut self, command: &Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(&mut self, command: &Command, permit: &CommandPermit) -> Result<(), CommandFault> {
         self.performed.push(command.clone());
         self.world.perform(command, permit)
     }

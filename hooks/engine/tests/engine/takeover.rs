@@ -7,9 +7,10 @@ use midships_engine::runner::run;
 use midships_engine::simulation::{
     BEGINNING, Fault, SharedStateHandle, SimulatedWorld, ThreadScheduler, locked,
 };
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeasePriority, LeaseRecord, StoreFault,
+    StoredJournal, World,
 };
 
 use crate::rollout::{Correction, MAINTENANCE, Rollout, ground, journal};
@@ -21,14 +22,14 @@ const ARRIVAL: Moment = BEGINNING + 20_000;
 /// A simulated world with a rank among other runs.
 struct Ranked<'a> {
     world: SimulatedWorld<'a, Product>,
-    priority: Priority,
+    priority: LeasePriority,
     successor_from: Moment,
     /// Stands in for a holder that renews the lease for as long as it is named in it.
     renewing: Option<SharedStateHandle<Product>>,
 }
 
 impl Ranked<'_> {
-    fn new(ground: &SharedStateHandle<Product>, priority: Priority) -> Self {
+    fn new(ground: &SharedStateHandle<Product>, priority: LeasePriority) -> Self {
         Self {
             world: SimulatedWorld::new(ground, "ranked"),
             priority,
@@ -57,11 +58,14 @@ impl World for Ranked<'_> {
         self.world.pause(milliseconds)
     }
 
-    fn ask(&mut self, queries: &[Query]) -> Result<Vec<Result<Answer, Unanswered>>, Interrupted> {
+    fn ask(
+        &mut self,
+        queries: &[Query],
+    ) -> Result<Vec<Result<Answer, RequestFailure>>, Interrupted> {
         self.world.ask(queries)
     }
 
-    fn perform(&mut self, command: &Command, permit: &Permit) -> Result<(), CommandFault> {
+    fn perform(&mut self, command: &Command, permit: &CommandPermit) -> Result<(), CommandFault> {
         self.world.perform(command, permit)
     }
 
@@ -81,7 +85,7 @@ impl World for Ranked<'_> {
         self.world.write_lease(lease)
     }
 
-    fn priority(&mut self, _: &LeaseRecord) -> Priority {
+    fn priority(&mut self, _: &LeaseRecord) -> LeasePriority {
         self.priority
     }
 
@@ -109,7 +113,7 @@ fn assert_corrected(
 fn a_waiting_run_cleans_up_and_releases_the_lease_for_its_successor() {
     for rollout in [Rollout::Planning, Rollout::Abandonable, Rollout::Binding] {
         let ground = ground();
-        let mut old = Ranked::new(&ground, Priority::Queue);
+        let mut old = Ranked::new(&ground, LeasePriority::Queue);
         old.successor_from = ARRIVAL;
         assert_eq!(run(&mut old, &rollout, "old"), Ok(Outcome::Superseded));
         assert_eq!(
@@ -128,7 +132,7 @@ fn a_waiting_run_cleans_up_and_releases_the_lease_for_its_successor() {
 
 #[test]
 fn a_run_that_makes_progress_finishes_first() {
-    let mut old = Ranked::new(&ground(), Priority::Queue);
+    let mut old = Ranked::new(&ground(), LeasePriority::Queue);
     old.successor_from = BEGINNING;
     let restarts = ChangeSetting {
         retire: false,
@@ -142,7 +146,7 @@ fn a_run_that_makes_progress_finishes_first() {
 
 #[test]
 fn a_retry_of_a_superseded_run_writes_nothing() {
-    let mut retry = Ranked::new(&ground(), Priority::Yield);
+    let mut retry = Ranked::new(&ground(), LeasePriority::Yield);
     assert_eq!(
         run(&mut retry, &ChangeSetting::to(2), "retry"),
         Ok(Outcome::Superseded)
@@ -156,7 +160,7 @@ fn a_holder_that_never_yields_is_replaced_after_its_permits_expire_and_within_30
     let mut old = SimulatedWorld::new(&ground, "old").with_fault(40, Fault::CrashBefore);
     assert!(run(&mut old, &Rollout::Abandonable, "old").is_err());
     assert_eq!(locked(&ground).simulation.keys, [MAINTENANCE]);
-    let mut new = Ranked::new(&ground, Priority::Preempt);
+    let mut new = Ranked::new(&ground, LeasePriority::Preempt);
     new.renewing = Some(Arc::clone(&ground));
     let arrival = new.now();
     assert_corrected(&ground, &mut new, "roll_out");
@@ -180,7 +184,7 @@ fn revoking_keeps_the_fence_when_runs_interleave_and_freeze() {
             });
             let mut new = Ranked {
                 world: world("new", 1),
-                ..Ranked::new(&ground, Priority::Preempt)
+                ..Ranked::new(&ground, LeasePriority::Preempt)
             };
             new.pause(seed * 500).unwrap();
             let outcome = run(&mut new, &Correction("roll_out"), "new");
@@ -201,7 +205,7 @@ fn a_stuck_plan_that_is_safe_to_abandon_does_not_block_new_values() {
         (Rollout::Abandonable, "another_operation"),
     ] {
         let ground = ground();
-        let mut world = Ranked::new(&ground, Priority::Queue);
+        let mut world = Ranked::new(&ground, LeasePriority::Queue);
         assert!(matches!(
             run(&mut world, &rollout, "old"),
             Ok(Outcome::Stuck(_))
@@ -213,7 +217,7 @@ fn a_stuck_plan_that_is_safe_to_abandon_does_not_block_new_values() {
 #[test]
 fn an_undo_that_gets_stuck_during_the_takeover_is_abandoned() {
     let ground = ground();
-    let mut old = Ranked::new(&ground, Priority::Queue);
+    let mut old = Ranked::new(&ground, LeasePriority::Queue);
     old.successor_from = ARRIVAL;
     assert_eq!(
         run(&mut old, &Rollout::StuckUndo, "old"),
@@ -221,7 +225,7 @@ fn an_undo_that_gets_stuck_during_the_takeover_is_abandoned() {
     );
     assert_corrected(
         &ground,
-        &mut Ranked::new(&ground, Priority::Queue),
+        &mut Ranked::new(&ground, LeasePriority::Queue),
         "roll_out",
     );
 }

@@ -9,7 +9,7 @@ use midships_engine::report::Outcome;
 use midships_engine::runner::run;
 use midships_engine::simulation::{Fault, SimulatedWorld, locked};
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{Task, TaskHandle};
 
 use crate::rollout::ground;
 use crate::toy::ChangeSetting;
@@ -31,7 +31,7 @@ fn a_task_resumes_from_its_checkpoint_after_a_fault_at_any_point() {
     ] {
         for at in 0..20 {
             let (ground, copied) = (ground(), Mutex::new(Vec::new()));
-            let work = |control: &Control| {
+            let work = |control: &TaskHandle| {
                 for part in control.checkpoint().unwrap_or(0_u8)..4 {
                     control.permit()?;
                     locked(&copied).push(part);

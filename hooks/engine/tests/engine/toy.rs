@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{
-    Direction, Limits, Memory, Moment, Operation, PlanningOutcome, Problem, Responses, Step,
-    Unanswered, Verdict,
+    Direction, Limits, Memory, Moment, Operation, PlanningOutcome, Problem, RequestFailure,
+    Responses, Step, Verdict,
 };
 use midships_engine::world::CommandFault;
 use serde::{Deserialize, Serialize};
@@ -91,7 +91,7 @@ impl Simulation for Product {
     type Answer = Answer;
     type Command = Command;
 
-    fn ask(&mut self, _now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(&mut self, _now: Moment, query: &Query) -> Result<Answer, RequestFailure> {
         Ok(match query {
             Query::Server(index) => Answer::Server(self.servers[*index].clone()),
             Query::Keys => Answer::Keys(self.keys.clone()),
@@ -103,7 +103,7 @@ impl Simulation for Product {
     fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
         let declined = |why: &str| {
             let object = "toy".to_owned();
-            Err(CommandFault::Declined(Unanswered {
+            Err(CommandFault::Declined(RequestFailure {
                 object,
                 why: why.to_owned(),
             }))
