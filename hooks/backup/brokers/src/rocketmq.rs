@@ -161,7 +161,8 @@ impl Rocketmq {
         for namespace in &self.desired.key_value_namespaces {
             let mut values = self.merged_key_values(namespace).await?;
             if namespace == ORDER_CONFIGURATION {
-                // Shared name servers also hold the entries of other releases.
+                // Keep only the entries of this release's topics, because shared name servers also
+                // hold the entries of other releases.
                 values.retain(|topic, _| {
                     snapshot
                         .broker_groups
@@ -205,7 +206,8 @@ impl Rocketmq {
         self.require_user_store(snapshot, &masters)?;
         let mut created = BTreeSet::new();
         if snapshot.accounts.count() > 0 {
-            // Replicas copy topics and groups from their master, but not accounts.
+            // Import the users and ACLs into every broker. Replicas copy topics and consumer groups
+            // from their master, but not accounts.
             for store in self
                 .desired
                 .brokers

@@ -131,7 +131,8 @@ fn start_pair(first: &[u8], sink: Sink) -> Result<()> {
     Ok(sink(Element::Word(first))?)
 }
 
-/// Redis writes 0 for a field without an expiry, and Valkey writes -1.
+/// Passes a hash field's expiry to `sink`, if it has one. For a field without an expiry, Redis
+/// writes 0 and Valkey writes -1.
 fn field_expiry(field: &[u8], expiry: i64, sink: Sink) -> Result<()> {
     if expiry > 0 {
         sink(Element::FieldExpiry(field, expiry))?;

@@ -15,7 +15,7 @@ pub(crate) struct Input<'a> {
     buffer: Box<[u8]>,
     position: usize,
     end: usize,
-    /// The length and the checksum of everything before the buffer.
+    /// The number of bytes that precede the buffer in the source. `checksum` covers those bytes.
     passed: u64,
     checksum: Checksum,
     compressed: Vec<u8>,

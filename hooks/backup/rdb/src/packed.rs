@@ -125,7 +125,8 @@ impl<'t, 'c, 'a> PackedEntries<'t, 'c, 'a> {
 /// Consumes a string. Returns its length as [`CopyingCursor::skip_string`] does, and its number of
 /// entries, or of bytes for a plain string.
 pub(crate) fn count(input: &mut CopyingCursor, packing: PackedFormat) -> Result<(u64, u64)> {
-    /// The count in a header when the real one does not fit in 16 bits.
+    /// The entry count that a listpack or ziplist header has if the real count does not fit in 16
+    /// bits.
     const MANY: u64 = 0xffff;
     let mut text = StringReader::open(input)?;
     let length = if text.is_integer() { 0 } else { text.left };
@@ -195,7 +196,7 @@ fn listpack_header(text: &mut StringReader) -> Result<PackedEntry> {
 }
 
 fn ziplist_header(text: &mut StringReader) -> Result<PackedEntry> {
-    // The size of the previous entry.
+    // Skip the size of the previous entry: one byte, or `0xfe` and four more bytes.
     if text.unsigned(1)? == 0xfe {
         text.skip(4)?;
     }

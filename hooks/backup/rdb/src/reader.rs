@@ -339,7 +339,7 @@ impl<'a> Reader<'a> {
         let computed = self.input.checksum();
         if self.format.0 >= 5 {
             let stored = u64::from_le_bytes(self.input.cursor(None).array()?);
-            // `rdbchecksum no` writes zero.
+            // Accept a checksum of zero, which a server with `rdbchecksum no` writes.
             if stored != 0 && stored != computed {
                 return Err(Error::Checksum);
             }

@@ -94,8 +94,9 @@ fn node(input: &mut CopyingCursor, sink: Sink) -> Result<()> {
     entries.close()
 }
 
-/// Converts the metadata that follows the nodes for `target`. If `nodes` has the serialized nodes,
-/// the result is the whole stream instead of a skeleton.
+/// Converts a stream's metadata, which follows its nodes of entries in the file, to the RDB version
+/// `target`. If `nodes` has the serialized nodes, the result is the whole stream. Otherwise it is a
+/// stream without entries.
 pub(crate) fn metadata(
     input: &mut CopyingCursor,
     from: u8,

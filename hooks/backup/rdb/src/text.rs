@@ -11,9 +11,9 @@ const WINDOW: usize = 8 << 10;
 
 pub(crate) struct StringReader<'t, 'c, 'a> {
     input: &'t mut CopyingCursor<'c, 'a>,
-    /// The decoded bytes that have not been consumed.
+    /// The number of decompressed bytes of the string that have not been consumed.
     pub left: u64,
-    /// The stored bytes that have not been read.
+    /// The number of the string's bytes in the file that have not been read.
     stored: u64,
     is_compressed: bool,
     buffer: Vec<u8>,

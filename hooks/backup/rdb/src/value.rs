@@ -86,10 +86,11 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
     layout(format, kind).is_some()
 }
 
-/// Consumes a value. Every loop consumes input, so a corrupt count cannot loop beyond the end of
-/// the file.
+/// Consumes a value of the RDB type `kind`, and returns its size and properties. Every loop
+/// consumes input, so a corrupt count cannot loop beyond the end of the file.
 ///
-/// If `length` is `Some(0)`, it becomes the value's length, or `None` if its type has none.
+/// To also count the value's elements or bytes, pass `Some(0)` as `length`. It is set to the count,
+/// or to `None` if the type has no length.
 pub(crate) fn walk(
     input: &mut CopyingCursor,
     format: Format,
@@ -160,7 +161,7 @@ fn counted_string(input: &mut CopyingCursor, kind: u8, length: &mut Option<u64>)
         }
     };
     let (bytes, entries) = packed::count(input, packing)?;
-    // The first entry of a templated hash is the ID of its template.
+    // Do not count the first entry of a templated hash (RDB type 30), which is its template ID.
     add(length, entries.saturating_sub((kind == 30).into()) / width);
     Ok(allocation(bytes))
 }
@@ -220,7 +221,8 @@ fn stream(input: &mut CopyingCursor, revision: u8, length: &mut Option<u64>) -> 
     input.skip_lengths(if revision >= 2 { 7 } else { 2 })?;
     memory += list(input, |input| consumer_group(input, revision))?;
     if revision >= 4 {
-        // Idempotent producers: two settings, each producer's known IDs, and two counters.
+        // Skip the stream's state for idempotent producers: two settings, each producer's known
+        // IDs, and two counters.
         input.skip_lengths(2)?;
         memory += list(input, |input| {
             input.skip_string()?;
@@ -248,7 +250,7 @@ fn consumer_group(input: &mut CopyingCursor, revision: u8) -> Result<u64> {
         Ok(ids(input)? + 96)
     })?;
     if revision >= 5 {
-        // Pending entries that XNACK released.
+        // Skip the IDs of the pending entries that consumers released with `XNACK`.
         ids(input)?;
     }
     Ok(pending + consumers + 128)
@@ -263,7 +265,8 @@ fn array(input: &mut CopyingCursor, length: &mut Option<u64>) -> Result<u64> {
         let (_index, tag) = (input.length()?, input.length()?);
         let memory = match tag {
             0 => string(input)?,
-            // Numbers and short strings are stored in the element's pointer.
+            // Numbers and short strings need no memory of their own, because the server stores them
+            // in the array element's pointer.
             1 | 2 => input.skip(8).map(|()| 0)?,
             3 => input.skip_string().map(|_| 0)?,
             _ => return Err(input.unsupported(format!("array element type {tag}"))),

@@ -1,7 +1,9 @@
-//! Sizes the replication backlog of servers whose user has not set one.
+//! Sizes the replication backlog of servers whose user has not set `repl-backlog-size`.
 //!
-//! The backlog counts towards `maxmemory`, so it takes only memory that the data does not need, and shrinks as the data grows.
-//! Both the recorder and a restore recognize their own settings by the values, so neither has to store anything.
+//! The backlog counts towards `maxmemory`, so it takes only memory that the data does not need, and
+//! shrinks as the data grows. A backlog size that the recorder sets, and a `maxmemory` that a
+//! restore raises, are never whole mebibytes. That distinguishes them from the user's settings, so
+//! nothing has to be stored.
 
 use midships_backup::Result;
 
@@ -9,7 +11,8 @@ use crate::connection::Connection;
 use crate::topology::Server;
 
 const MEBIBYTE: u64 = 1 << 20;
-/// The remainder beyond whole mebibytes that marks a backlog size as set by this module, not by the user.
+/// The bytes added to a backlog size of whole mebibytes, to mark it as set by this module and not
+/// by the user.
 const MARK: u64 = 1_001;
 const MAX_SIZE: u64 = 256 * MEBIBYTE;
 const SIZE_WITHOUT_LIMIT: u64 = 64 * MEBIBYTE;

@@ -85,7 +85,8 @@ pub(crate) fn capture(
         let requests = shards.iter().map(request).collect::<Result<_>>()?;
         let (snapshots, consistent) =
             pause::start_together(control, servers, shards, requests, write_pause)?;
-        // A server drops a reader that stalls, so all snapshots are read at once.
+        // Read all snapshots in parallel. They have all started, and a server disconnects a reader
+        // that stalls.
         (threads::map(snapshots, shards.len(), store)?, consistent)
     };
     let layout = |shards: &[Shard]| {
@@ -174,7 +175,8 @@ pub(crate) fn store(
             .take()
             .unwrap_or_else(|| unavailable(&server.address, error))
     })?;
-    // Closing before the end marker would make the server log a failed transfer.
+    // Read the transfer's end marker. Closing the connection before it would make the server log a
+    // failed transfer.
     let _ = tee.snapshot.read(control, &mut [0; 128]);
     let details = [
         ("rdbVersion", Some(format.0.to_string())),

@@ -118,7 +118,8 @@ impl Connection {
                 connection.log_in(user.as_deref(), previous)?;
             }
         }
-        // A server without a password also rejects AUTH, so only the next command is conclusive.
+        // Check the login with `PING`. A rejected `AUTH` proves nothing, because a server without a
+        // password rejects it too.
         match connection.try_call(&["PING"])? {
             Err(error) if error.starts_with("NOAUTH") => Err(Problem::new(
                 address,

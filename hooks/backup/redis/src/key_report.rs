@@ -172,7 +172,8 @@ struct KeyStatistics<'a> {
     depth: usize,
     total: KeyTotals,
     types: BTreeMap<&'static str, KeyTotals>,
-    /// Each name is an index into [`TYPES`], followed by the prefix.
+    /// The totals per type and prefix. Each name in this table is an index into [`TYPES`], followed
+    /// by the key prefix.
     prefixes: PrefixTotals,
     largest: BinaryHeap<Reverse<LargeKey>>,
 }
@@ -186,7 +187,9 @@ impl KeyStatistics<'_> {
         writer: Option<MemoryOverhead>,
     ) -> std::result::Result<bool, midships_rdb::Error> {
         let (mut reader, mut group) = (Reader::new(content)?, Vec::new());
-        // A plain file has no manifest. Formats from 13 on are written only by versions with the newer memory layout.
+        // For an RDB file without a manifest, infer the server version from the RDB version, to
+        // estimate the memory overhead per key. Only servers with the newer memory layout write RDB
+        // version 13 or later.
         let version = if reader.format().0 >= 13 {
             "8.6"
         } else {

@@ -99,7 +99,8 @@ impl LiveSource {
                 connection.try_call(&["COMMAND", "INFO", name.trim_start_matches("cmdstat_")])?;
             let described = described
                 .map_err(|error| connection.problem(format!("COMMAND INFO failed: {error}")))?;
-            // A renamed command has no description under its original name, and may write.
+            // Also count a command that `COMMAND INFO` does not describe. It was renamed, and may
+            // be a write command.
             if described.len() == 1 || described.iter().any(|flag| flag == b"write") {
                 calls += figures
                     .split(['=', ','])

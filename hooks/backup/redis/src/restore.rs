@@ -75,7 +75,7 @@ pub struct RestoreCheckpoint {
     keys: Vec<u64>,
     /// Whether overwriting has begun, so that a backup taken now would no longer contain the earlier data.
     overwrites: bool,
-    /// The `maxmemory` limits that may still be raised.
+    /// The `maxmemory` limits that the restore has raised and may not have reset yet.
     raised: Vec<MaxmemoryOverride>,
     /// The checksum of each file, which is part of the temporary key names of its unfinished large values.
     checksums: Vec<u64>,
@@ -197,13 +197,15 @@ impl Restore<'_> {
                 if written.is_ok() || evicted == 0 {
                     return Ok(evicted);
                 }
-                // The next run must write the evicted keys again.
+                // The servers evicted keys when their limits were reset. Clear the checkpoint's
+                // progress, so that the next run writes those keys again.
                 let mut position = locked(&position);
                 position.keys.fill(0);
                 (self.save)(&position).map(|()| evicted)
             });
             match written.and_then(|restored| reset.map(|evicted| (restored, evicted))) {
-                // Another attempt on a full server would only evict more keys.
+                // Retry unless a server ran out of memory, where another attempt would only evict
+                // more keys.
                 Err(Problem {
                     object,
                     why,
@@ -247,7 +249,9 @@ impl Restore<'_> {
             inspection.require_keys(options.keys)?;
         }
         dry_run::functions(&target, &inspection.functions)?;
-        // A plain file may have been replaced since the interrupted run.
+        // Discard the checkpoint if the files differ from those of the interrupted run, unless they
+        // are newer snapshots of the same source. An RDB file without a manifest may have been
+        // replaced.
         let resumed =
             resumed.filter(|position| position.files == inspection.digest || options.is_retaken);
         if is_protected && !is_partial && resumed.is_none() {

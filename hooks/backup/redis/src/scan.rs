@@ -137,7 +137,8 @@ impl KeyScanner<'_> {
         }
         self.connection.send(&request)?;
         let limit = self.server.number("maxmemory");
-        // By default, the container's limit is at least a third above maxmemory.
+        // Estimate the container's free memory. By default, its limit is at least a third above
+        // `maxmemory`.
         let spare = (limit + limit / 3).saturating_sub(self.server.number("used_memory"));
         let mut total = 0;
         for _ in keys {
@@ -224,7 +225,8 @@ pub(crate) fn capture(
     ]
     .into_iter()
     .all(|field| after.text(field) == server.info.text(field));
-    // SCAN can repeat a key while a hash table shrinks.
+    // Fail if the server's state or key counts have changed, or if more keys were read than exist.
+    // `SCAN` can repeat a key while a hash table shrinks.
     if !is_unchanged || key_counts(&after) != counts || scan.keys > counts.values().sum() {
         return Err(scan
             .connection

@@ -52,8 +52,9 @@ impl SnapshotRequest {
                 stream.problem("the server restarted, or this address leads to several servers")
             );
         }
-        // Older servers reject some options. Valkey 9 needs the version to send its own format. The invalid port keeps
-        // Sentinel from recording this connection as a replica.
+        // Ignore errors, because older servers reject some of these options. Valkey 9 needs
+        // `version` to send its own RDB format. The invalid port -1 keeps Sentinel from recording
+        // this connection as a replica.
         for (option, value) in [
             ("capa", "eof"),
             ("rdb-only", "1"),

@@ -140,7 +140,8 @@ impl TemporaryServer {
     /// Starts a server, and waits until it responds.
     pub fn start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
         let attempt = || Self::try_start(control, host, settings);
-        // Any connection on this machine can take the free port before the server does.
+        // Retry if the port is in use. Any connection on this machine can take the chosen free port
+        // before the server binds it.
         (0..3).fold(attempt(), |started, _| match started {
             Err(problem) if problem.why.contains("already in use") => attempt(),
             started => started,
@@ -156,7 +157,8 @@ impl TemporaryServer {
                 client, addresses, ..
             } = &server.servers;
             let info = Connection::open(client, &addresses[0]).and_then(|mut it| it.info());
-            // Another process may have taken the port.
+            // Compare process IDs, because the server that responds may be another process that has
+            // taken the port.
             let process = info.ok().and_then(|info| info.value("process_id"));
             Ok(process.is_some() && process == locked(&server.log).process)
         })?;

@@ -29,7 +29,8 @@ pub(crate) fn status(connection: &mut Connection) -> Result<Information> {
     let Some(fence @ FIRST_FENCE..) = connection.setting("min-replicas-to-write") else {
         return Ok(info);
     };
-    // Read `INFO` again, so that the offset includes every write from before the fence.
+    // Read `INFO` again, so that the replication offset includes every write from before
+    // `min-replicas-to-write` blocked writes.
     let info = connection.info()?;
     let others = info.all().filter(|(name, _)| *name != GOOD_REPLICAS);
     Ok(others

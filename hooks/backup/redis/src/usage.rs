@@ -39,7 +39,8 @@ impl MemoryUsage {
         [(DATA, self.data), (LIMIT, self.limit)].map(|(key, bytes)| (key, Some(bytes.to_string())))
     }
 
-    /// `None` for plain files, and for backups from before these details existed.
+    /// Reads the memory usage of a backup's file from its manifest. Returns `None` for RDB files
+    /// without a manifest, and for older backups that lack these details.
     pub fn recorded(object: &Object) -> Option<Self> {
         Some(Self {
             data: detail(object, DATA)?,
@@ -76,7 +77,8 @@ pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
 
 /// The best known size of a file's data in the server that wrote it.
 pub(crate) fn calibrated(object: &Object, estimate: u64) -> u64 {
-    // The total of older backups includes buffers, so it is only an upper bound.
+    // Older backups record only `usedMemory`. It includes buffers, so use it only as an upper bound
+    // for the estimate.
     let bounded = || detail(object, "usedMemory").map_or(estimate, |total| total.min(estimate));
     MemoryUsage::recorded(object).map_or_else(bounded, |usage| usage.data)
 }

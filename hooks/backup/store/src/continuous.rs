@@ -99,7 +99,7 @@ pub struct Head {
     pub until: i64,
     /// The time of the last frame.
     pub last_frame: i64,
-    /// The periods in which writes arrived late, oldest first.
+    /// The periods in which the recorder lagged, so that it timestamped writes late. Oldest first.
     pub late: Vec<(i64, i64)>,
     /// For Redis, the number of keys at `through`. For RocketMQ, the total bytes ever written to
     /// all commit logs.
@@ -134,7 +134,8 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Like [`Head::keys`] and its peak, for one shard.
+/// One shard's number of keys (see [`Head::keys`]), and the time and value of its highest recent
+/// key count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 struct KeyCount {
@@ -156,8 +157,8 @@ pub struct LogIndex {
     /// Data recorded up to this time belongs to an earlier copy of the commit log, or to a removed
     /// broker group with the same number.
     pub since: i64,
-    /// Commit log offsets in ascending order, each with the first segment that has later bytes.
-    /// Empty until the copy starts.
+    /// An index of commit log offsets, in ascending order. Each offset is paired with the number of
+    /// the first segment that has later bytes. Empty until the recorder starts to copy the log.
     pub marks: Vec<(u64, u64)>,
     /// Whether a scale-in has removed the group.
     pub is_removed: bool,

@@ -184,7 +184,8 @@ impl Source {
                 copy: &mut decoded,
             };
             let result = consume(&mut content)?;
-            // Decoders notice a truncation only at the end.
+            // Read the rest of the content, because decoders notice a truncated file only at its
+            // end.
             io::copy(&mut content, &mut io::sink())
                 .map_err(|error| damaged(&object.file, error))?;
             Ok(result)

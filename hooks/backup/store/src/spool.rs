@@ -10,7 +10,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// By default, the kubelet evicts pods when less than 10% or 15% of a node's disk is free.
+/// The percentage of the disk that the spool leaves free. By default, the kubelet evicts pods when
+/// less than 10% or 15% of a node's disk is free.
 const RESERVED_PERCENT: u64 = 20;
 
 /// The disk space that all uploads and local copies share.

@@ -187,7 +187,8 @@ impl Store {
     /// Lists the files and subdirectories directly in this directory.
     pub(crate) fn entries(&self) -> Result<Vec<Entry>> {
         if let Some(volume) = &self.volume {
-            // The backend would also open subdirectories, and `lost+found` is not readable.
+            // Read the directory through the file system. The `object_store` backend would also
+            // open subdirectories, and `lost+found` is not readable.
             let entry = |found: io::Result<std::fs::DirEntry>| {
                 let found = found?;
                 let metadata = found.metadata()?;
@@ -258,7 +259,9 @@ impl Store {
         {
             Ok(start) => Ok(Some(start)),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
-            // Alibaba Cloud OSS ignores a range that ends beyond the object. The type of that error is private.
+            // Fall back to an ordinary download, because Alibaba Cloud OSS ignores a range that
+            // ends beyond the object. The error is matched by its text, because its type is
+            // private.
             Err(error) if error.to_string().contains("non-partial response") => {
                 let mut start = Vec::new();
                 let read = self.open(file)?.take(length).read_to_end(&mut start);

@@ -28,7 +28,7 @@ pub(crate) struct Upload {
     path: Path,
     part_size: usize,
     buffer: Vec<u8>,
-    /// The full parts that precede `buffer`.
+    /// The complete upload parts that wait on local disk. They precede the bytes in `buffer`.
     backlog: SpooledParts,
     multipart: Option<Box<dyn MultipartUpload>>,
     parts: JoinSet<object_store::Result<()>>,
@@ -163,7 +163,8 @@ impl Drop for Upload {
     fn drop(&mut self) {
         self.parts.abort_all();
         if let Some(mut multipart) = self.multipart.take() {
-            // Best effort: the store may be the reason for the failure.
+            // Abort the multipart upload, and ignore errors, because the store may be the reason
+            // why the upload failed.
             let _ = self
                 .store
                 .runtime

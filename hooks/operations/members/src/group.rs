@@ -1,5 +1,5 @@
-//! The product-neutral model of a replication group, and the commands that change it. The only
-//! query is the name of a group.
+//! The product-neutral model of a replication group, and the commands that change it. There is no
+//! query type: a step requests a group's state by the group's name.
 
 use midships_client_kubernetes::Claim;
 use midships_engine::step::Moment;
@@ -59,7 +59,7 @@ pub struct Member {
     pub uid: Option<String>,
     /// Whether the pod is ready and not terminating.
     pub is_ready: bool,
-    /// The pod's data PVC, which must be read after the pod.
+    /// The pod's data PVC. Read it from Kubernetes after reading the pod.
     pub claim: Option<Claim>,
     /// Whether that PVC is being deleted.
     pub is_claim_deleted: bool,
@@ -85,14 +85,15 @@ pub struct Member {
     pub surplus: Option<String>,
     /// Why the comparison of this replica with its master is incomplete. Neither volume may then be discarded without consent.
     pub uncompared: Option<String>,
-    /// Describes the metadata of its fenced master that this replica has not fetched yet.
+    /// Describes the metadata that this replica has yet to fetch from its master, whose writes are
+    /// blocked.
     pub backlog: Option<String>,
     /// Whether this replica needs an [`ServerInstruction::Prefer`] to get the consumer offsets of its fenced master.
     pub lacks_offsets: bool,
     /// The time since which every restart of the server has followed a clean shutdown and kept the
     /// whole replication log, if the server records that.
     pub intact_since: Option<Moment>,
-    /// Whether it responds and has no data, whatever its offset.
+    /// Whether the server responds and has no data, regardless of its replication offset.
     pub is_empty: bool,
     /// The first offset of the member's replication log, or 0 if it has all data that has not
     /// expired.
@@ -172,7 +173,8 @@ impl Group {
     pub fn is_in_sync(&self) -> bool {
         let master = self.master().ok();
         self.members.iter().all(|member| {
-            // With fixed roles, a replica that is ahead of its master is never reset to the master's log.
+            // With fixed roles, a replica that is ahead of its master is not in sync, because it is
+            // never reset to the master's log.
             let is_ahead =
                 self.kind == GroupKind::Fixed && member.offset > master.and_then(|it| it.offset);
             (member.is_ready && master == Some(member))

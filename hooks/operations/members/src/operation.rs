@@ -74,7 +74,9 @@ enum PlanningObstacle {
 }
 
 impl MemberOperation {
-    /// `groups` are all groups of the release. `job` identifies the request, so that only a retry resumes its plan.
+    /// Creates the operation for a request. `groups` are all groups of the release. `job`
+    /// identifies the request, so that a stored plan is resumed only by a retry of the same
+    /// request.
     #[must_use]
     pub fn new(request: MemberRequest, mut groups: Vec<Group>, job: &str) -> Self {
         let pods = request.pods();
@@ -227,7 +229,8 @@ impl MemberOperation {
                     .is_some_and(|member| rebuild::is_refilled(group, member)),
                 StepGoal::MemberRefilled { pod: pod.clone() },
             ),
-            // An unhealthy group must not keep the release from being stopped.
+            // Plan no step for a group whose writes cannot be stopped, because an unhealthy group
+            // must not keep the release from being stopped.
             MemberRequest::Stop => when(
                 !matches!(stop_writes(group, now), Ok(NextAction::Done) | Err(_)),
                 StepGoal::WritesStopped,

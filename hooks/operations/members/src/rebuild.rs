@@ -43,7 +43,8 @@ pub(crate) fn next(
         .clone()
         .map(|uid| Command::Evict(pod.clone(), uid));
     let Some(old) = &member.claim else {
-        // A Pending pod does not block the deletion of its PVC, and may outlive it.
+        // The old PVC is gone. Evict the pod if it is unschedulable, so that it is recreated with a
+        // new PVC. A Pending pod does not block the deletion of its PVC, and may outlive it.
         return match eviction.filter(|_| member.is_unschedulable) {
             Some(eviction) => Ok(NextAction::Act(
                 vec![eviction],
@@ -79,11 +80,13 @@ pub(crate) fn next(
             next => return Ok(next),
         }
     }
-    // Kubernetes keeps a deleted PVC until its pod is gone.
+    // Delete the PVC and also evict the pod, because Kubernetes keeps a deleted PVC until its pod
+    // is gone.
     let deletion = (!member.is_claim_deleted).then(|| Command::DeleteClaim(old.clone()));
     let mut commands: Vec<_> = deletion.into_iter().chain(eviction).collect();
-    // The Job may end between the two commands, and a failover must never find a replica on a PVC that is being deleted.
-    // Sentinels before Redis 6.2 have no switchover, but they do have failovers.
+    // Evict a member that could be promoted before deleting its PVC. The Job may end between the
+    // two commands, and a failover must never find a replica on a PVC that is being deleted. This
+    // also applies to Sentinels before Redis 6.2, which have failovers but no switchover.
     if is_replica(member) || (group.kind == GroupKind::Elected && member.is_ready) {
         commands.reverse();
     }

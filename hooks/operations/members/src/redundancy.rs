@@ -81,8 +81,8 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
                 START_OTHERS,
             )
             .acceptable_if(member.is_unschedulable)),
-            // A standby server whose replication link is down could not get its data back from the
-            // primary.
+            // Compare a standby server whose replication link is down with its most advanced peer,
+            // because it could not get its data back from the primary.
             Some(peer) if member.role == (Role::Replica { is_in_sync: false }) => {
                 compare(member, peer, "restore its replication first")
             }

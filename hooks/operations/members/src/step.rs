@@ -55,7 +55,7 @@ pub struct MemberStep {
     pub(crate) goal: StepGoal,
 }
 
-/// The response about a group, or why there is none.
+/// Returns the observed state of a group, or the reason why it could not be read.
 pub(crate) fn observed<'a>(seen: &'a Observation, group: &String) -> Result<&'a Group, String> {
     match seen.answer(group) {
         Some(Ok(group)) => Ok(group),

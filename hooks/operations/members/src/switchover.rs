@@ -23,8 +23,8 @@ fn order(member: &Member, order: ServerInstruction, why: String) -> NextAction {
     NextAction::Act(vec![Command::Server(member.pod.clone(), order)], why)
 }
 
-/// Waits for an obstacle that may persist, after running the `commands` that keep the group
-/// serving.
+/// Runs the `commands` that keep the group serving clients, or waits if there are none. Use it
+/// while a step is blocked by an obstacle that may persist.
 pub(crate) fn wait_while_serving(commands: Vec<Command>, why: String) -> NextAction {
     if commands.is_empty() {
         NextAction::Wait(why)
@@ -44,7 +44,8 @@ pub(crate) fn releases(group: &Group) -> Vec<Command> {
         .collect()
 }
 
-/// Like `releases`, but empty if accepting writes is unsafe while the request is unfinished.
+/// The commands that undo the group's write blocks and failover preferences, as in `releases`.
+/// Empty if accepting writes is unsafe while the request is unfinished.
 pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
     // A master whose PVC is being deleted must not accept writes, because they would be lost.
     let is_doomed = |member: &Member| member.is_claim_deleted && member.fenced_until.is_some();
@@ -159,7 +160,8 @@ fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
             format!("making the Sentinels announce pod {}", master.pod),
         );
     }
-    // An unresponsive former master may still act as the master, so it stays fenced.
+    // Lift the write blocks only once the former master reports that it is a replica. While it does
+    // not respond, it may still act as the master.
     match (
         group.member(from).map(|member| member.role),
         releases(group),

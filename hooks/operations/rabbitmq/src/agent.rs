@@ -148,7 +148,8 @@ impl Report {
         }
     }
 
-    /// The server's view, if this node is an established part of its cluster.
+    /// The server's view of the cluster, if this node is a founder or a verified member, and is
+    /// neither in a forced recovery nor about to restart.
     #[must_use]
     pub fn established(&self) -> Option<&ServerView> {
         let VolumeRecord {
@@ -190,7 +191,9 @@ impl VolumeRecord {
             AgentInstruction::LimitJoins(limit) => self.join_limit = *limit,
             AgentInstruction::Enter(mode) if self.mode != *mode => {
                 self.mode = *mode;
-                // A node whose removal is canceled may already have been stopped with `stop_app`.
+                // Restart the server for every mode except `Leaving`. That includes a return to
+                // `Normal`, because a node whose removal is canceled may already have been stopped
+                // with `stop_app`.
                 self.restart |= *mode != NodeMode::Leaving;
             }
             AgentInstruction::AdoptCookie(digest) if digest != cookie => {

@@ -31,7 +31,8 @@ pub const COUNT_UNCOORDINATED: &str = "Running = rabbit_nodes:list_running(), \
 /// A command for the CLI tools in a server container.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Cli {
-    /// Stops RabbitMQ but not its Erlang VM, which the last remaining node needs to keep its majority.
+    /// Stops the RabbitMQ application but keeps its Erlang VM running. In a scale-in to one node,
+    /// the remaining node needs that VM to keep its majority.
     StopApp,
     /// Removes a stopped node from the cluster, deleting its classic queues.
     Forget(String),

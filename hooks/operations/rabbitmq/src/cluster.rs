@@ -20,7 +20,7 @@ use crate::{
 
 pub(crate) type Observation = Responses<Query, Answer>;
 
-/// Why there is no result yet.
+/// Why a step or planner has no result: it needs more queries, has to wait, or refuses.
 #[derive(Debug)]
 pub(crate) enum PendingReason {
     Queries(Vec<Query>),
@@ -246,7 +246,8 @@ impl<'a> Cluster<'a> {
 
     /// The first server that sees a majority. It receives the cluster-wide queries and commands.
     pub(crate) fn entry(&self) -> Result<Broker<'a>> {
-        // In a scale-in to one node, the other node is stopped before it is forgotten.
+        // Also accept a server without a majority if its only peer is being removed. In a scale-in
+        // to one node, that peer is stopped before it is removed from the cluster.
         let leaving =
             self.matching(|report| report.record.mode == NodeMode::Leaving && report.has_data());
         let is_last_pair = |server: &ServerView| {

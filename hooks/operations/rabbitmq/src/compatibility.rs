@@ -5,9 +5,11 @@ use midships_model::rabbitmq::version::Version;
 use crate::agent::{Report, Role, VolumeRecord};
 use crate::formation::Decision;
 
-/// Holds a server of the series `image` back if it cannot use its volume.
+/// Replaces a decision to start the server with [`Decision::Hold`] if the RabbitMQ release series
+/// `image` cannot use the data on the volume.
 ///
-/// `flags` is the content of the file in which the server lists its enabled feature flags, if that exists.
+/// `flags` is the content of the file in which the server lists its enabled feature flags, if that
+/// exists.
 pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&str>) -> Decision {
     let starts = own.server.is_none() && matches!(decision, Decision::Serve | Decision::Run(_));
     obstacle(&own.record, image, flags)

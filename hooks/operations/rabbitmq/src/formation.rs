@@ -97,7 +97,8 @@ impl FormationInputs<'_> {
         })
     }
 
-    /// A member of a cluster in which a majority confirms that this node is not a member.
+    /// Returns the report of a peer whose cluster does not include this node, if a majority of that
+    /// cluster's members confirm this.
     fn cluster_without_this_node(&self) -> Option<&Report> {
         let (peer, _) = self.established().find(|(_, server)| {
             let confirming = self
@@ -143,10 +144,10 @@ impl FormationInputs<'_> {
         holders().find(|peer| is_removed && peer.is_locked_out)
     }
 
-    /// Whether a fellow member no longer lists this node. That counts if the member has a majority,
-    /// or if no other node contradicts it.
+    /// Whether this node was removed from its cluster, according to a member that no longer lists
+    /// it. That member is trusted if it sees a majority, or if no other node contradicts it.
     ///
-    /// The second case keeps clients away from a forgotten node while the real members restart.
+    /// The second case keeps clients away from a removed node while the real members restart.
     fn is_disowned(&self) -> bool {
         let own = &self.own.record;
         self.peers.values().any(|peer| {
@@ -225,8 +226,8 @@ impl FormationInputs<'_> {
         let is_origin_lost = self.silent_holder().is_none() && !self.peers.values().any(is_origin);
         let has_run = self.own.may_have_joined();
         let has_failed = match &self.own.server {
-            // The node has formed a cluster of its own. Peer discovery does that if the node's only
-            // peer restarted after it.
+            // The join has failed, because the node has formed a cluster of its own. Peer discovery
+            // does that if the node's only peer restarted after the node did.
             Some(server) if server.members.len() == 1 => true,
             Some(_) if self.is_listed() || is_origin_lost => return Decision::Become(Role::Member),
             Some(_) => self.is_barred(),
@@ -238,7 +239,9 @@ impl FormationInputs<'_> {
                 );
             }
             None => {
-                // A server that has joined and was then forgotten never finishes its next start.
+                // Treat a server that has run before and does not respond as an interrupted join.
+                // If it had joined and was then removed from the cluster, it never finishes its
+                // next start.
                 let is_restarting = has_run && !self.own.is_locked_out;
                 let is_interrupted = !self.own.is_started || is_restarting || self.is_barred();
                 is_origin_lost || (is_interrupted && self.cluster_without_this_node().is_some())
@@ -260,7 +263,8 @@ impl FormationInputs<'_> {
                 record.node
             ));
         }
-        // The peers' reports may predate this node's join.
+        // Also check whether this node's own server is in a cluster with a majority, because the
+        // peers' reports may predate this node's join.
         let is_clustered = self
             .own
             .server

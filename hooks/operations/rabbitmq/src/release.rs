@@ -46,7 +46,8 @@ const AFTER: &[(&str, Planner)] = &[
     ("check_inter_node_tls", rollout::check_inter_node_tls),
     ("replace_pods", rollout::replace_pods),
     ("await_agents", rollout::await_agents),
-    // After a reinstall, only the agents know which version wrote the data.
+    // Check the version again once the agents respond. After a reinstall, only they know which
+    // RabbitMQ version wrote the data.
     ("check_version", version::check_version),
     ("replace_unmanaged_pods", rollout::replace_unmanaged_pods),
     ("limit_joins", membership::limit_joins),
@@ -62,7 +63,7 @@ const AFTER: &[(&str, Planner)] = &[
     ("rotate_cookie", rollout::rotate_cookie),
     ("await_cluster", rollout::await_cluster),
     ("enable_khepri", version::enable_khepri),
-    // Definitions may need a plugin that the restart enabled.
+    // Import definitions after the restart, because they may need a plugin that it enabled.
     ("import_definitions", definitions::import_definitions),
     ("declare_topology", definitions::declare_topology),
     ("grow_queues", membership::grow_queues),

@@ -85,7 +85,8 @@ pub fn declared(values: &Values) -> Definitions {
     }
     for one in &topology.federation_upstreams {
         let mut settings = one.settings();
-        // By default, changing or removing an upstream deletes the messages that wait for it in the remote cluster.
+        // Disable the cleanup of remote resources. By default, changing or removing a federation
+        // upstream deletes the messages that wait for it in the remote cluster.
         settings.insert("resource-cleanup-mode".to_owned(), "never".into());
         all.insert(
             Id::Upstream(one.vhost.clone(), one.name.clone()),

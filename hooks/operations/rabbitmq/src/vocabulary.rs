@@ -72,7 +72,8 @@ pub enum AdditionalPodQuery {
     RetainedMessages,
     /// The number of running nodes that the stream coordinator has not added yet, unless there are none.
     UncoordinatedNodes,
-    /// The number of queues and Raft groups that need the node, unless there are none. This needs no login.
+    /// The number of queues and Raft groups that would fail if the node stopped. The response is
+    /// empty if there are none. This query needs no management API login.
     StopObstacles,
     /// One entry per attempt by this process to restore the internal user, with the pod's name.
     AccessAttempts,

@@ -23,7 +23,7 @@ impl LogRange {
         Self { start, end }
     }
 
-    /// Whether it has older data than `other`, and no gap separates the two.
+    /// Whether this range starts before `other`, and no gap separates the two.
     #[must_use]
     pub fn leads_up_to(self, other: Self) -> bool {
         self.start < other.start && other.start <= self.end

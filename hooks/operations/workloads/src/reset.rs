@@ -34,7 +34,8 @@ impl StatefulSetResets {
         template: Option<&String>,
     ) {
         let Some(workload) = inventory.workload(&name) else {
-            // An interrupted run or a scale-in may have left PVCs of the wrong StorageClass.
+            // Even without a StatefulSet, delete its unbound PVCs. An interrupted run or a scale-in
+            // may have left PVCs of the wrong StorageClass.
             self.unbound.push(name);
             return;
         };
@@ -46,7 +47,8 @@ impl StatefulSetResets {
         } else if matches!(data, DataVolume::Claim { .. })
             && blank_claims(&name, inventory).is_some()
         {
-            // With data in the volumes, the StatefulSet stays so that Kubernetes rejects the change.
+            // Delete the StatefulSet only if none of its PVCs can have data. Otherwise it stays, so
+            // that Kubernetes rejects the storage change.
             self.unbound.push(name);
         }
     }
@@ -58,7 +60,8 @@ pub fn has_failing_pod(inventory: &Inventory, workload: &Workload) -> bool {
     workload.pods().any(|pod| inventory.is_failing(&pod))
 }
 
-/// Whether a StatefulSet must be recreated around its running pods to get the template with this digest.
+/// Whether a StatefulSet must be deleted, orphaning its pods, so that Helm recreates it with the
+/// pod template whose digest is `template`.
 #[must_use]
 pub fn needs_clean_template(
     inventory: &Inventory,
@@ -97,7 +100,8 @@ pub fn assess(orphaned: &[String], unbound: &[String], inventory: &Inventory) ->
         .collect();
     for name in unbound {
         if let Some(claims) = blank_claims(name, inventory) {
-            // The StatefulSet goes first, or it would create its PVCs again.
+            // Delete the StatefulSet first, and its PVCs once it is gone. Otherwise it would
+            // recreate them.
             changes.extend(set(name).map_or(claims, |set| vec![Change::DeleteSet(set)]));
         }
     }

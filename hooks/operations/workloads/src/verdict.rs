@@ -3,13 +3,13 @@
 
 use midships_engine::step::{Memory, Verdict};
 
-/// Waits without remembering anything.
+/// Returns a verdict to wait, without passing any state to the step's next evaluation.
 #[must_use]
 pub fn wait<C>(why: impl Into<String>) -> Verdict<C> {
     wait_with(why, Memory::new())
 }
 
-/// Waits and remembers one value for the next observation.
+/// Returns a verdict to wait, and passes `value` under `key` to the step's next evaluation.
 #[must_use]
 pub fn remembering<C>(why: impl Into<String>, key: &str, value: i64) -> Verdict<C> {
     wait_with(why, Memory::from([(key.to_owned(), value)]))

@@ -13,7 +13,8 @@ use midships_model::fields::Bytes;
 
 use crate::verdict::{act, wait};
 
-/// Describes the change if a StatefulSet's claim template differs from the `mebibytes` that `field` requests.
+/// Describes the resize if the size in a StatefulSet's claim template differs from `mebibytes`.
+/// `field` is the Helm value that requests the new size.
 #[must_use]
 pub fn resized<'a>(
     set: &'a StatefulSet,
@@ -134,7 +135,9 @@ pub fn has_pod_down(set: &StatefulSet, pods: &[Pod]) -> bool {
     (0..set.replicas).any(|ordinal| is_down(&format!("{}-{ordinal}", set.name), pods))
 }
 
-/// Evaluates the expansion of PVCs. A file system grows only while it is mounted, so for a pod that `is_deferred`, the request suffices.
+/// Evaluates the step that expands PVCs. If `is_deferred` returns true for a pod, the step only
+/// requests its PVC's new size and does not wait, because a file system grows only while it is
+/// mounted.
 #[must_use]
 pub fn expand(
     wanted: &[GrownClaim],
@@ -168,7 +171,8 @@ pub fn expand(
     }
 }
 
-/// Evaluates the deletion of a resized StatefulSet. It waits for healthy pods, unless a pod `needs_new_values` to start.
+/// Evaluates the step that deletes a resized StatefulSet and keeps its pods. It waits until the
+/// pods are healthy, unless `needs_new_values` says that a pod needs the new Helm values to start.
 #[must_use]
 pub fn orphan<C: From<OrphanPermit> + From<Change>>(
     set: &StatefulSet,

@@ -78,7 +78,7 @@ pub(super) struct MasterSample {
     /// after all of the deleted messages.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deleted: BTreeMap<String, u64>,
-    /// The queue ends of the topics that may have been deleted, or have lost a queue.
+    /// The end offsets of the queues of each topic that may have been deleted or have lost a queue.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub probes: QueueEndsByTopic,
     #[serde(skip_serializing_if = "DeletionCoverage::is_unknown")]
@@ -102,9 +102,9 @@ impl MasterSample {
         };
     }
 
-    /// Returns the offset of the first commit log file that the master has, and that a recording
-    /// from `offset` on contains completely. A new master may still have files that had expired on
-    /// its predecessor, and that are only partly recorded.
+    /// Returns the start offset of the first commit log file that the master still has, and that
+    /// was recorded in full by a recording that starts at `offset`. Partly recorded files are
+    /// skipped: a new master may still have files that had expired on its predecessor.
     pub fn first_file(&self, offset: u64) -> u64 {
         let start = offset.max(self.start);
         start
@@ -116,7 +116,8 @@ impl MasterSample {
     pub fn push(&self, state: &mut State, group: usize) -> Option<i64> {
         let bytes = serde_json::to_vec(self).ok()?;
         let (mut left, mut time) = (bytes.len(), None);
-        // The timer progress advances even on an idle broker, so it does not count as activity.
+        // A sample in which only the progress of timer messages has changed counts as idle, because
+        // that progress advances even on a broker without traffic.
         let is_idle = !self.is_removed
             && self.probes.is_empty()
             && self.deleted.is_empty()
@@ -157,8 +158,8 @@ pub(super) struct BaseDocument {
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct BaseGroupState {
-    /// Recorded frames up to this time belong to an earlier copy of the commit log, and are
-    /// ignored.
+    /// When the recorder began its current copy of the commit log. Data recorded up to this time
+    /// belongs to an earlier copy, and is ignored.
     pub since: i64,
     /// The first commit log offset that the recording has.
     pub start: u64,

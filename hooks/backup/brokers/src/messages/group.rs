@@ -106,7 +106,8 @@ impl GroupPlan {
                     queue.read_before = Some(queue.read_before.map_or(own, |it| it.min(own)));
                     *offset = own.cast_signed();
                 }
-                // A consumer offset beyond the end of its queue would skip new messages.
+                // Limit the consumer offset to the end of its queue. A consumer that resumed beyond
+                // the end would skip new messages.
                 if topics.table.get(topic).is_none_or(has_simple_queues) {
                     let end = ends.get(&(topic.to_owned(), *id));
                     *offset = (*offset).min(end.map_or(0, |end| end.cast_signed()));
@@ -231,8 +232,9 @@ impl GroupPlan {
             .into_iter()
             .chain(self.tables.unchanged_files())
             .map(|(name, text)| (format!("config/{name}"), text.into_bytes()));
-        // Zero timestamps make crash recovery index the whole log. With controllers, recovery stops
-        // at the confirmed offset, which is the last field.
+        // Build the broker's `checkpoint` file. Its zero timestamps make RocketMQ's crash recovery
+        // index the whole commit log. The last field is the confirmed offset, at which recovery
+        // stops on a broker with controllers.
         let checkpoint = [0, 0, 0, 0, self.log.end].map(u64::to_be_bytes).concat();
         Ok(files
             .chain([("checkpoint".to_owned(), checkpoint)])
@@ -297,7 +299,8 @@ fn queue_ends(
     let deletion = |name: &str| topics.deletions.get(name).copied().unwrap_or_default();
     let mut last = BTreeMap::new();
     for (name, trace) in &scan.history.traces {
-        // A replica that has become the master still has the queues of deleted topics.
+        // Ignore the queue end offsets that were read for a deleted topic. They can exist because a
+        // replica that has become the master still has the queues of deleted topics.
         let is_gone = topics.deletions.contains_key(name)
             && !topics.table.contains_key(name)
             && !is_system_topic(name, |_| false);
@@ -326,8 +329,10 @@ fn queue_ends(
             last.extend(end.map(|end| ((name.clone(), *id), end)));
         }
     }
-    // Topic names come from the backup and become file paths, so validate them. Also, a queue's
-    // padding entries pass for expired messages only if the commit log starts after offset 0.
+    // Decide which queues without messages get padding entries, which preserve their end offsets.
+    // The topic name must be valid, because it comes from the backup and becomes a file path. The
+    // commit log must start after offset 0, because only then does the broker take the padding for
+    // expired messages.
     let is_name = |name: &str| {
         !name.is_empty()
             && name

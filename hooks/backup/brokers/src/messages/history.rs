@@ -33,11 +33,12 @@ pub(super) struct TopicTableChange {
 }
 
 impl TopicTableChange {
-    /// Whether the recorder found `topic` intact after this change.
+    /// Whether the recorder found the queues of `topic` intact after this topic table change.
     ///
-    /// The recorder checked the topic only if its message at commit log offset `first` preceded the
-    /// change. `restart` is the commit log offset at which a queue restarted from 0. If that
-    /// precedes the check, new messages may have refilled the queue, so the check proves nothing.
+    /// `first` is the commit log offset of a message of the topic. The recorder checked the topic
+    /// only if that message preceded the change. `restart` is the commit log offset at which a
+    /// queue restarted from 0. If the restart precedes the check, new messages may have refilled
+    /// the queue, so the check proves nothing.
     pub fn left_topic_intact(&self, topic: &str, first: u64, restart: Option<u64>) -> bool {
         self.suspects.as_ref().is_some_and(|suspects| {
             first < self.after
@@ -73,7 +74,8 @@ pub(super) struct TopicRemoval {
 /// The extent of a topic deletion, which determines the messages that a restore omits.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct TopicDeletion {
-    /// The deletion removed the runs of messages that began before this commit log offset.
+    /// The deletion removed every run (consecutive messages of one queue) that began before this
+    /// commit log offset.
     pub before: u64,
     /// Queue end offsets from samples before this sequence number belong to the deleted topic, not
     /// to a recreated one.
@@ -153,7 +155,8 @@ impl TopicHistory {
     /// Like [`Self::review`], for a base backup. A base backup repeats the last sample with all its
     /// tables, and adds the end offsets of all queues.
     pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
-        // A base backup repeats the last sample, so no topic was deleted in between.
+        // Mark the sample as checked for deleted topics. A base backup only repeats the previous
+        // sample of the master's state, so no topic can have been deleted between the two.
         (sample.coverage, self.last_before) = (DeletionCoverage::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);

@@ -57,8 +57,8 @@ impl PopMessageBody {
 #[derive(Debug)]
 struct PopCheckpoint {
     offsets: Vec<i64>,
-    /// The checkpoint's queue ID and offset in the revive topic, once its invisible time has
-    /// passed.
+    /// The queue ID and offset of this pop checkpoint in RocketMQ's revive topic. Set once the
+    /// invisible time (visibility timeout) of the popped messages has passed.
     expired: Option<(u32, u64)>,
 }
 

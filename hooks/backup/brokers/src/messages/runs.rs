@@ -105,9 +105,10 @@ impl TopicRuns {
         resets
     }
 
-    /// Tests the hypothesis that `change` deleted this topic, including all runs that began before
-    /// the commit log offset `from`, and returns the extent of that deletion. Returns `None` if an
-    /// old run continues after the change, or the `next` probe found an old queue intact.
+    /// Returns the extent of the deletion, assuming that the topic table `change` deleted this
+    /// topic, including all runs of messages that began before the commit log offset `from`.
+    /// Returns `None` if the evidence contradicts that: an old run continues after the change, or
+    /// `next`, the next reading of queue end offsets, found an old queue intact.
     pub fn deletion_by(
         &self,
         change: &TopicTableChange,

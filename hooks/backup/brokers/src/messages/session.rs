@@ -34,8 +34,8 @@ pub(super) struct GroupState {
     pub tap: CommitLogTap,
     /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, MasterSample)>>,
-    /// The last recorded message of each earlier poll of the brokers. An entry stays until a master
-    /// confirms that it has the message.
+    /// For each earlier poll of the brokers, the last message that had been recorded by then. An
+    /// entry stays until a master confirms that it has the message.
     unverified: Mutex<Vec<MessageAnchor>>,
     verified: Mutex<Option<MessageAnchor>>,
     /// The brokers that responded to the recorder's last poll.
@@ -62,8 +62,8 @@ pub(super) struct RecorderSession<'a> {
     pub groups: Mutex<Vec<Arc<GroupState>>>,
 }
 
-/// Starts a new copy of a group's commit log. Restores from later base backups ignore the bytes
-/// recorded for the group so far.
+/// Makes the recorder copy a broker group's commit log again from its start. Restores from later
+/// base backups ignore the bytes recorded for the group so far.
 fn restart_log_copy(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
@@ -222,8 +222,9 @@ impl RecorderSession<'_> {
             sampled.was_down |= master.is_err();
         }
         if master.is_err() || locked(&group.tap.link).failure.is_some() {
-            // The master may come back with a different, longer log, for example after a restore.
-            // The recording cannot continue from such a log, so verify it again.
+            // Forget that the master's commit log was verified against the recording. The master
+            // may come back with a different, longer log, for example after a restore, and the
+            // recording cannot continue from such a log.
             *locked(&group.verified) = None;
         }
         let master = master?;
@@ -263,9 +264,9 @@ impl RecorderSession<'_> {
             }
         }
         locked(&group.unverified).clear();
-        // The master's log may have changed because a backup was restored into it. A restore only
-        // overwrites brokers with no messages but those of `helm test`, so a loss of other messages
-        // rules that out.
+        // Find out whether the master's commit log has changed because a backup was restored into
+        // it. If the master has lost recorded messages, that is possible only if all of them came
+        // from `helm test`, because a restore never overwrites other messages.
         let had_only_tests = has_lost
             && cursor.offset <= MAX_TEST_BYTES
             && locked(&group.tap.watch).has_only_tests();

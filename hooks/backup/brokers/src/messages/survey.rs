@@ -273,8 +273,9 @@ impl BrokerStatus {
         format!("{host}:{}", self.setting("haListenPort"))
     }
 
-    /// Whether the recorder may replicate from this broker. Without controllers, a synchronous
-    /// master would count the recorder as a replica.
+    /// Whether the recorder may replicate from this broker. A synchronous master without
+    /// controllers is excluded, because it would count the recorder as one of the replicas that it
+    /// waits for.
     pub(super) fn may_be_followed(&self) -> bool {
         let settings = BrokerSettings {
             version: self.version,

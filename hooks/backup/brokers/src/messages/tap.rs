@@ -34,8 +34,8 @@ pub(super) struct ReplicationSource {
     /// The `HOST:PORT` of the broker's replication (HA) listener.
     pub address: String,
     pub has_controllers: bool,
-    /// Whether to record only confirmed bytes, because a replica that lacks the others could be
-    /// elected master.
+    /// Whether to record only the bytes that the group's replicas have confirmed. A replica that
+    /// lacks the unconfirmed bytes could be elected master.
     pub awaits_confirmation: bool,
 }
 
@@ -54,8 +54,8 @@ pub(super) struct CommitLogTap {
     pub watch: Mutex<DeletionWatcher>,
 }
 
-/// The position at which a connection appends: `since` identifies the copy of the commit log, and
-/// `offset` is its end.
+/// Where a replication connection appends to the recording. `since` is the time at which the
+/// current copy of the commit log began, and `offset` is the end of that copy.
 #[derive(Eq, PartialEq)]
 struct AppendPosition {
     since: i64,

@@ -147,8 +147,9 @@ impl RestoredTopics {
         };
         let removal = trace.removals.last().filter(|it| it.change.after > first);
         let since = removal.map_or(0, |it| it.change.sequence);
-        // A master that was elected within a minute of the topic's creation has the topic's queues,
-        // but not its table entry.
+        // Keep the messages if the topic's queues still have them, or if a failover explains why
+        // the topic table lacks the topic. A master that was elected within a minute of the topic's
+        // creation has the topic's queues, but not its table entry.
         let is_kept = match trace
             .probes
             .last()

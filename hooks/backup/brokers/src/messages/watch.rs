@@ -102,9 +102,9 @@ impl DeletionWatcher {
                 let topic = self.topics.entry(name.clone()).or_default();
                 topic.expected.entry(*id).or_insert(*end);
             }
-            // This base backup shows an emptied queue, but a restore may start from a different
-            // one. Read the queue's end offset again, so that the recorded log also shows that it
-            // is empty.
+            // If this base backup shows an emptied queue, read the queue's end offset again at the
+            // next polls. The recorded log must also show that the queue is empty, because a
+            // restore may start from a different base backup.
             if let Some(topic) = self.topics.get_mut(name)
                 && queues
                     .iter()
@@ -120,10 +120,12 @@ impl DeletionWatcher {
         self.has_learned && self.topics.keys().all(|name| is_temporary(name))
     }
 
-    /// Selects the queues to read in order to detect emptied topics: all queues after a restart,
-    /// and otherwise each topic's least recently written queue. That suffices to detect a deletion:
-    /// if this queue is not empty, every old queue has restarted at offset 0, which the recorded
-    /// messages show.
+    /// Selects the queues to read in order to detect emptied topics: all queues after a broker
+    /// restart, and otherwise each topic's least recently written queue.
+    ///
+    /// One queue suffices. After a deletion, either that queue is empty, or it has been written to
+    /// again. In the second case all of the topic's old queues have restarted at offset 0, which
+    /// the recorded messages show.
     fn witnesses(&self, interval: SampleInterval) -> QueueEndsByTopic {
         let queues = |(name, topic): (&String, &WatchedTopic)| {
             let quietest = topic

@@ -115,7 +115,8 @@ fn fit_to_length_limits(source: &Queue, waiting: u64, target: &Queue, held: u64)
         );
     }
     let by_count = most.map(|limit| limit.saturating_sub(held));
-    // Message sizes vary, so a byte limit can only be checked against the whole backlog.
+    // Under a byte limit, move either all waiting messages or none. Message sizes vary, so only the
+    // size of the whole backlog is known.
     let by_size = most_bytes.map(|limit| {
         let fits = incoming
             .zip(target.bytes())
@@ -144,7 +145,7 @@ pub(super) fn estimate(source: &Queue, target: &Queue) -> Option<u64> {
         return None;
     }
     let free = target.bytes().map_or(0, |held| limit.saturating_sub(held));
-    // Half of the room is left for messages that are larger than the average.
+    // Fill only half of the free bytes, to allow for messages that are larger than the average.
     let by_size = free.checked_div(size)?.div_ceil(2);
     let by_count = target
         .limit("max-length")

@@ -113,8 +113,8 @@ fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
     file.remove("exchanges", |exchange| {
         exchange["type"] == "x-federation-upstream"
     });
-    // A second shovel or federation link would consume or duplicate the messages of the source's
-    // own.
+    // Do not copy shovels and federation links. A copy on the target would consume or duplicate the
+    // messages that the original on the source handles.
     let links = file.remove("parameters", |one| {
         !matches!(text(one, "component"), "operator_policy" | "vhost-limits")
     });
@@ -125,7 +125,8 @@ fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
             format!("{kind} {name} in vhost {vhost}; delete it on the source, then declare it in topology")
         })
         .collect();
-    // A temporary queue has no client on the target, so it would collect messages forever.
+    // Do not copy temporary queues. They have no client on the target, so they would collect
+    // messages forever.
     let owned = file.remove("queues", |queue| temporary(queue).is_some());
     skipped.extend(owned.first().map(|first| {
         format!(

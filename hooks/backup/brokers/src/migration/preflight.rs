@@ -106,8 +106,8 @@ async fn check_access(
         .filter(|vhost| !can_read(vhost))
         .map(|vhost| vhost["name"].to_string())
         .collect();
-    // The management API does not list the permissions of an LDAP or OAuth 2 user, so such a user
-    // passes.
+    // Also accept a user that the source's user database lacks, such as an LDAP or OAuth 2 user.
+    // The management API does not list the permissions of such users.
     if closed.is_empty()
         || session
             .source

@@ -141,7 +141,8 @@ pub(super) async fn read(cluster: &ManagementApi, settings: &Migration) -> Resul
             arguments: fields["arguments"].take(),
             policy: fields["effective_policy_definition"].take(),
             policy_name: String::new(),
-            // Only the statistics count the messages of a stream.
+            // Take a stream's message count from the statistics, because the live counts that are
+            // read below do not include it.
             messages: messages.filter(|_| fields["type"] == "stream"),
             message_size: bytes
                 .zip(messages)
@@ -160,7 +161,8 @@ pub(super) async fn read(cluster: &ManagementApi, settings: &Migration) -> Resul
         .scan("queues", &[("columns", columns)], &mut add)
         .await?;
     let mut count = |fields: Value| {
-        // A quorum queue without a leader reports 0 messages.
+        // Ignore the count of a queue that is down, because a quorum queue without a leader reports
+        // 0 messages.
         let is_up = midships_client_rabbitmq::Queue::is_up_in(text(&fields, "state"));
         if is_up && let Some(queue) = queues.get_mut(&QueueKey::of(&fields)) {
             queue.messages = queue.messages.max(fields["messages"].as_u64());

@@ -86,7 +86,7 @@ fn cluster(release: &Rabbitmq) -> ManagementApi {
 }
 
 fn has_shovels(release: &Rabbitmq) -> bool {
-    // The other shovel plugins depend on `rabbitmq_shovel`.
+    // Any shovel plugin suffices, because all others depend on `rabbitmq_shovel`.
     release
         .plugins
         .iter()
@@ -241,8 +241,8 @@ impl Redrive {
             )
         };
         if source.has_low_delivery_limit() {
-            // A shovel requeues the messages that it prefetched beyond its batch, which counts as a
-            // redelivery.
+            // Refuse the move. A shovel requeues the messages that it prefetched beyond its batch,
+            // and each requeue counts toward the source queue's delivery limit.
             let why = "the source has a delivery limit below 10, so it could drop the messages that a shovel returns";
             return Err(MoveError::Lasting(problem(
                 why,
@@ -398,8 +398,8 @@ impl RedriveRun<'_> {
                 None => return Ok(emptied),
                 Some(BatchOutcome::Complete) => {}
                 Some(BatchOutcome::Unconfirmed(missing)) => {
-                    // Repeating the batch could loop forever, so the summary reports these messages
-                    // as unconfirmed instead.
+                    // The queue's counts cannot show whether these messages moved. Report them as
+                    // unconfirmed in the summary, because repeating the batch could loop forever.
                     checkpoint.unconfirmed += missing.min(batch);
                     tally = None;
                 }
@@ -423,8 +423,8 @@ impl RedriveRun<'_> {
             match self.plan.queues(&self.cluster).await {
                 Ok((source, _)) => match tally.verdict(&source) {
                     BatchOutcome::Complete => return Ok(Some(BatchOutcome::Complete)),
-                    // Statistics are first emitted and then collected, so allow them twice as long
-                    // as the message counts.
+                    // Stop waiting after twice the delay of the message counts. Acknowledgement
+                    // statistics lag longer, because RabbitMQ first emits and then collects them.
                     verdict if polls >= 2 * SETTLE => {
                         return Ok((source.messages != Some(0)).then_some(verdict));
                     }

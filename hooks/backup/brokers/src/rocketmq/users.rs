@@ -83,16 +83,17 @@ fn entries(acl: Option<&Value>) -> impl Iterator<Item = (&str, &Value)> {
         })
 }
 
-/// Whether any release has declared a user.
+/// Whether the user `name` is managed through `accessControl.users` of any release, as a marker
+/// entry in its ACL shows.
 fn is_declared(accounts: &Accounts, name: &str) -> bool {
     entries(accounts.acls.get(&format!("User:{name}")))
         .filter_map(|(_, entry)| entry["resource"].as_str())
         .any(|resource| resource.starts_with(MARK))
 }
 
-/// Returns a warning for the restore summary that lists the `created` users that the source release
-/// declared, or an empty string. The ACL entry that records which release manages them may name
-/// another release.
+/// Returns a warning for the restore summary, or an empty string. It lists those `created` users
+/// that came from `accessControl.users` of the backed-up release, because their ACLs may still name
+/// that release, not this one, as their manager.
 pub(super) fn restore_warning(accounts: &Accounts, created: &BTreeSet<String>) -> String {
     let declared = created.iter().filter(|name| is_declared(accounts, name));
     let names: Vec<_> = declared.map(String::as_str).collect();
@@ -258,7 +259,8 @@ impl DeclaredUsers {
         }));
         for (kind, found) in entries(acl) {
             let resource = found["resource"].as_str().unwrap_or_default();
-            // Without a resource, the request would delete the whole ACL.
+            // Delete each ACL entry that is not wanted. Skip an entry without a resource, because
+            // that request would delete the whole ACL.
             if !resource.is_empty()
                 && (kind != POLICY || wanted.iter().all(|it| it["resource"] != resource))
             {

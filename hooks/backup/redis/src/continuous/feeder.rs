@@ -66,7 +66,8 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
         loop {
             feeder.receive()?;
             let command = &feeder.parser.command;
-            // Comparing digests does not reveal how much of the password was right.
+            // Compare digests instead of passwords, so that the timing does not reveal how much of
+            // the password was right.
             is_authenticated |= command.name() == b"AUTH"
                 && passwords.iter().any(|password| {
                     digest(&SHA256, command.latest()).as_ref()
@@ -161,7 +162,8 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
     /// Sends the end marker of a staged file, and waits until the replica has loaded the file.
     pub(super) fn commit_base(&mut self, marker: &str) -> Result<()> {
         self.write(marker.as_bytes())?;
-        // Commands sent directly after the marker would be mistaken for part of the file.
+        // Wait before sending more, because the replica would mistake commands that directly follow
+        // the end marker for part of the file.
         self.await_applied(self.sent)
     }
 
@@ -212,7 +214,8 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
         Ok(())
     }
 
-    /// Returns `None` after a timeout that may be retried.
+    /// Checks the result of one read or write on the replica's connection. Returns `None` after a
+    /// timeout that may be retried, and fails if there has been no progress for `PATIENCE`.
     fn attempt<T>(&self, result: io::Result<T>) -> Result<Option<T>> {
         self.control.advance(0)?;
         if self.progressed.elapsed() > PATIENCE {

@@ -125,7 +125,8 @@ struct EventFinder<'a> {
     events: VecDeque<Event>,
     /// For each shard, the last matching keys of its unfinished command.
     changes: Vec<VecDeque<(KeyChangeKind, Vec<u8>)>>,
-    /// The flushes that may reach further shards, with the time of their latest part.
+    /// The flush events that have not reached every shard yet, each with the time at which it last
+    /// flushed a shard.
     flushes: Vec<(Event, i64)>,
 }
 

@@ -3,8 +3,8 @@
 #[cfg(test)]
 pub(super) mod tests;
 
-/// Only the first `HEAD_WORDS` words of a command are kept, each cut to `HEAD_WORD_BYTES`. Options precede values, so that
-/// suffices.
+/// How many words (the name and the arguments) of a command are kept, each cut to
+/// `HEAD_WORD_BYTES`. The first words suffice, because a command's options precede its values.
 pub(super) const HEAD_WORDS: usize = 32;
 const HEAD_WORD_BYTES: usize = 64;
 /// The latest word is truncated to this many bytes. A longer key would not fit into a command-line argument.

@@ -35,8 +35,8 @@ pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {
         if handover::wait_while_standby(control, &reporter) {
-            // The other site learns of a promotion when this site starts a new recording, so start
-            // it without a backoff.
+            // This site is no longer a standby. Start a new recording without a backoff, because
+            // the new recording is how the other site learns of the promotion.
             (may_resume, pacing) = (false, FullCopyBackoff::new(site.settings().tick));
             continue;
         }

@@ -73,7 +73,8 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
             })?);
         }
     }
-    // The creation time inside the RDB file survives copying, but has only whole seconds.
+    // Also use the creation time inside the RDB file, which survives copying, unlike the
+    // modification time. It has only whole seconds, so round it up.
     let recorded = origin.created.and_then(|seconds| {
         SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds.unsigned_abs() + 1))
     });
@@ -98,7 +99,7 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
 fn read(object: &Object, content: &mut dyn Read) -> Result<Origin> {
     let failed = |error| unreadable(object, &error);
     let mut content = BufReader::new(content);
-    // An AOF without a preamble starts with a command or a timestamp.
+    // Detect an AOF without an RDB preamble. It starts with a command (`*`) or a timestamp (`#`).
     if let [b'*' | b'#', ..] = content.fill_buf().map_err(|error| failed(error.into()))? {
         return Err(incomplete(object, "it is an AOF, not an RDB file"));
     }

@@ -142,7 +142,8 @@ impl<'a> DryRun<'a> {
         if self.queued == 0 {
             return Ok(None);
         }
-        // The server's idle timeout may have closed the connection.
+        // Reconnect unless the connection responds to `PING`, because the server's idle timeout may
+        // have closed it.
         let alive = self
             .connection
             .take()
@@ -150,7 +151,8 @@ impl<'a> DryRun<'a> {
         let connection = self
             .connection
             .insert(alive.map_or_else(|| self.target.connect(0), Ok)?);
-        // Redis 5.0 keeps an expired key until its next access.
+        // Access the test key so that it is deleted. Redis 5.0 keeps an expired key until its next
+        // access.
         put_command(&mut self.batch, &["EXISTS", &self.name]);
         self.control.permit()?;
         connection.send(&std::mem::take(&mut self.batch))?;

@@ -41,7 +41,7 @@ pub(super) struct InspectedFile {
     pub slots: Option<Slots>,
     pub keys: u64,
     pub large: LargeValues,
-    /// The master, database and slot of large values, including expired ones.
+    /// The master index, database and hash slot of each large value, including expired ones.
     pub large_places: BTreeSet<(usize, u64, u16)>,
     /// The RDB version that small values are converted to.
     pub conversion: Format,
@@ -83,7 +83,7 @@ pub(super) struct Inspection {
     pub created: Option<Timestamp>,
 }
 
-/// The findings of all files.
+/// What the first pass of a restore has found so far in all RDB files together.
 struct SharedFindings {
     tally: RestoreTotals,
     functions: BTreeSet<Vec<u8>>,
@@ -159,7 +159,8 @@ impl Inspection {
                 unmatched: target.patterns.clone(),
             };
             if is_plain {
-                // Damaged values can crash a server, so none is sent before the checksum is verified.
+                // Verify the file's checksum before any value is sent to the target for validation,
+                // because damaged values can crash a server.
                 aof::require_complete(control, source, object)?;
                 inspector.dry_run = Some(DryRun::new(control, target, &object.file));
             }
@@ -302,7 +303,9 @@ impl Inspector<'_> {
         let mut reader =
             Reader::new(content).map_err(|error| unreadable(&self.file.object, &error))?;
         let format = reader.format();
-        // The modules of Redis 8 write data even when they are unused, which must not block a move to Valkey.
+        // Data of a missing module refuses the restore only if the target reads this RDB version.
+        // The modules of Redis 8 write data even when they are unused, which must not block a move
+        // to Valkey.
         let is_native = self.target.format.reads(format);
         while let Some(item) = reader
             .next_item()
@@ -408,7 +411,8 @@ impl Inspector<'_> {
             self.file.large.insert(self.file.keys, large);
         } else if !is_native {
             let length = self.convert(reader, key)?;
-            // Without its template, each hash stores the field names.
+            // On a target without hash templates, each hash stores its own field names, so it needs
+            // at least its converted length in memory.
             if !self.file.conversion.has_templates() {
                 value.memory = value.memory.max(length);
             }

@@ -37,7 +37,8 @@ pub(super) struct MaxmemoryOverride {
 struct MasterCapacity {
     limit: MaxmemoryOverride,
     needed: u64,
-    /// The largest value that the server has to buffer in addition.
+    /// The size of the largest value that the server has to buffer while receiving it, in addition
+    /// to `needed`.
     buffered: u64,
     /// Whether the source held this much data under the same or a lower limit.
     is_proven: bool,
@@ -49,7 +50,9 @@ pub(super) struct MemoryBudget {
 }
 
 impl MemoryBudget {
-    /// `merged` is `None` if the source will be all that the target holds. Otherwise it is the number of keys already written.
+    /// Computes the memory that the restore needs on each master. `merged` is `None` if the target
+    /// will hold only the source's data. If the target keeps other data, it is the number of keys
+    /// that the restore has already written.
     pub fn of(
         target: &Target,
         inspection: &Inspection,

@@ -23,7 +23,8 @@ pub(crate) const TEMPORARY_PREFIX: &str = "midships:restoring:";
 const MAX_BYTES: usize = 64 << 10;
 const MAX_WORDS: u64 = 1_024;
 
-/// A hash tag for each slot. The numbers below 110,000 cover them all.
+/// For each cluster slot, a number that hashes to that slot, for use as a hash tag. The numbers
+/// below 110,000 cover all slots.
 static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
     let mut tags = vec![0; SLOTS.into()];
     for tag in 0..110_000_u32 {
@@ -119,7 +120,8 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
         if target.is_tight {
             self.finish_rehashing()?;
         }
-        // All pieces must be acknowledged before the key gets its name.
+        // Check that the temporary key exists before it is renamed. The check also waits until the
+        // server has acknowledged all earlier writes of the value.
         if !self.pipeline.exists(&self.temporary)? && self.expiring < self.records {
             return Err(self
                 .pipeline
@@ -174,7 +176,7 @@ impl<'p, 'a> PiecewiseWriter<'p, 'a> {
                     self.send_words()?;
                 }
             }
-            // Writing the last byte first allocates the exact size once.
+            // Write the string's last byte first, so that the server allocates its exact size once.
             Element::Long(length) if is_string => {
                 self.count = 0;
                 self.nested_command("SETRANGE", &[(length - 1).to_string().as_bytes(), b"\0"])?;

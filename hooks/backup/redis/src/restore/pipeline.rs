@@ -54,7 +54,8 @@ impl<'a> Pipeline<'a> {
         })
     }
 
-    /// Not pipelined: after a failed `SELECT`, later commands would write to the wrong database.
+    /// Switches to a database, and waits for the reply. If a pipelined `SELECT` failed, the
+    /// commands after it would write to the wrong database.
     pub fn select(&mut self, database: u64) -> Result<()> {
         if database != self.database {
             self.settle()?;
@@ -227,7 +228,8 @@ impl<'a> Pipeline<'a> {
         self.close_pairs()?;
         self.send()?;
         self.receive()?;
-        // Under an eviction policy, a full server acknowledges writes and drops other keys.
+        // Fail if the server has evicted keys. Under an eviction policy, a full server acknowledges
+        // writes and drops other keys.
         if self.connection.info()?.value("evicted_keys") > self.evicted {
             return Err(self.full("keys were evicted"));
         }

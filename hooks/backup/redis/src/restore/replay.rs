@@ -41,7 +41,8 @@ pub(super) fn file(
         pipelines: pipelines.collect::<Result<_>>()?,
         value: Vec::new(),
     };
-    // The first pass verified the SHA-256. The cheaper CRC shows that these are the same bytes.
+    // Skip the SHA-256 check, which the first pass has done. The RDB file's cheaper CRC shows that
+    // these are the same bytes.
     let object = Object {
         sha256: String::new(),
         ..file.object.clone()

@@ -25,11 +25,13 @@ impl MemoryOverhead {
             .split('.')
             .map(|number| number.parse().unwrap_or(0_u32));
         let line = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
-        // These versions embed the name in the value's object and have denser hash tables.
+        // Valkey 8.1 and Redis 8.2 or later need less memory per key. They embed the key name in
+        // the value's object, and have denser hash tables.
         if line >= if product == "valkey" { (8, 1) } else { (8, 2) } {
             Self { key: 32, entry: 24 }
         } else {
-            // A 32-byte entry and its share of the buckets; a key also has an object header.
+            // Older versions need a 32-byte hash table entry and its share of the buckets. A key
+            // also has an object header.
             Self { key: 58, entry: 42 }
         }
     }
@@ -88,7 +90,7 @@ impl RestoreTotals {
     /// Counts a key that has not expired.
     pub fn add(&mut self, master: usize, key: &Key, value: &Value, memory: u64) {
         let until = match key.expiry.into_iter().chain(value.field_expiry).min() {
-            // Rounding the TTL down to a power of two bounds the size of the map.
+            // Round the TTL down to a power of two, which bounds the number of entries in `counts`.
             Some(expiry) => self.began + (1 << expiry.saturating_sub(self.began).max(1).ilog2()),
             None => i64::MAX,
         };

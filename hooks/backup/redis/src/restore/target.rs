@@ -65,7 +65,8 @@ impl<'a> Target<'a> {
             let [bulk, query] = ["proto-max-bulk-len", "client-query-buffer-limit"]
                 .map(|limit| connection.setting(limit).unwrap_or(512 << 20));
             (max_string, max_payload) = (max_string.min(bulk), max_payload.min(bulk).min(query));
-            // Hosted servers often allow reading settings, but not changing them.
+            // Test `CONFIG SET` with the current value, because hosted servers often allow reading
+            // settings but not changing them.
             is_configurable &= connection
                 .try_call(&["CONFIG", "SET", "maxmemory", head.text("maxmemory")])?
                 .is_ok();
@@ -172,7 +173,8 @@ impl<'a> Target<'a> {
     /// Whether the target certainly lacks a module type. Servers list their modules but not their types, so `false` proves nothing.
     pub fn lacks_module_type(&self, name: &str) -> bool {
         self.modules.iter().all(|module| match &module[..] {
-            // Built into Valkey 9.1 and Redis 8.
+            // Valkey 9.1 lists `lua` and Redis 8 lists `vectorset` as built-in modules, so the
+            // types that these provide are known.
             b"lua" => true,
             b"vectorset" => name != "vectorset",
             _ => name == "vectorset",
@@ -256,7 +258,7 @@ impl<'a> Target<'a> {
         })
     }
 
-    /// For servers on which `FLUSHALL` is disabled.
+    /// Deletes all keys with `SCAN` and `UNLINK`, for servers on which `FLUSHALL` is disabled.
     fn unlink_all(&self, connection: &mut Connection) -> Result<()> {
         for database in key_counts(&connection.info()?).keys() {
             connection.call(&["SELECT", &database.to_string()])?;
@@ -328,7 +330,8 @@ impl<'a> Target<'a> {
                     &mut is_idle,
                 )
             };
-            // A save that is already running may predate the last keys.
+            // Wait for a running save to end, and then start a new one, because the running save
+            // may lack the last restored keys.
             let is_saved = await_save(connection)?
                 && connection.try_call(&["BGSAVE"])?.is_ok()
                 && await_save(connection)?

@@ -62,8 +62,9 @@ impl Timeline {
             return Ok(false);
         };
         control.begin("waiting for the recorder to store the last writes", 0);
-        // A write is timestamped when it arrives, which can be after the check that confirmed that
-        // the log is complete. The recovery window must reach that time too.
+        // Also wait until the recovery window reaches the timestamp of the last write. The recorder
+        // timestamps a write when it arrives, which can be after the check that confirmed that the
+        // log is complete.
         let (mut arrival, began) = (None, Instant::now());
         poll(control, began + LONGEST_WAIT, &mut || {
             let Some(head) = chain.read_head()?.filter(|head| head.ended.is_empty()) else {

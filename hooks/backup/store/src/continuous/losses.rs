@@ -41,8 +41,9 @@ pub(super) struct ShardSize<'a> {
 }
 
 impl Chain {
-    /// The shards of a Redis Cluster at the end of the chain. Up to version 0.5.0 a head has only
-    /// the total key count, so the change since the last base is distributed over the shards.
+    /// The key count of each Redis Cluster shard at the end of this recording. Recordings from
+    /// version 0.5.0 or earlier have only the total, so the change since the last base backup is
+    /// distributed over the shards.
     pub(super) fn shards(&self) -> Vec<ShardSize<'_>> {
         let (head, count) = (&self.head, self.head.cursors.len() as u64);
         let base = self.bases.iter().rfind(|base| base.ready <= head.through);
@@ -81,8 +82,8 @@ impl Chain {
         self.head.logs.get(group).is_some_and(|log| log.is_removed)
     }
 
-    /// Whether the group was added or removed during this recording. A base backup's item count is
-    /// its number of groups.
+    /// Whether the RocketMQ broker group was added or removed during this recording. The item count
+    /// in a base backup's manifest is the number of broker groups at that time.
     fn has_scaled(&self, group: usize) -> bool {
         let lacks_it =
             |base: &BaseBackup| base.manifest.items().is_some_and(|it| it <= group as u64);
@@ -104,7 +105,8 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
         for group in 0..earlier.head.logs.len() {
             let had = earlier.log_end(group).unwrap_or(0);
             if earlier.ends_without(group) || later.iter().any(|it| it.has_scaled(group)) {
-                // A scale-in drained the group, so its bytes are not missing from the total.
+                // Leave a broker group that was scaled in out of the total. Its messages were
+                // drained, not lost.
                 whole = whole.saturating_sub(had);
                 // Still check whether the group had lost messages before it was removed.
                 let removal = later.iter().find(|it| it.has_scaled(group));

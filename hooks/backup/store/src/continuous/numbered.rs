@@ -26,7 +26,8 @@ pub(super) fn directories(series: &Store) -> Result<Vec<u64>> {
 
 /// The highest number that is stored.
 pub(super) fn newest(series: &Store) -> Result<Option<u64>> {
-    // On a volume, an interrupted upload can leave a directory without a numbered file.
+    // Fall back to earlier directories, because on a volume, an interrupted upload can leave a
+    // directory without a numbered file.
     for index in directories(series)?.into_iter().rev() {
         let entries = series.child(&directory(index)).entries()?;
         let newest = entries.iter().filter_map(|it| it.name.parse().ok()).max();

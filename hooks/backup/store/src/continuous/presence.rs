@@ -50,8 +50,8 @@ impl Archive {
         let number = numbered::newest(&series)?.map_or(0, |newest| newest + 1);
         series.put(&numbered::file(number), encoded(presence)?)?;
         // Ignore errors from here on: an object lock may forbid these changes, and that must not
-        // fail a promotion. Version 0.5.0 reads only the single file and would miss a promotion, so
-        // set that file to make it assume one.
+        // fail a promotion. Version 0.5.0 reads only `presence.json`, not the numbered files, and
+        // would miss a promotion. So make that file report that this site is promoted.
         if let Ok(Some(single)) = read_json::<Presence>(&self.0, FILE)
             && single.updated > 0
         {

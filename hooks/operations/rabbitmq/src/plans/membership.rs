@@ -16,7 +16,8 @@ use crate::steps::replicas::{
     CoordinatorGrown, LeadersBalanced, ReplicasAdded, ReplicasRemoved, id,
 };
 
-/// The ordinals above the desired ones that have a pod or are about to get one.
+/// The pod ordinals that a scale-in removes: those from the desired `replicas` on that have a pod
+/// or are about to get one.
 fn surplus(PlanContext { cluster, .. }: &PlanContext<'_>) -> Vec<u32> {
     let applied = cluster.set().map_or(0, |set| set.replicas);
     (cluster.replicas..MAX_REPLICAS)
@@ -42,8 +43,9 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
                 .is_unused(workload, &cluster.names.pod(ordinal))
         })
     };
-    // Only a node with data can distinguish a new pod from a member that lost its volume. A pod
-    // that is not running may need the new values, so it is not waited for.
+    // Look for a running pod that may have data and whose agent has not responded. Only a node with
+    // data can distinguish a new pod from a member that lost its volume. Pods that are not running
+    // are ignored, because they may need the new values to start.
     let has_silent_witness = (0..MAX_REPLICAS).any(|ordinal| {
         cluster
             .pod(ordinal)
@@ -66,7 +68,8 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
     };
     let mut removed = surplus(context);
     if context.run == JobKind::Before && workload.is_none() {
-        // An interrupted upgrade may have deleted the StatefulSet, and the pods may be gone too.
+        // Without a StatefulSet, take the previous node count from the last applied values. An
+        // interrupted upgrade may have deleted the StatefulSet, and the pods may be gone too.
         removed.extend(cluster.replicas..context.applied_replicas()?);
     }
     if context.run == JobKind::Before && removed.into_iter().any(may_be_member) {
@@ -83,8 +86,8 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
             "keep the current `replicas` until the cluster is running again, then scale in",
         );
     }
-    // If the manifests were applied without running the hooks, pods may be gone while their nodes
-    // are still cluster members.
+    // Also check the member lists that the agents have stored. If the manifests were applied
+    // without running the hooks, pods may be gone while their nodes are still cluster members.
     let witnesses = cluster.reports.values().filter(|report| report.has_data());
     match witnesses.map(|report| report.record.members.len()).min() {
         Some(members)
@@ -129,7 +132,7 @@ pub(crate) fn remove_nodes(context: &PlanContext<'_>) -> Plan {
                     .is_none_or(|ordinal| cluster.pod(ordinal).is_none())
         });
     }
-    // Removing the nodes that are down first keeps the majority.
+    // Remove the nodes that are down first, so that the running nodes stay a majority.
     nodes.sort_by_key(|node| {
         (
             entry.server.sees(node),
@@ -144,7 +147,8 @@ pub(crate) fn remove_nodes(context: &PlanContext<'_>) -> Plan {
     // it never discards.
     let discards_messages = desired.values.scale_in.discard_messages && *run != JobKind::Scheduled;
     if !discards_messages {
-        // The checks of an earlier run do not count, because the node may have received messages since.
+        // Check for messages again even if an earlier run did, because the nodes may have received
+        // messages since.
         classic::check_empty(cluster, &nodes)?;
         check_unreplicated(context, &nodes)?;
     }
@@ -225,7 +229,8 @@ fn check_removable(
         .filter(|node| cluster.stays(node))
         .filter(is_down)
         .collect();
-    // Just before the last node is forgotten, it is stopped but still counts as a member.
+    // Count one more node as down: the last node to be removed is stopped while it still counts as
+    // a member.
     if !down.is_empty() && 2 * down.len() + 1 >= cluster.replicas as usize {
         return refuse(
             "replicas",

@@ -61,7 +61,9 @@ fn volumes(cluster: &Cluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
 
 /// The surviving members of a cluster that has permanently lost its majority.
 fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
-    // A removed node can still list its former peers, whose volumes are blank, while the real cluster is merely restarting.
+    // Exclude a node that another member no longer lists. A removed node can still list its former
+    // peers, whose volumes are empty, and so look like a survivor while the real cluster is merely
+    // restarting.
     let is_removed = |record: &VolumeRecord| {
         cluster.reports.values().any(|other| {
             record.members.contains(&other.record.node)
@@ -166,9 +168,11 @@ pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
         && reports.any(|report| report.record.role == Role::Member || report.may_have_joined())
 }
 
-/// The lost members to replace next, and whether that forces queues to continue from one replica.
+/// Returns the ordinals of the members with lost volumes to replace next, and whether replacing
+/// them forces queues to continue from one replica.
 ///
-/// Members that can be replaced without a confirmation come first. The others stay untouched, so that their volumes can be restored.
+/// Members that can be replaced without the user's confirmation come first. The others stay
+/// untouched, so that their volumes can be restored.
 fn replaceable(context: &PlanContext<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bool)> {
     let cluster = &context.cluster;
     let mut lost = cluster.matching(|report| !report.has_data());
@@ -182,7 +186,8 @@ fn replaceable(context: &PlanContext<'_>, entry: Broker<'_>) -> Result<(Vec<u32>
     if broken.is_empty() {
         return Ok((lost, false));
     }
-    // A queue whose replicas are all lost has no quorum to remove only some of them.
+    // Hold back a lost node if it has a replica of a queue that lost its majority. That includes a
+    // queue whose replicas are all lost, which has no quorum to remove only some of them.
     let is_needed = |node: &String| {
         queues.iter().any(|queue| {
             queue.members.len() > 1

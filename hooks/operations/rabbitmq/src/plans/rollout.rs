@@ -92,7 +92,8 @@ pub(crate) fn await_agents(PlanContext { cluster, .. }: &PlanContext<'_>) -> Pla
 pub(crate) fn restart_nodes(context: &PlanContext<'_>) -> Plan {
     let growth = ReplicasAdded::of(&context.desired.values);
     let mut pods = outdated(&context.cluster)?;
-    // The PodDisruptionBudget blocks the eviction of ready pods while another pod is not ready.
+    // Restart the unready pods first, because the PodDisruptionBudget blocks the eviction of ready
+    // pods while another pod is not ready.
     pods.sort_by_key(|(_, pod)| pod.ready);
     Ok(pods
         .into_iter()
@@ -150,13 +151,16 @@ pub(crate) fn rotate_cookie(context: &PlanContext<'_>) -> Plan {
     }
     let mounted = await_mounted_cookie(context);
     let is_deferred = if *run == JobKind::Before {
-        // With `helm --wait`, the post-upgrade Job does not start while a pod waits for the rotation.
+        // Rotate the Erlang cookie in the pre-upgrade Job only if pods are waiting for the
+        // rotation. With `helm --wait`, the post-upgrade Job would not start until those pods are
+        // ready.
         let blocks_pods = is_interrupted || holders.len() < cluster.reports.len();
         !blocks_pods
             || mounted.is_err()
             || holders.iter().any(|ordinal| context.needs_apply(*ordinal))
     } else {
-        // A Secret with another name reaches the pods through the rolling restart.
+        // If the new cookie is not mounted yet, defer the rotation until the outdated pods have
+        // restarted. A Secret with another name reaches the pods only through that restart.
         mounted.is_err() && !outdated(cluster)?.is_empty()
     };
     if is_deferred {

@@ -13,7 +13,9 @@ use crate::steps::definitions::FlagsEnabled;
 
 const KHEPRI: &str = "khepri_db";
 
-/// Detectable deprecated features, the series that stops supporting each by default, and whether it can still be permitted there.
+/// The deprecated RabbitMQ features whose use can be detected. Each entry has the feature's name,
+/// the release series that stops supporting it by default, and whether that series can still be
+/// configured to permit it.
 const DROPPED: [(&str, Version, bool); 5] = [
     ("classic_queue_mirroring", Version::V4_0, false),
     ("ram_node_type", Version::V4_3, false),

@@ -51,7 +51,8 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
     let mut queues: Vec<_> = entry.depths()?.iter().filter(may_be_hosted).collect();
     queues.retain(|queue| queue.messages != Some(0) && !cluster.is_blank(&queue.node));
     if queues.iter().any(|queue| queue.kind == QueueType::Other) {
-        // The exclusive queues of plugins, such as those for MQTT QoS 0, end with their connection and may report no count.
+        // Ignore the exclusive queues of plugins, such as those for MQTT QoS 0. They end with their
+        // connection, and may report no message count.
         let exclusive = entry.queues()?.iter().filter(|queue| queue.exclusive);
         let exclusive: BTreeSet<Id> = exclusive.map(id).collect();
         queues.retain(|queue| queue.kind != QueueType::Other || !exclusive.contains(&id(queue)));
@@ -167,7 +168,8 @@ pub(crate) fn save<'a>(
     Ok((saved.len() > known).then(|| StoredList::DISPLACED.write(saved).on(entry.ordinal)))
 }
 
-/// The empty, unused, durable classic queues of the nodes that a scale-in removes are recreated on other nodes.
+/// The step that recreates, on other nodes, the empty and unused durable classic queues of the
+/// nodes that a scale-in removes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ClassicQueuesMoved {
     pub(crate) nodes: Vec<String>,
@@ -255,7 +257,7 @@ fn redeclare(entry: Broker<'_>) -> Assessment {
     ))
 }
 
-/// The queues that were deleted with their nodes exist again.
+/// The step that declares again the queues that were deleted with their nodes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct QueuesRestored {}
 

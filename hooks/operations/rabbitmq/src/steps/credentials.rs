@@ -33,7 +33,8 @@ pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
     ))
 }
 
-/// Even an administrator needs permissions in a virtual host to change its queues.
+/// Grants the hook's internal user full access to every virtual host. Even an administrator needs
+/// permissions in a virtual host to change its queues.
 pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
     let definitions = broker.bookkeeping()?;
     let needed = definitions.keys().filter_map(|id| match id {
@@ -51,7 +52,7 @@ pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
     ))
 }
 
-/// The hook can log in and manage every virtual host.
+/// The step that ensures that the hook can log in to RabbitMQ and manage every virtual host.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct AccessGranted {}
 
@@ -75,8 +76,8 @@ impl Condition for AccessGranted {
     }
 }
 
-/// Every node has restarted with the cookie in the Secret. The step omits the cookie's digest, to
-/// keep it out of the journal.
+/// The step that restarts every node with the Erlang cookie from the Secret. It does not store the
+/// cookie's digest, to keep that out of the journal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct CookieAdopted {}
 

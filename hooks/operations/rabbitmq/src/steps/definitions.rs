@@ -13,12 +13,12 @@ use crate::cluster::Cluster;
 use crate::names::listed;
 use crate::topology::{StoredList, difference, is_pruned};
 
-/// The `declared` definitions exist, and the `removed` ones are deleted.
+/// The step that creates or updates the `declared` definitions, and deletes the `removed` ones.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct DefinitionsApplied {
     pub(crate) declared: Vec<(Id, Value)>,
     pub(crate) removed: Vec<Id>,
-    /// The position among the plan's steps.
+    /// The index of this step among the steps that a long list of definitions is split into.
     #[serde(default)]
     pub(crate) part: usize,
 }
@@ -87,7 +87,7 @@ impl Condition for DefinitionsApplied {
     }
 }
 
-/// The listed feature flags are enabled, in order.
+/// The step that enables the listed feature flags, in order.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct FlagsEnabled {
     pub(crate) flags: Vec<String>,

@@ -57,7 +57,8 @@ impl Condition for UnmanagedPodReplaced {
             _ if report.server.is_some() || !report.has_data() => return Ok(Verdict::Done),
             Stage::Outdated(pod) => pod,
             _ if cluster.lost_majority(members) => return Ok(Verdict::Done),
-            // If the new values have the same fault, the remaining pods are left alone.
+            // The pod was replaced, but its management API is still unusable. Keep waiting, so that
+            // the remaining pods are left alone if the new values cause the same fault.
             _ => return Err(PendingReason::Wait(cluster.explain(report))),
         };
         require!(restore_user(cluster)?);
@@ -65,7 +66,8 @@ impl Condition for UnmanagedPodReplaced {
         // join verified. Both need the management API, so the wait would never end.
         let joining = cluster.matching(|other| other.record.role == Role::Joining);
         let third = third_node(cluster, members, &joining);
-        // A pod that has never been a member joins two members only if both confirm that they do not list it.
+        // Detect a new pod that is waiting to join. It can join a cluster of two only once both
+        // members confirm that they do not list it.
         let is_newcomer =
             |other: &Report| other.ordinal < cluster.replicas && other.record.role == Role::Blank;
         let blocks_repair = members.iter().any(|node| cluster.is_blank(node))
@@ -77,8 +79,8 @@ impl Condition for UnmanagedPodReplaced {
                 .inspect(self.ordinal, AdditionalPodQuery::StopObstacles)?
                 .first()
         {
-            // The loss of management API access may have interrupted a scale-out before the queues
-            // got their new replicas.
+            // Add missing queue replicas first. The loss of management API access may have
+            // interrupted a scale-out before the queues got their new replicas.
             if cluster.entry().is_ok() {
                 require!(self.growth.assess(cluster)?);
             } else if let Some(third) = third {
@@ -98,8 +100,8 @@ impl Condition for UnmanagedPodReplaced {
                 &cluster.explain(report)
             ));
         }
-        // While a new pod waits for this node, the PodDisruptionBudget allows only unready pods to
-        // be evicted.
+        // Stop RabbitMQ first, which makes the pod unready. While a new pod waits for this node,
+        // the PodDisruptionBudget allows only unready pods to be evicted.
         let command = if pod.ready
             && !cluster
                 .matching(|other| other.record.role != Role::Member)

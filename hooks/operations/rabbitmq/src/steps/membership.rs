@@ -54,7 +54,7 @@ impl Condition for JoinsLimited {
     }
 }
 
-/// A scale-in has stopped a node and removed it from the cluster.
+/// The scale-in step that stops a node and removes it from the cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodeRemoved {
     pub(crate) evacuation: ReplicasRemoved,
@@ -131,7 +131,8 @@ impl Condition for NodeRemoved {
     }
 }
 
-/// The cluster has forgotten a member that lost its data, so that it can join as a new node.
+/// The step that removes a member that lost its data from the cluster, so that its pod can join as
+/// a new node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodeForgotten {
     pub(crate) ordinal: u32,
@@ -159,7 +160,7 @@ impl Condition for NodeForgotten {
     }
 }
 
-/// The listed nodes are verified members and are running.
+/// The step that waits until the listed nodes are running and verified as cluster members.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodesJoined {
     pub(crate) ordinals: Vec<u32>,

@@ -43,12 +43,14 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
         let record = classic::record_loss(entry, gone, "lost its data");
         return Ok(act(record.into_iter().chain([save]), why));
     }
-    // Forgetting a member deletes its classic queues.
+    // Do not delete the classic queues of a node that is still a member. RabbitMQ deletes them when
+    // that node is removed from the cluster.
     let leftovers = gone
         .into_iter()
         .filter(|queue| queue.is_replicated() || !entry.server.lists(&queue.node));
     let deletions = leftovers.map(|queue| vec![PodCommand::Delete(id(queue))]);
-    // A stream without a leader keeps listing a removed replica, so all its lost replicas are removed in one command.
+    // Remove all lost replicas of a queue in one command, because a stream without a leader keeps
+    // listing a replica that was removed.
     let removals = surviving.into_iter().map(|queue| {
         let lost = queue.members.iter().filter(|node| is_lost(node));
         let demotion =
@@ -75,7 +77,7 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
     Ok(act(commands, why))
 }
 
-/// No queue has a replica on a node whose volume was lost.
+/// The step that removes all queue replicas from the nodes whose volumes were lost.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct LostReplicasRemoved {
     pub(crate) ordinals: Vec<u32>,
@@ -133,7 +135,8 @@ impl Condition for LostReplicasRemoved {
     }
 }
 
-/// One surviving node has become a cluster of its own, which the others can join.
+/// The forced recovery step that turns one surviving node into a cluster of its own, which the
+/// other nodes can then join.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct MajorityForced {
     pub(crate) survivor: u32,

@@ -42,7 +42,8 @@ pub(crate) fn removal(queue: &Queue, node: &str) -> PodCommand {
     }
 }
 
-/// Counts how often each running, desired node occurs.
+/// Counts how often each node occurs in `nodes`. The result has only the running members that the
+/// values keep.
 fn tally<'a>(
     cluster: &Cluster<'_>,
     entry: Broker<'a>,
@@ -58,7 +59,8 @@ fn tally<'a>(
     counts
 }
 
-/// Every quorum queue and stream has `target` replicas on the desired nodes, as far as those are running.
+/// The step that adds replicas until every quorum queue and stream has `target` replicas on the
+/// desired nodes, as far as those nodes are running.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct ReplicasAdded {
     target: usize,
@@ -68,7 +70,8 @@ impl ReplicasAdded {
     pub(crate) fn of(values: &Values) -> Self {
         let target = match values.queues.replicas {
             0 => values.replicas,
-            // With fewer than three replicas, every node of a queue is quorum-critical.
+            // Use at least three replicas if there are enough nodes. With fewer, a queue loses its
+            // quorum whenever one of its nodes stops.
             wanted => wanted.max(3).min(values.replicas),
         };
         Self {
@@ -88,7 +91,7 @@ impl ReplicasAdded {
             .map(|ordinal| cluster.names.node(ordinal))
             .collect();
         let (mut commands, mut missing) = (Vec::new(), 0);
-        // A queue without a quorum cannot change its members.
+        // Skip the queues that have no quorum, because they cannot change their members.
         for queue in queues
             .iter()
             .filter(|queue| 2 * queue.online.len() > queue.members.len())
@@ -131,7 +134,7 @@ impl Condition for ReplicasAdded {
     }
 }
 
-/// No quorum queue or stream has a replica on a node that a scale-in removes.
+/// The step that removes all quorum queue and stream replicas from a node that a scale-in removes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ReplicasRemoved {
     pub(crate) node: String,
@@ -223,7 +226,8 @@ impl Condition for ReplicasRemoved {
     }
 }
 
-/// No node leads more than its share of the quorum queues and streams, or rebalancing was tried often enough.
+/// The step that rebalances the leaders of quorum queues and streams, until no node leads more than
+/// its share or `REBALANCES` attempts were made.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct LeadersBalanced {}
 
@@ -253,7 +257,8 @@ impl Condition for LeadersBalanced {
     }
 }
 
-/// The stream coordinator has a member on every running node. Until then, the loss of one node can stop all streams.
+/// The step that waits for the stream coordinator to have a member on every running node. Until
+/// then, the loss of one node can stop all streams.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct CoordinatorGrown {}
 

@@ -77,7 +77,8 @@ pub(super) fn explain_critical(
     Err(cluster.waiting_for(ordinal, &why))
 }
 
-/// No outdated pod is left whose server is down. Such pods count toward no quorum, so they are evicted together.
+/// The step that replaces the outdated pods whose server is down. Such pods count toward no quorum,
+/// so they are evicted together.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct DeadPodsReplaced {
     pub(crate) is_scheduled: bool,
@@ -116,7 +117,7 @@ impl Condition for DeadPodsReplaced {
     }
 }
 
-/// One pod is on the current revision and has rejoined.
+/// The step that restarts one pod onto the current revision, and waits until its node has rejoined.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodeRestarted {
     pub(crate) ordinal: u32,
@@ -137,7 +138,8 @@ impl Condition for NodeRestarted {
         cluster.agreed()?;
         let critical = cluster.broker(self.ordinal)?.names(PodQuery::Critical)?;
         if !critical.is_empty() {
-            // A queue that was declared while the previous node was down may have too few replicas.
+            // Add missing replicas first. A queue that was declared while the previously restarted
+            // node was down may have too few.
             require!(self.growth.assess(cluster)?);
             return explain_critical(cluster, self.ordinal, critical);
         }

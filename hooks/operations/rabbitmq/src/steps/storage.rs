@@ -9,7 +9,7 @@ use super::condition::{Assessment, Condition};
 use crate::Command;
 use crate::cluster::Cluster;
 
-/// The PVCs have their new size.
+/// The step that expands the PVCs to their new size.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ClaimsExpanded {
     pub(crate) claims: Vec<GrownClaim>,
@@ -35,7 +35,7 @@ impl Condition for ClaimsExpanded {
     }
 }
 
-/// The StatefulSet with the old volume size is deleted, and its pods keep running.
+/// The step that deletes the StatefulSet with the old volume size, and keeps its pods running.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct PodsOrphaned {
     pub(crate) mebibytes: u64,
@@ -60,7 +60,7 @@ impl Condition for PodsOrphaned {
     }
 }
 
-/// The StatefulSet and the unbound PVCs that a failed revision left behind are deleted.
+/// The step that deletes the StatefulSet and the unbound PVCs that a failed revision left behind.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct StatefulSetReset {
     pub(crate) orphaned: Vec<String>,

@@ -44,7 +44,8 @@ impl MovedMessageCounter {
         let shrinkage = source
             .messages
             .map_or(0, |left| self.messages.saturating_sub(left));
-        // A node restart resets the statistics, so the total can decrease.
+        // Count the acknowledgements since the first batch. The count is unknown if the total has
+        // decreased, which happens when a node restart resets the statistics.
         let acknowledged = source
             .acknowledged
             .and_then(|total| total.checked_sub(self.acknowledged));

@@ -35,7 +35,8 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &Reporter) -> bool
         if !std::mem::replace(&mut has_rested, true) {
             reporter.log("the servers are a standby, so there is nothing to record");
         }
-        // A server that does not respond could still be a master.
+        // Require every server to respond as a standby, because a server that does not respond
+        // could still be a master.
         let is_standby = found.iter().filter(|it| it.is_fed()).count() == servers.addresses.len();
         if let Some(record) = record {
             let presence = Presence::of(&record, now());
@@ -75,7 +76,8 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
             && presence.updated - last.updated < Presence::INTERVAL
     });
     if !is_stored {
-        // A write that fails may still have replaced the file.
+        // Forget the last stored heartbeat first, because a write that fails may still have
+        // replaced the file.
         *last = None;
         let archive = Archive::beside(&reporter.destination()?.store)?;
         match reporter.settings() {

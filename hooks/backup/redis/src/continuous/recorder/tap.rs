@@ -44,7 +44,8 @@ fn would_count(info: &Information) -> bool {
     info.text("role") == Some("master") && info.text(GOOD_REPLICAS).is_some()
 }
 
-/// Sends `PSYNC`. The invalid port keeps Sentinel and `FAILOVER` from choosing this connection.
+/// Sends `PSYNC`, after announcing the invalid listening port -1. That port keeps Sentinel and
+/// `FAILOVER` from choosing this connection as the replica to promote.
 fn request(connection: &mut Connection, id: &str, next: &str) -> Result<()> {
     for (option, value) in [
         ("capa", "psync2"),
@@ -62,7 +63,8 @@ fn send(connection: &mut Connection, words: &[&str]) -> Result<()> {
     connection.send(&bytes)
 }
 
-/// Makes a master create its backlog, and a new replication ID. It does so only when the first replica requests a full sync.
+/// Requests a full sync, to make a master create its replication backlog and a new replication ID.
+/// A master does so only when its first replica requests a full sync.
 pub(super) fn create_backlog(servers: &Servers, master: &Server) -> Result<()> {
     let mut connection = servers.connect(master)?;
     let _ = connection.try_call(&["REPLCONF", "rdb-only", "1"])?;
@@ -224,7 +226,8 @@ impl<'a> ShardRecorder<'a> {
         let id = reply
             .strip_prefix("+CONTINUE ")
             .ok_or_else(|| unavailable(address, format!("PSYNC failed: {reply}")))?;
-        // A new ID means that the role changed after it was read.
+        // Do not use this connection if the replication ID differs from the one in `INFO`. The
+        // server's role has then changed since `INFO` was read.
         if info.text("master_replid") != Some(id) {
             return Ok(None);
         }
@@ -247,8 +250,9 @@ impl<'a> ShardRecorder<'a> {
             }
             if acknowledged.elapsed() > ACK_INTERVAL {
                 acknowledged = Instant::now();
-                // Acknowledging offset 0 keeps the connection alive without satisfying a client's `WAIT`. The cost is that it
-                // delays the master's shutdown by ten seconds.
+                // To a master with real replicas, acknowledge offset 0. That keeps the connection
+                // alive without satisfying a client's `WAIT`, but delays the master's shutdown by
+                // ten seconds.
                 let is_hidden = is_master && !locked(&self.link).is_alone;
                 let offset = if is_hidden { 0 } else { self.cursor().offset };
                 send(connection, &["REPLCONF", "ACK", &offset.to_string()])?;

@@ -122,7 +122,9 @@ impl<'a> Replica<'a> {
         })
     }
 
-    /// Sends the script, and adds the batches that cause errors to `suspects`. Known suspects are checked command by command.
+    /// Sends the script's commands to the server, and adds the start offset of each batch that
+    /// causes errors to `suspects`. Batches that are already in `suspects` are checked command by
+    /// command.
     fn feed(
         &mut self,
         script: &ReplayScript,

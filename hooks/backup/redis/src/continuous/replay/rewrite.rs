@@ -111,7 +111,8 @@ fn add_entry(command: &Command) -> Option<ReplacementCommands> {
         index += length;
     }
     let producer = producer?;
-    // The master assigned no ID, so it rejected the entry as a duplicate.
+    // Drop the command if its entry ID is still `*`. The master assigned no ID, so it had rejected
+    // the entry as a duplicate.
     if command.word(index) == b"*" {
         return Some(Vec::new());
     }
@@ -140,7 +141,8 @@ fn add_entry(command: &Command) -> Option<ReplacementCommands> {
 /// Advances the consumer group's read counter, from which its lag is calculated. Versions 7.0 and 7.2 replicate a first delivery
 /// without that counter.
 fn count_read(command: &Command) -> Option<ReplacementCommands> {
-    // XCLAIM key group consumer 0 id TIME time RETRYCOUNT 1 FORCE JUSTID LASTID id
+    // Match only the form in which a first delivery is replicated:
+    // `XCLAIM key group consumer 0 id TIME time RETRYCOUNT 1 FORCE JUSTID LASTID id`.
     if command.words != 14 || command.word(9) != b"1" || command.word(5) != command.word(13) {
         return None;
     }
@@ -153,6 +155,7 @@ fn count_read(command: &Command) -> Option<ReplacementCommands> {
     Some(vec![read, unchanged(command)])
 }
 
+/// Adds the recorded arrival time to a `TS.INCRBY` or `TS.DECRBY` that has no explicit timestamp.
 /// Before Redis 8.10, these commands are replicated without the timestamp that the master chose.
 fn add_sample(command: &Command, time: i64) -> Option<ReplacementCommands> {
     let mut options =
@@ -170,7 +173,8 @@ fn add_sample(command: &Command, time: i64) -> Option<ReplacementCommands> {
     ]])
 }
 
-/// For a command that can be split, the number of words that each piece repeats, and the number of words per item.
+/// Describes how a command such as `HSET` can be split into smaller commands. Returns the number of
+/// leading words that each of them repeats, and the number of words per item.
 pub(super) fn items(command: &Command) -> Option<(usize, u64)> {
     Some(match command.name() {
         b"DEL" | b"UNLINK" => (1, 1),

@@ -47,10 +47,12 @@ pub(super) struct ScriptWriter {
     /// The recorded bytes of the current command. `cuts` has the word and byte counts at which it is split.
     current: SpooledTempFile,
     cuts: Vec<(u64, u64)>,
-    /// The slots whose flush is postponed until one of them is used again, because it takes a scan of all keys.
+    /// The hash slots with a postponed `CLUSTER FLUSHSLOT`. Replaying a flush scans all keys, so it
+    /// waits until a command uses one of these slots again.
     flushed: BTreeSet<u16>,
     uses_flushed_slot: bool,
-    /// `length` and `flushed` at the start of the open transaction.
+    /// The values of `length` and `flushed` at the `MULTI` of the open transaction, so that an
+    /// unfinished transaction can be dropped.
     transaction: Option<(u64, BTreeSet<u16>)>,
 }
 
@@ -95,7 +97,8 @@ impl ScriptWriter {
         }
     }
 
-    /// Appends the command that was passed to `bytes` and `word`. `time` is its arrival in Unix microseconds.
+    /// Appends the current command, which the methods `bytes` and `word` have buffered, to the
+    /// script. `time` is its arrival in Unix microseconds.
     pub fn command(&mut self, command: &Command, time: i64) -> io::Result<()> {
         if std::mem::take(&mut self.uses_flushed_slot) {
             self.flush_slots()?;
@@ -173,7 +176,8 @@ impl ScriptWriter {
                 CommandPart::Recorded(range) => {
                     self.current.seek(SeekFrom::Start(range.start))?;
                     let mut recorded = (&mut self.current).take(range.end - range.start);
-                    // For a small command, `io::copy` would clear or flush the whole buffer.
+                    // Copy through `self.buffer`, because `io::copy` would clear or flush a whole
+                    // buffer even for a small command.
                     while let count @ 1.. = recorded.read(&mut self.buffer)? {
                         self.file.write_all(&self.buffer[..count])?;
                         self.length += count as u64;

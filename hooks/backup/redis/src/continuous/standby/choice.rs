@@ -118,7 +118,8 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
         .map_or(seen.settings().shards(), |it| it.shards))
         .map(best)
         .collect();
-    // Before the first sync, any server may have data of its own.
+    // Postpone the decision until a server of every shard has reported its data. Before the first
+    // sync, every server must report, because any may have data of its own.
     let Some(copy) =
         copy.filter(|_| held.is_some() || seen.servers.iter().all(|it| it.data.is_some()))
     else {
@@ -135,8 +136,8 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let continues = !origin.is_empty()
         && (handover.is_some_and(|it| it.chain == *origin)
             || seen.streams().any(|it| it.chain == *origin));
-    // A stopped recording that does not continue this site's data dates from before this site was
-    // the primary. It must not replace the site's newer data.
+    // Ignore a recording that has stopped and does not continue this site's data. It dates from
+    // before this site was the primary, and must not replace the site's newer data.
     if (has_local_data || handover.is_some()) && !continues && !is_live(seen, chain) {
         return BaseVerdict::Irrelevant;
     }

@@ -22,8 +22,8 @@ use crate::continuous::parser::Parser;
 use crate::threads::locked;
 
 const POLL: Duration = Duration::from_millis(100);
-/// For how many coordinator ticks a connection sends before it reports its progress. `BASE_RETRY`
-/// is how many it waits after sending a base backup has failed.
+/// For how many coordinator ticks (polling intervals) a connection sends commands before it reports
+/// its progress. `BASE_RETRY` is the ticks to wait after sending a base backup has failed.
 const BATCH: u32 = 5;
 const BASE_RETRY: u32 = 10;
 /// Each transfer holds buffers for the download and the decoders, so only this many run at once.
@@ -69,7 +69,8 @@ struct LogCursor {
     time: i64,
     parser: Parser,
     is_in_transaction: bool,
-    /// The end of the last whole command or transaction. A replica applies nothing after it.
+    /// The replication offset at which the last complete command or transaction that was sent ends.
+    /// A replica does not apply the incomplete rest.
     settled: u64,
 }
 

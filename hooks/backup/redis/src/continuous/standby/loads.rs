@@ -1,7 +1,9 @@
-//! Decides which servers load a base, so that the standby has one consistent copy throughout.
+//! Decides which standby servers load a base backup, so that the standby has one consistent copy of
+//! the data throughout.
 //!
-//! First, one server of each shard stores its RDB file. These servers all drop their data at once, when the last file is verified.
-//! The other servers keep the old copy until the first ones have caught up.
+//! First, one server of each shard receives and stores its RDB file. These servers all drop their
+//! data at once, when the last file is verified. The other servers keep the old copy until the
+//! first ones have caught up.
 
 use midships_backup::continuous::BaseBackup;
 

@@ -11,7 +11,8 @@ use midships_backup::continuous::{Chain, VerifiedSegment};
 
 use crate::threads::locked;
 
-/// The limits of the cache, which is on disk. One download takes up to a quarter of each.
+/// The most segments in the on-disk cache. One download prefetches up to a quarter of this limit,
+/// and of `MAX_BYTES`.
 const MAX_SEGMENTS: usize = 64;
 const MAX_BYTES: u64 = 64 << 20;
 /// A search skips up to this many unreadable segments, because the offset may be in a later one.
@@ -20,7 +21,7 @@ const MAX_SKIPPED: usize = 3;
 pub(super) struct SegmentCache {
     directory: PathBuf,
     cache: Mutex<VecDeque<(String, u64, Arc<VerifiedSegment>)>>,
-    /// One download at a time bounds the memory.
+    /// Held during a download, so that only one runs at a time. That bounds the memory use.
     download: Mutex<()>,
 }
 
@@ -106,7 +107,8 @@ impl SegmentCache {
         while low < high {
             let middle = low.midpoint(high);
             let mut hit = None;
-            // An idle shard has no frame in most segments.
+            // Scan forward from the middle to a segment that has data of this shard. Most segments
+            // have none if the shard is idle.
             for number in middle..high {
                 let segment = match self.fetch(chain, identities, number, 1) {
                     Ok(segment) => segment,

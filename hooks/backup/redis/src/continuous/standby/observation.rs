@@ -61,7 +61,8 @@ impl<'a> ObservedServer<'a> {
         threads::map(&settings.members, PROBES, observe).unwrap_or_default()
     }
 
-    /// The server's data, if it is the server's own shard of `chain`.
+    /// The server's data, if it came from the server's own shard in the recording with the ID
+    /// `chain`.
     pub fn holding(&self, chain: &str) -> Option<&DatasetState> {
         self.data
             .as_ref()
@@ -158,7 +159,8 @@ impl<'a> Observation<'a> {
     /// replication delay.
     pub fn delayed(&self) -> i64 {
         match i64::try_from(self.settings().delay.as_micros()) {
-            // The sites' clocks differ, so without a delay the local time must not limit replication.
+            // Without a replication delay, set no limit. The local time is no valid limit, because
+            // the clocks of the two sites differ.
             Ok(0) | Err(_) => i64::MAX,
             Ok(delay) => self.now - delay,
         }

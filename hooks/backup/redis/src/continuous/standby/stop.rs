@@ -62,7 +62,8 @@ pub(super) fn decide<'a>(
     }
     let choice = match (&stopped.refusal, stopped.time) {
         (Some(_), _) => choose(seen, seen.delayed()),
-        // The other servers of each shard catch up too, in case the chosen one fails.
+        // Keep following the recording up to the promotion's stop time, so that every server of a
+        // shard catches up, in case the one chosen for promotion fails.
         (None, time) => ChainChoice {
             chain: seen
                 .recording
@@ -119,7 +120,8 @@ fn respond<'a>(
             Ok(StopDecision::Waiting)
         };
     }
-    // A delayed standby must not catch up for a request that is then refused.
+    // Choose the recording without the replication delay, and run all checks below before accepting
+    // it. A delayed standby must not catch up for a promotion that is then refused.
     let choice = choose(seen, pinned.or(named).unwrap_or(i64::MAX));
     if !stop.is_forced {
         check_demoted(seen, &choice)?;

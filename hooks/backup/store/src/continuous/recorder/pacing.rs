@@ -49,7 +49,7 @@ impl FullCopyBackoff {
     #[must_use]
     pub fn wait(&self, now: i64) -> Option<Duration> {
         let left = Duration::from_micros(self.not_before.saturating_sub(now).try_into().ok()?);
-        // A longer wait means that the clock was set back.
+        // Do not wait if more than one pause is left, which means that the clock was set back.
         (left <= self.pause).then_some(left)
     }
 }

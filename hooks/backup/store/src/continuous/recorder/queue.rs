@@ -21,7 +21,8 @@ pub struct QueueState {
     /// The recording's state, as it will be stored with the open segment. Its segment count does
     /// not include that segment yet.
     pub head: Head,
-    /// Whether writes may have arrived late since `head.through`.
+    /// Whether the recorder may have lagged, and so timestamped writes late, since the time
+    /// `head.through`.
     pub is_late: bool,
     /// The earliest time that can be restored from a base backup, once there is one.
     pub ready: Option<i64>,
@@ -49,8 +50,8 @@ impl QueueState {
         self.open.is_none()
     }
 
-    /// Whether the uploaded log makes the base backup that became usable at `ready` restorable.
-    /// That requires a stored segment from after that time.
+    /// Whether a base backup whose earliest restorable time is `ready` can be restored yet. That
+    /// requires an uploaded log segment from after that time.
     #[must_use]
     pub fn has_window(&self, ready: i64) -> bool {
         ready < self.schedule.through() && self.sealed.is_empty()

@@ -124,7 +124,8 @@ impl Status {
         self.handover.sealed.as_deref()
     }
 
-    /// The promotion that has been published to the store for the other site.
+    /// The ID of the promotion request that this site has announced to the other site through the
+    /// backup store.
     #[must_use]
     pub fn announced(&self) -> Option<u64> {
         self.handover.announced

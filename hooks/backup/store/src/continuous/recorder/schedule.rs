@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use super::reporter::Settings;
 use crate::continuous::{Head, SiteState};
 
-/// The ticks between uploads without writes. With the default tick they are 30 seconds, well within the limits of the alert and `doctor`.
+/// The ticks (polling intervals) between uploads while there are no writes. By default that is 30
+/// seconds, well below the age at which the alert and `doctor` report a stale recording.
 const IDLE_TICKS: u32 = 10;
 /// Like `IDLE_TICKS`, for a Redis Cluster. It is lower because the standby reports a recording that
 /// is more than 30 seconds behind.
