@@ -10,6 +10,7 @@ import validator from "@rjsf/validator-ajv8";
 const counts = { accepted: 0, refused: 0, disagreements: 0 };
 for (const { seed, rjsf, jsonForms, rounds } of JSON.parse(readFileSync(process.argv[2], "utf8"))) {
   const validate = createAjv().compile(jsonForms);
+  /** @type {Record<string, (values: object) => { instancePath: string }[]>} */
   const libraries = {
     RJSF: (values) => {
       const { errors, validationError } = validator.rawValidation(rjsf, values);
@@ -18,11 +19,11 @@ for (const { seed, rjsf, jsonForms, rounds } of JSON.parse(readFileSync(process.
       }
       return errors ?? [];
     },
-    "JSON Forms": (values) => (validate(values) ? [] : validate.errors),
+    "JSON Forms": (values) => (validate(values) ? [] : (validate.errors ?? [])),
   };
   for (const { values, refused } of rounds) {
     // A text input submits what is typed as a string.
-    const typed = (name) => (rjsf.properties[name].type === "string" && !rjsf.properties[name].enum ? String(values[name]) : values[name]);
+    const typed = (/** @type {string} */ name) => (rjsf.properties[name].type === "string" && !rjsf.properties[name].enum ? String(values[name]) : values[name]);
     const submitted = Object.fromEntries(Object.keys(values).map((name) => [name, typed(name)]));
     for (const [library, errorsOf] of Object.entries(libraries)) {
       const paths = errorsOf(submitted).map((error) => error.instancePath);
