@@ -250,3 +250,27 @@ fn the_nearest_value_is_suggested_with_its_price() {
         assert_eq!(upgrade.outcome, UpgradeOutcome::NeedsNewValues);
     }
 }
+
+#[test]
+fn a_smaller_volume_strands_only_a_release_that_cannot_replace_its_volumes() {
+    let offering = |exposed: &str| {
+        let text = format!(
+            "{{chart: redis-sentinel, name: plan, version: 1.0.0, title: Plan, description: A plan., others: Locked, exposed: [{exposed}]}}"
+        );
+        examples::sound(&text)
+    };
+    let old = offering("{path: persistence.storage.size}");
+    let smaller = "{path: persistence.storage.size, maximum: 20Gi}";
+    let values = "persistence: {storage: {size: 50Gi}}";
+    let upgrade = compare(&old, &offering(smaller), values);
+    assert_eq!(upgrade.outcome, UpgradeOutcome::Stranded);
+    let new = offering(&format!(
+        "{smaller}, {{path: persistence.storage.replaceVolumes}}"
+    ));
+    let upgrade = compare(&old, &new, values);
+    assert_eq!(upgrade.outcome, UpgradeOutcome::NeedsNewValues);
+    assert!(
+        upgrade.edits[1].starts_with("set persistence.storage.replaceVolumes to true"),
+        "{upgrade:#?}"
+    );
+}

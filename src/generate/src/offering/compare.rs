@@ -358,10 +358,12 @@ impl UpgradeAttempt<'_> {
             let named = self.findings.iter().map(|finding| finding.path.as_str());
             let related = self.findings.iter().flat_map(|finding| &finding.related);
             let related = related.map(|related| related.path.as_str());
-            let mut paths = named.chain(others.iter().copied()).chain(related);
-            let Some(path) = paths
-                .find(|path| tried.iter().all(|other| other != path))
-                .map(str::to_owned)
+            // A smaller volume or another StorageClass is allowed by a switch in the same group.
+            let switches = (named.clone())
+                .filter_map(|path| Some(format!("{}.replaceVolumes", path.rsplit_once('.')?.0)));
+            let paths = named.chain(others.iter().copied()).chain(related);
+            let Some(path) =
+                (paths.map(str::to_owned).chain(switches)).find(|path| !tried.contains(path))
             else {
                 break;
             };
