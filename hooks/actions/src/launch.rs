@@ -10,6 +10,7 @@ use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
 use midships_client_kubernetes::{Apply, Client, DynApi, Refusal, ReleaseRef};
+use midships_model::charts;
 use midships_model::desired::Desired;
 use midships_model::input::Input;
 use schemars::JsonSchema;
@@ -88,7 +89,10 @@ async fn launch(
         .map(|name| find_pod(&pods, place, name).map(ResourceExt::name_any))
         .collect::<Result<BTreeSet<_>>>()?;
     require_no_upgrade(&client, place).await?;
-    if matches!(action, Action::Reconcile | Action::Restart) && release.chart.starts_with("redis") {
+    let product = charts::product(&release.chart);
+    if matches!(action, Action::Reconcile | Action::Restart)
+        && product.is_some_and(|product| product.is_in_memory)
+    {
         deleted_files::save_redis(&client, &pods).await?;
     }
     let (mut arguments, mut rules): (Vec<_>, _) = (
@@ -106,7 +110,7 @@ async fn launch(
                 "pod: name the pod whose volume is replaced",
             ));
         }
-        (Action::Rebalance, _) if release.chart != midships_model::rabbitmq::CHART => {
+        (Action::Rebalance, _) if !product.is_some_and(|product| product.has_queue_leaders) => {
             return Err(Refusal::conflict(
                 "only RabbitMQ has queue leaders to rebalance; use `switchover`",
             ));

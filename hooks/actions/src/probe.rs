@@ -10,7 +10,7 @@ use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::main_container;
 use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::{Client, Refusal};
-use midships_model::{rabbitmq, rocketmq};
+use midships_model::charts;
 
 /// How long the pod may take. The checks wait up to a minute for a server that has just started.
 const LIMIT: Duration = Duration::from_mins(3);
@@ -59,11 +59,7 @@ fn pod_of(template: &CronJob, full_name: &str, chart: &str) -> Option<Pod> {
     spec.automount_service_account_token = Some(false);
     spec.active_deadline_seconds = LIMIT.as_secs().try_into().ok();
     let arguments = spec.containers.first_mut()?.args.as_mut()?;
-    let command = match chart {
-        rocketmq::CHART => "check",
-        rabbitmq::CHART => "rabbitmq-check",
-        _ => "redis-check",
-    };
+    let command = charts::product(chart)?.test_command;
     let rest = arguments.iter().position(|word| word == "--desired")?;
     arguments.splice(..rest, [command.to_owned()]);
     Some(pod)

@@ -14,9 +14,6 @@ use midships_client_kubernetes::{Client, Refusal, ReleaseRef, Resources, Store};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
 use midships_model::desired::Desired;
-use midships_model::fields::StorageMode;
-use midships_model::view::ReleaseValues;
-use midships_model::{rabbitmq, redis, redis_cluster, redis_sentinel, rocketmq};
 use serde_json::{Value, json};
 
 use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
@@ -157,43 +154,7 @@ pub fn rollout_patch(time: &str) -> Value {
 /// allowed.
 #[must_use]
 pub fn refusal(chart: &str, values: &Value) -> Option<&'static str> {
-    let values = ReleaseValues::of(values);
-    match chart {
-        rabbitmq::CHART => rabbitmq(values),
-        redis::CHART | redis_cluster::CHART | redis_sentinel::CHART => redis(chart, values),
-        rocketmq::CHART => rocketmq(values),
-        _ => Some("this chart has no servers to restart"),
-    }
-}
-
-fn rabbitmq(values: ReleaseValues<'_>) -> Option<&'static str> {
-    values.persistence().is_volatile().then_some(
-        "a restart would delete all queues and messages because `persistence.storage.mode` is \
-         EmptyDir; to accept the data loss, restart the pod individually",
-    )
-}
-
-fn redis(chart: &str, values: ReleaseValues<'_>) -> Option<&'static str> {
-    let replicas = match chart {
-        redis_cluster::CHART => values.shards().replicas_per_shard(),
-        redis_sentinel::CHART => values.servers().replicas(),
-        _ => None,
-    };
-    (values.persistence().is_volatile() && replicas.unwrap_or(0) == 0).then_some(
-        "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
-         `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
-}
-
-fn rocketmq(values: ReleaseValues<'_>) -> Option<&'static str> {
-    if values.brokers().allow_restart() == Some(false) {
-        return Some(
-            "`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting",
-        );
-    }
-    values.brokers().storage().mode().is(StorageMode::EmptyDir).then_some(
-        "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
-         the data loss, restart the pods individually",
-    )
+    midships_model::charts::restart_refusal(chart, values)
 }
 
 #[cfg(test)]

@@ -310,7 +310,7 @@ pub(crate) fn make(plan: &ChartInputs<'_>) -> Result<Chart, Error> {
     let (name, model) = (&plan.name, &plan.entry.model);
     let renderer = Renderer::new(model.chart, plan.entry.all_sources())
         .context(RenderSnafu { name: "all" })?;
-    let rules = rule_files::of(&renderer, model, plan.base, plan.described)
+    let rules = rule_files::of(&renderer, plan.entry, plan.base, plan.described)
         .context(RenderSnafu { name: "rules" })?;
     let context = RenderContext::of(context(plan, &rules.templates)?);
     let (mut files, namespace) = rendered_sources(plan, &renderer, &context)?;

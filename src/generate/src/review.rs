@@ -41,7 +41,9 @@ pub(crate) fn of(
     let chart = target.entry.model.chart;
     let values = target.complete(&validate::merged_with_defaults(target.described(), text));
     let mut findings = validate::check(target, text, release)?;
-    let totals = findings.is_empty().then(|| totals::of(chart, &values));
+    let totals = findings
+        .is_empty()
+        .then(|| totals::of((target.entry.workloads)(&values), &values));
     if findings.is_empty() {
         findings = match before {
             Some(before) => validate::forbidden(target, before, text),

@@ -2,13 +2,10 @@
 
 use midships_model::condition::{Condition, word};
 use midships_model::description::{Description, Field};
-use midships_model::model::Model;
-use midships_model::rabbitmq::arguments::INTEGER_KEYS;
-use midships_model::rocketmq::properties;
 use midships_model::rules::{Finding, RuleText, containers};
-use midships_model::{rabbitmq, rocketmq};
 use serde_json::{Map, Value, json};
 
+use crate::registry::ChartEntry;
 use crate::template::Renderer;
 use crate::template::actions::{self, Operand, TemplatePiece};
 
@@ -29,12 +26,13 @@ pub(crate) struct RuleFiles {
 /// an offering are a subset of `base`.
 pub(crate) fn of(
     renderer: &Renderer,
-    model: &Model,
+    entry: &ChartEntry,
     base: &Description,
     settable: &Description,
 ) -> Result<RuleFiles, minijinja::Error> {
+    let model = &entry.model;
     let (rules, advisories) = (model.rules(), model.advisories());
-    let (mut templates, mut tables) = (Vec::new(), product_tables(model.chart));
+    let (mut templates, mut tables) = (Vec::new(), (entry.rule_tables)());
     for rule in rules.iter().chain(&advisories) {
         let section = if let [only] = rule.sections {
             only
@@ -88,22 +86,6 @@ pub(crate) fn of(
         "tables": tables,
     });
     Ok(RuleFiles { templates, data })
-}
-
-/// The tables that hand-written rules read.
-fn product_tables(chart: &str) -> Value {
-    match chart {
-        rocketmq::CHART => {
-            let types = |section: &str| -> (String, Value) {
-                let types = properties::of_section(section)
-                    .map(|(key, kind)| (key.to_owned(), json!(kind)));
-                (section.to_owned(), Value::Object(types.collect()))
-            };
-            json!({ "propertyTypes": Map::from_iter(["brokers", "nameServers", "proxy"].map(types)) })
-        }
-        rabbitmq::CHART => json!({ "integerArguments": INTEGER_KEYS }),
-        _ => json!({}),
-    }
 }
 
 /// The values of each field for which a condition holds.

@@ -25,64 +25,16 @@ pub struct Totals {
 
 /// A set of identical pods: their count, the values section that configures them, and the values
 /// section of their built-in sidecar, if any.
-type Workload = (u64, &'static str, Option<&'static str>);
+pub(crate) type Workload = (u64, &'static str, Option<&'static str>);
 
-fn workloads(chart: &str, values: &Value) -> Vec<Workload> {
-    let number = |path| at(values, path).and_then(Value::as_u64).unwrap_or(0);
-    let is_on = |path| at(values, path).is_some_and(|value| *value == true);
-    let optional = |switch, count| if is_on(switch) { number(count) } else { 0 };
-    let exporter = is_on("metrics.enabled").then_some("metrics");
-    let haproxy = (
-        optional("haproxy.enabled", "haproxy.replicas"),
-        "haproxy",
-        None,
-    );
-    match chart {
-        "redis" => vec![(1, "server", exporter), haproxy],
-        "redis-sentinel" => {
-            let is_scraped = is_on("sentinels.metrics") || is_on("alerts.enabled");
-            vec![
-                (1 + number("servers.replicas"), "server", exporter),
-                (
-                    number("sentinels.count"),
-                    "sentinels",
-                    exporter.filter(|_| is_scraped),
-                ),
-                haproxy,
-            ]
-        }
-        "redis-cluster" => {
-            let servers = number("shards.count") * (1 + number("shards.replicasPerShard"));
-            vec![(servers, "server", exporter)]
-        }
-        "rabbitmq" => vec![(number("replicas"), "server", Some("agent"))],
-        "rocketmq" => {
-            let has_name_servers = values["nameServers"]["source"] == "Own";
-            let groups = optional("brokers.enabled", "brokers.groups");
-            vec![
-                (
-                    u64::from(has_name_servers) * number("nameServers.count"),
-                    "nameServers",
-                    None,
-                ),
-                (
-                    groups * (1 + number("brokers.replicasPerGroup")),
-                    "brokers",
-                    None,
-                ),
-                (
-                    optional("controllers.enabled", "controllers.count"),
-                    "controllers",
-                    None,
-                ),
-                (optional("proxy.enabled", "proxy.replicas"), "proxy", None),
-                (u64::from(is_on("console.enabled")), "console", None),
-            ]
-        }
-        "midships-console" => vec![(number("console.replicas"), "console", None)],
-        "nfs-storage" => vec![(number("provisioner.replicas"), "provisioner", None)],
-        _ => Vec::new(),
-    }
+/// The number at a path, or 0 if there is none.
+pub(crate) fn count(values: &Value, path: &str) -> u64 {
+    at(values, path).and_then(Value::as_u64).unwrap_or(0)
+}
+
+/// The number in a field of a values section, or 0 unless the section is enabled.
+pub(crate) fn count_if_enabled(values: &Value, section: &str, field: &str) -> u64 {
+    u64::from(values[section]["enabled"] == true) * count(&values[section], field)
 }
 
 /// The certificate exporter's pod, if the values enable it. The conditions must match the Helm
@@ -101,22 +53,14 @@ fn recorder(values: &Value) -> Option<Workload> {
         .then_some((1, "hook", None))
 }
 
-/// The pod that replays the primary site's writes to a Redis Cluster standby, if the release is
-/// one.
-fn feeder(chart: &str, values: &Value) -> Option<Workload> {
-    (chart == "redis-cluster" && values["replication"]["role"] == "Standby")
-        .then_some((1, "hook", None))
-}
-
-/// The totals for complete, valid values of a built-in chart.
-pub(crate) fn of(chart: &str, values: &Value) -> Totals {
+/// The totals for complete, valid values of a built-in chart, given that chart's own workloads.
+pub(crate) fn of(workloads: Vec<Workload>, values: &Value) -> Totals {
     let thousandths = |value: &Value| quantity::thousandths(&word(value));
     let mut totals = Totals::default();
-    let workloads = workloads(chart, values).into_iter();
     for (pods, name, sidecar) in workloads
+        .into_iter()
         .chain(certificate_exporter(values))
         .chain(recorder(values))
-        .chain(feeder(chart, values))
     {
         let add = |sum: &mut u64, amount: Option<u128>, divisor: u128| {
             let amount = amount.unwrap_or(0).div_ceil(divisor) * u128::from(pods);

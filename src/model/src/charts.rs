@@ -1,7 +1,9 @@
 //! The models of all built-in charts.
 
 #[doc(hidden)]
-pub use crate::definitions::CHART_COUNT;
+pub use crate::definition::ProductFacts;
+#[doc(hidden)]
+pub use crate::definitions::{CHART_COUNT, product, restart_refusal};
 use crate::model::Model;
 use crate::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,

@@ -10,6 +10,7 @@ use crate::fields::root::Root;
 use crate::fields::self_healing::HealingRestarts;
 use crate::fields::servers::{ServerChecks, Stop};
 use crate::monitoring::catalog::Catalog;
+use crate::monitoring::forecast::Forecast;
 use crate::monitoring::values::{CertificateThresholds, Robots};
 use crate::risk::Assessment;
 use crate::rules::Rule;
@@ -38,6 +39,33 @@ pub(crate) struct Servers {
     pub quorum: Option<Quorum>,
     /// Adds the risks of an upgrade that depend on manifest fields, given the old and the new values.
     pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut Assessment),
+    /// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
+    pub restart_refusal: fn(ReleaseValues<'_>) -> Option<&'static str>,
+    /// The answers that all charts of the product share.
+    pub product: &'static ProductFacts,
+}
+
+/// How a product (Redis, RabbitMQ or RocketMQ) behaves, for code that serves all of them.
+#[doc(hidden)]
+#[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "the answers are independent")]
+pub struct ProductFacts {
+    /// The `midships-hook` subcommand that `helm test` runs.
+    pub test_command: &'static str,
+    /// The time ranges for forecasting volume usage.
+    pub forecast: Forecast,
+    /// The minor versions (4 for 0.4) in which the startup probe of the server pods changed.
+    pub probes_changed_in: &'static [u32],
+    /// Whether a running server has all its data in memory, and can write its files again.
+    pub is_in_memory: bool,
+    /// Whether the server's configuration needs other words for booleans than `true` and `false`.
+    pub translates_booleans: bool,
+    /// Whether there are queue leaders, which the `rebalance` action spreads across the servers.
+    pub has_queue_leaders: bool,
+    /// Whether a release has a second journal, for topic transfers.
+    pub has_transfer_journal: bool,
+    /// Whether a server that starts after a long stop drops old transactions and timer messages.
+    pub drops_messages_after_stop: bool,
 }
 
 impl ChartDefinition {

@@ -5,8 +5,10 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::definition::{ChartDefinition, Servers};
+use crate::definition::{ChartDefinition, ProductFacts, Servers};
 use crate::description::{Description, DescriptionError};
+use crate::monitoring::forecast::Forecast;
+use crate::view::ReleaseValues;
 use crate::zones::Quorum;
 use crate::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
@@ -47,7 +49,42 @@ pub(crate) fn servers(chart: &str) -> Option<&'static Servers> {
     of(chart)?.servers.as_ref()
 }
 
+/// The facts about the product that a chart installs, if it has servers.
+#[doc(hidden)]
+#[must_use]
+pub fn product(chart: &str) -> Option<&'static ProductFacts> {
+    Some(servers(chart)?.product)
+}
+
+/// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
+#[doc(hidden)]
+#[must_use]
+pub fn restart_refusal(chart: &str, values: &Value) -> Option<&'static str> {
+    servers(chart).map_or(Some("this chart has no servers to restart"), |servers| {
+        (servers.restart_refusal)(ReleaseValues::of(values))
+    })
+}
+
+impl Forecast {
+    /// The parameters of a product or a chart, by its name. Any other name gets a window of three hours and a horizon of a day.
+    #[must_use]
+    pub fn of(name: &str) -> Self {
+        let other = Self {
+            window_hours: 3,
+            horizon_hours: 24,
+        };
+        product(&name.to_ascii_lowercase()).map_or(other, |product| product.forecast)
+    }
+}
+
 impl Description {
+    /// The facts about the product that a built-in chart installs, if it has servers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn product(&self) -> Option<&'static ProductFacts> {
+        product(&self.chart)
+    }
+
     /// Derives the description from a chart's values struct, and adds the manifest fields.
     ///
     /// # Errors

@@ -84,6 +84,7 @@ impl Field<'_> {
 /// A chart's JSON Schema, its defaults and the visibility condition of each field.
 #[derive(Clone, Debug)]
 pub struct Description {
+    pub(crate) chart: String,
     schema: Value,
     defaults: Value,
     /// The path and visibility condition of every group and field, in declaration order.
@@ -124,6 +125,7 @@ impl Description {
             add_those_of_parents(properties);
         }
         Ok(Self {
+            chart: chart.to_owned(),
             schema,
             defaults,
             places,

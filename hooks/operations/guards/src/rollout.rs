@@ -51,10 +51,9 @@ impl Workload {
         }
     }
 
-    /// Returns this StatefulSet's PVC settings, the `storage` fields that a revision stores in
-    /// `manifest.json`.
+    /// Returns this StatefulSet's PVC settings in a revision.
     pub(crate) fn claims(&self, rendering: &Rendering) -> Claims {
-        Claims::of(&rendering.manifest.values, &self.section())
+        rendering.claims(&self.section())
     }
 }
 
@@ -170,22 +169,22 @@ impl Rollout {
     /// be the same, apart from the hook image and from values that the older chart ignored.
     pub(crate) fn updated_chart(&self) -> Option<&Desired<Value>> {
         let applied = self.applied.as_ref()?;
-        let (old, manifest) = (applied.desired.as_ref()?, &applied.rendering.manifest);
+        let old = applied.desired.as_ref()?;
         let mut new = self.desired.values.clone();
         new["hook"]["image"] = old.values["hook"]["image"].clone();
         let legacy = self
             .rendering
             .legacy
             .iter()
-            .filter(|_| manifest.legacy_defaults != Some(false));
+            .filter(|_| applied.rendering.may_keep_legacy_defaults());
         for (pointer, own) in legacy.flat_map(|legacy| &legacy.values) {
             if let Some(field) = new.pointer_mut(pointer) {
                 field.clone_from(own);
             }
         }
         (is_same(&new, &old.values, &self.defaults)
-            && manifest.values == self.rendering.manifest.values)
-            .then_some(old)
+            && applied.rendering.has_same_values(&self.rendering))
+        .then_some(old)
     }
 
     /// Returns the pod template digests from which the pre-upgrade checks predict restarts. If only

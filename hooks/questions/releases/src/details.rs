@@ -16,7 +16,7 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 pub use midships_client_kubernetes::place::OF_HOOKS;
 use midships_client_kubernetes::place::{WITHOUT_OPERATIONS, input_of};
 use midships_model::desired::Desired;
-use midships_model::{input, rocketmq};
+use midships_model::{charts, input};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -254,7 +254,7 @@ fn read<'a>(api: &'a dyn DynApi, place: &'a ReleaseRef) -> BoxFuture<'a, Result<
             sets.chain(deployments.iter().map(of_deployment)).collect()
         });
         let mut transfers = None;
-        if desired.chart == rocketmq::CHART {
+        if charts::product(&desired.chart).is_some_and(|product| product.has_transfer_journal) {
             let place = ReleaseRef {
                 namespace: place.namespace.clone(),
                 full_name: format!("{}{TRANSFER}", place.full_name),

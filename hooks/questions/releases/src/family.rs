@@ -44,8 +44,6 @@ pub struct Family {
     /// Given a chart and its values, returns why the release has no automatic failover, if it has
     /// none.
     pub(crate) lacks_failover: fn(&str, ReleaseValues<'_>) -> Option<&'static str>,
-    /// Whether a running server has all its data in memory, and can write its files again.
-    pub(crate) is_in_memory: bool,
     /// Whether a release can be the standby of another one.
     pub(crate) has_standbys: bool,
     /// Reports the servers and their roles.

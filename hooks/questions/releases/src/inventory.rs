@@ -13,6 +13,7 @@ use midships_client_tls::Validity;
 use midships_model::desired::Desired;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use midships_model::input::Input;
+use midships_model::view::Choice;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use schemars::JsonSchema;
@@ -127,7 +128,8 @@ pub(crate) async fn with_values<'a>(
             rendering,
             ..
         } = value_or_record(&release.full_name, applied, unknown)?;
-        if release.chart == midships_model::redis_cluster::CHART {
+        // A chart whose values struct predates standbys declares `replication` beside that struct.
+        if desired.view().replication().role() == Choice::Absent {
             desired.values["replication"] = serde_json::json!(rendering.values.replication);
         }
         Some((release, desired))

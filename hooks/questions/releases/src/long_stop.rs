@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
+use midships_model::charts;
 use midships_model::desired::Desired;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
@@ -36,8 +37,9 @@ pub fn retention(values: &Value) -> Duration {
 #[must_use]
 pub fn losses(desired: &Desired<Value>, since: &str, now: Timestamp) -> Vec<String> {
     let (brokers, mut losses) = (desired.view().brokers(), Vec::new());
-    let has_brokers =
-        desired.chart == midships_model::rocketmq::CHART && brokers.enabled() != Some(false);
+    let has_brokers = charts::product(&desired.chart)
+        .is_some_and(|product| product.drops_messages_after_stop)
+        && brokers.enabled() != Some(false);
     let stopped = since
         .parse()
         .ok()

@@ -126,12 +126,15 @@ impl MapKey {
         maps(base).into_iter().find_map(|map| {
             let key = path.strip_prefix(map)?.strip_prefix('.')?;
             let kinds = base.schema_at(map)?["additionalProperties"]["type"].as_array();
+            let is_configuration = kinds.is_some_and(|kinds| kinds.contains(&json!("boolean")));
             Some(Self {
                 map: map.to_owned(),
                 key: key.to_owned(),
-                is_configuration: kinds.is_some_and(|kinds| kinds.contains(&json!("boolean"))),
-                keeps_booleans: (base.schema_at(map)?["description"].as_str())
-                    .is_some_and(|help| help.contains("booleans become yes and no")),
+                is_configuration,
+                keeps_booleans: is_configuration
+                    && base
+                        .product()
+                        .is_some_and(|product| product.translates_booleans),
             })
         })
     }

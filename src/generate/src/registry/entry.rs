@@ -2,10 +2,12 @@
 
 use midships_model::description::{Description, DescriptionError};
 use midships_model::model::Model;
+use midships_model::rules::Finding;
 use serde_json::{Value, json};
 
 use super::facts::{ChartKind, TemplateFacts};
 use crate::own_image::OwnImage;
+use crate::totals::Workload;
 
 /// Embeds template sources by name, each from the file of that name in a folder of `templates`. A
 /// chart that shares sources with another chart lists several folders.
@@ -40,6 +42,12 @@ pub(crate) struct ChartEntry {
     pub read_by_the_hook: &'static [&'static str],
     /// Computes the chart's template variables from its complete values.
     pub facts: fn(&Value) -> Result<TemplateFacts, serde_json::Error>,
+    /// Lists the chart's long-running pods, given its complete values.
+    pub workloads: fn(&Value) -> Vec<Workload>,
+    /// Returns the tables that the chart's hand-written rules read, by name.
+    pub rule_tables: fn() -> Value,
+    /// Returns warnings about complete values that no rule refuses.
+    pub warnings: fn(&Value) -> Vec<Finding>,
 }
 
 /// Sources from `templates/shared`: first the chart files as `"name" = "file"`, then the parts, which are named `shared/file`.

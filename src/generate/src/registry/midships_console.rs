@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
 use super::facts::{ChartKind, TemplateFacts, reference, requested, version};
+use crate::totals::count;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
@@ -27,6 +28,9 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     ),
     read_by_the_hook: &[],
     facts,
+    workloads: |values| vec![(count(values, "console.replicas"), "console", None)],
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
 
 /// Computes the chart's template variables from its complete values.

@@ -12,6 +12,7 @@ use super::entry::{ChartEntry, sources};
 use super::facts::{
     ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
 };
+use crate::totals::count;
 
 /// The repository of the official image.
 const REPOSITORY: &str = "library/rabbitmq";
@@ -95,6 +96,9 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "topology.vhosts",
     ],
     facts,
+    workloads: |values| vec![(count(values, "replicas"), "server", Some("agent"))],
+    rule_tables: || json!({ "integerArguments": rabbitmq::arguments::INTEGER_KEYS }),
+    warnings: super::rabbitmq_warnings::warnings,
 };
 
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

@@ -14,6 +14,7 @@ use super::entry::ChartEntry;
 use super::facts::{
     ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
 };
+use crate::totals::{Workload, count_if_enabled};
 
 /// The UID and GID of the server in the official images.
 const USER: u32 = 999;
@@ -126,7 +127,24 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "takeover.authentication.username",
     ],
     facts,
+    workloads: |values| vec![(1, "server", exporter(values)), haproxy(values)],
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
+
+/// The values section of the metrics sidecar, if it is enabled.
+pub(super) fn exporter(values: &Value) -> Option<&'static str> {
+    (values["metrics"]["enabled"] == true).then_some("metrics")
+}
+
+/// The HAProxy pods.
+pub(super) fn haproxy(values: &Value) -> Workload {
+    (
+        count_if_enabled(values, "haproxy", "replicas"),
+        "haproxy",
+        None,
+    )
+}
 
 /// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::entry::ChartEntry;
 use super::facts::{ChartKind, ServerFacts, TemplateFacts};
 use super::redis::{RedisChartInputs, STANDALONE, family_sources};
+use crate::totals::{Workload, count};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
@@ -53,7 +54,20 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     ),
     read_by_the_hook: &[],
     facts,
+    workloads,
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
+
+/// The servers and, in a standby, the pod that replays the primary site's writes.
+fn workloads(values: &Value) -> Vec<Workload> {
+    let servers = count(values, "shards.count") * (1 + count(values, "shards.replicasPerShard"));
+    let feeders = u64::from(values["replication"]["role"] == "Standby");
+    vec![
+        (servers, "server", super::redis::exporter(values)),
+        (feeders, "hook", None),
+    ]
+}
 
 /// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

@@ -40,6 +40,9 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "skipMemoryCheck",
     ],
     facts,
+    workloads: |_| Vec::new(),
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
 
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

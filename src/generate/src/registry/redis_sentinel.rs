@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::entry::ChartEntry;
 use super::facts::{ChartKind, ServerFacts, TemplateFacts};
 use super::redis::{RedisChartInputs, STANDALONE, family_sources};
+use crate::totals::{Workload, count};
 
 /// Redis's default `replica-priority`. All replicas that may be promoted have the same priority.
 const REPLICA_PRIORITY: u32 = 100;
@@ -63,7 +64,24 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     ),
     read_by_the_hook: &["takeover.authentication.username"],
     facts,
+    workloads,
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
+
+fn workloads(values: &Value) -> Vec<Workload> {
+    let exporter = super::redis::exporter(values);
+    let is_scraped = values["sentinels"]["metrics"] == true || values["alerts"]["enabled"] == true;
+    vec![
+        (1 + count(values, "servers.replicas"), "server", exporter),
+        (
+            count(values, "sentinels.count"),
+            "sentinels",
+            exporter.filter(|_| is_scraped),
+        ),
+        super::redis::haproxy(values),
+    ]
+}
 
 /// Computes the chart's template variables from its complete values.
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

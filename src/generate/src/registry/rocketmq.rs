@@ -13,6 +13,7 @@ use super::facts::{
     ChartKind, ServerFacts, TemplateFacts, administrator_and_accounts, reference, requested,
     secret_of_tls, version,
 };
+use crate::totals::{Workload, count, count_if_enabled};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
@@ -116,7 +117,40 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "nameServers.keyValueNamespaces",
     ],
     facts,
+    workloads,
+    rule_tables,
+    warnings: |_| Vec::new(),
 };
+
+fn workloads(values: &Value) -> Vec<Workload> {
+    let has_name_servers = values["nameServers"]["source"] == "Own";
+    let name_servers = u64::from(has_name_servers) * count(values, "nameServers.count");
+    let brokers = count_if_enabled(values, "brokers", "groups")
+        * (1 + count(values, "brokers.replicasPerGroup"));
+    let consoles = u64::from(values["console"]["enabled"] == true);
+    vec![
+        (name_servers, "nameServers", None),
+        (brokers, "brokers", None),
+        (
+            count_if_enabled(values, "controllers", "count"),
+            "controllers",
+            None,
+        ),
+        (count_if_enabled(values, "proxy", "replicas"), "proxy", None),
+        (consoles, "console", None),
+    ]
+}
+
+/// The type of each configuration property, by values section.
+fn rule_tables() -> Value {
+    let types = |section| {
+        midships_model::rocketmq::properties::of_section(section)
+            .map(|(key, kind)| (key, json!(kind)))
+    };
+    let tables = ["brokers", "nameServers", "proxy"]
+        .map(|section| (section, types(section).collect::<Value>()));
+    json!({ "propertyTypes": Value::from_iter(tables) })
+}
 
 /// Computes the chart's template variables from its complete values and the model's constants.
 fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {

@@ -59,6 +59,9 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "target.release",
     ],
     facts,
+    workloads: |_| Vec::new(),
+    rule_tables: || json!({}),
+    warnings: |_| Vec::new(),
 };
 
 /// Computes the chart's template variables from its complete values and the model's constants.

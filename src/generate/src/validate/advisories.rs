@@ -21,17 +21,15 @@ pub(super) fn warnings(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding
     for finding in &mut findings {
         finding.allowed += " (Helm refuses this value unless the release already has it)";
     }
-    if target.entry.model.chart == midships_model::rabbitmq::CHART {
-        let is_settable = |finding: &Finding| {
-            let field = finding.path.split('[').next().unwrap_or_default();
-            target.described().schema_at(field).is_some()
-        };
-        findings.extend(
-            locate(target, text, super::rabbitmq::warnings)
-                .into_iter()
-                .filter(is_settable),
-        );
-    }
+    let is_settable = |finding: &Finding| {
+        let field = finding.path.split('[').next().unwrap_or_default();
+        target.described().schema_at(field).is_some()
+    };
+    findings.extend(
+        locate(target, text, target.entry.warnings)
+            .into_iter()
+            .filter(is_settable),
+    );
     findings.extend(locate(target, text, super::bitnami::warnings));
     findings
 }

@@ -10,7 +10,6 @@ mod merge;
 mod misread;
 mod nearest;
 mod places;
-mod rabbitmq;
 mod redis;
 mod refusals;
 mod size;

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::manifest_values::{ManifestValues, restore};
 use crate::desired::Desired;
+use crate::fields::claims::Claims;
 
 /// The name suffix of the Job that creates the generated Secrets during an install, and of its service account, Role and binding.
 pub const INIT_PASSWORD: &str = "init-password";
@@ -149,6 +150,27 @@ impl Rendering {
     #[must_use]
     pub fn all_values(&self, desired: &Desired<Value>) -> Value {
         restore(desired.values.clone(), &json!(self.manifest))
+    }
+
+    /// The PVC settings of a top-level group, such as `persistence` or `brokers`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn claims(&self, section: &str) -> Claims {
+        Claims::of(&self.manifest.values, section)
+    }
+
+    /// Whether two revisions agree on every field that extends the chart's values struct.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_same_values(&self, other: &Self) -> bool {
+        self.manifest.values == other.manifest.values
+    }
+
+    /// Whether the release may keep the defaults of an older chart. It does not only if the revision records that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_keep_legacy_defaults(&self) -> bool {
+        self.manifest.legacy_defaults != Some(false)
     }
 
     /// Whether the values stop the release.

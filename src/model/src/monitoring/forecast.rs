@@ -17,20 +17,6 @@ pub struct Forecast {
 }
 
 impl Forecast {
-    /// The parameters of a product or a chart, by its name.
-    #[must_use]
-    pub fn of(name: &str) -> Self {
-        let (window_hours, horizon_hours) = match name.to_ascii_lowercase().as_str() {
-            "rocketmq" => (25, 96),
-            "rabbitmq" => (1, 24),
-            _ => (3, 24),
-        };
-        Self {
-            window_hours,
-            horizon_hours,
-        }
-    }
-
     /// The Prometheus query for the seconds until writes stop, where that is within the horizon. The chart supplies the space that the
     /// product keeps free.
     pub(super) fn query(self) -> String {

@@ -4,10 +4,11 @@ use serde_json::Value;
 
 use super::topology::TopologyFields;
 use super::values::CHART;
-use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Readiness};
 use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
+use crate::monitoring::forecast::Forecast;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
     CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
@@ -15,6 +16,7 @@ use crate::rules::servers::{
     stop_keeps_data,
 };
 use crate::tls_change;
+use crate::view::ReleaseValues;
 use crate::zones::Quorum;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
@@ -50,8 +52,31 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             component: Some("server"),
         }),
         assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+        restart_refusal,
+        product: &PRODUCT,
     }),
 };
+
+const PRODUCT: ProductFacts = ProductFacts {
+    test_command: "rabbitmq-check",
+    forecast: Forecast {
+        window_hours: 1,
+        horizon_hours: 24,
+    },
+    probes_changed_in: &[4],
+    is_in_memory: false,
+    translates_booleans: false,
+    has_queue_leaders: true,
+    has_transfer_journal: false,
+    drops_messages_after_stop: false,
+};
+
+fn restart_refusal(values: ReleaseValues<'_>) -> Option<&'static str> {
+    values.persistence().is_volatile().then_some(
+        "a restart would delete all queues and messages because `persistence.storage.mode` is \
+         EmptyDir; to accept the data loss, restart the pod individually",
+    )
+}
 
 const IS_OWN_SERVICE: Bool = any(&[
     IS_FULL_NAME,

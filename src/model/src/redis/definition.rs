@@ -8,11 +8,12 @@ use super::server::Resize;
 use super::version::Version;
 use crate::backup::continuous::ContinuousBackup;
 use crate::backup::rules::with_destination;
-use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
 use crate::extension::Extensions;
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
 use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
+use crate::monitoring::forecast::Forecast;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
     CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
@@ -20,6 +21,7 @@ use crate::rules::servers::{
     stop_keeps_data,
 };
 use crate::tls_change;
+use crate::view::ReleaseValues;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
@@ -45,8 +47,34 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         catalog: &crate::monitoring::redis::CATALOG,
         quorum: None,
         assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
+        restart_refusal: |values| restart_refusal(values, None),
+        product: &PRODUCT,
     }),
 };
+
+pub(crate) const PRODUCT: ProductFacts = ProductFacts {
+    test_command: "redis-check",
+    forecast: Forecast {
+        window_hours: 3,
+        horizon_hours: 24,
+    },
+    probes_changed_in: &[4],
+    is_in_memory: true,
+    translates_booleans: true,
+    has_queue_leaders: false,
+    has_transfer_journal: false,
+    drops_messages_after_stop: false,
+};
+
+/// Refuses a rolling restart if the data has neither files nor a replica that survive it.
+pub(crate) fn restart_refusal(
+    values: ReleaseValues<'_>,
+    replicas: Option<u64>,
+) -> Option<&'static str> {
+    (values.persistence().is_volatile() && replicas.unwrap_or(0) == 0).then_some(
+        "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
+         `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
+}
 
 /// Adds the manifest fields of all Redis charts, given the paths of a chart's `pod` groups.
 pub(crate) fn family_extensions(first: Extensions, pods: &[&str]) -> Extensions {

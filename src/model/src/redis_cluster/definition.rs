@@ -6,7 +6,9 @@ use super::replication::{self, ClusterSites};
 use super::shards::Redirects;
 use super::{CHART, standby_rules};
 use crate::definition::{ChartDefinition, Servers, server_extensions};
-use crate::redis::definition::{IS_OWN_SERVICE, IS_VOLATILE, family_extensions, family_rules};
+use crate::redis::definition::{
+    IS_OWN_SERVICE, IS_VOLATILE, PRODUCT, family_extensions, family_rules, restart_refusal,
+};
 use crate::rules::prelude::*;
 use crate::rules::servers::{service_names_are_free, stop_keeps_data};
 use crate::tls_change;
@@ -40,6 +42,8 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             replication::assess(old, new, assessment);
             tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment);
         },
+        restart_refusal: |values| restart_refusal(values, values.shards().replicas_per_shard()),
+        product: &PRODUCT,
     }),
 };
 

@@ -3,7 +3,9 @@
 use super::CHART;
 use crate::definition::{ChartDefinition, Servers, server_extensions};
 use crate::fields::claims::Claims;
-use crate::redis::definition::{IS_OWN_SERVICE, STOP_KEEPS_DATA, family_extensions, family_rules};
+use crate::redis::definition::{
+    IS_OWN_SERVICE, PRODUCT, STOP_KEEPS_DATA, family_extensions, family_rules, restart_refusal,
+};
 use crate::rules::prelude::*;
 use crate::rules::servers::{ROLE, service_names_are_free};
 use crate::tls_change;
@@ -55,6 +57,8 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         assess: |old, new, assessment| {
             tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment);
         },
+        restart_refusal: |values| restart_refusal(values, values.servers().replicas()),
+        product: &PRODUCT,
     }),
 };
 

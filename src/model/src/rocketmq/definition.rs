@@ -9,10 +9,12 @@ use super::constants::CHART;
 use super::name_servers::ExtraNameServers;
 use super::{conversion, recording, user_rules};
 use crate::backup::rules::schedules_ascend;
-use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
+use crate::fields::StorageMode;
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
 use crate::fields::servers::ServerRoot;
+use crate::monitoring::forecast::Forecast;
 use crate::redis::backup::DRILL_CAN_DECRYPT;
 use crate::risk::{Assessment, RiskKind};
 use crate::rules::prelude::*;
@@ -86,8 +88,36 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             component: Some("controller"),
         }),
         assess,
+        restart_refusal,
+        product: &PRODUCT,
     }),
 };
+
+const PRODUCT: ProductFacts = ProductFacts {
+    test_command: "check",
+    forecast: Forecast {
+        window_hours: 25,
+        horizon_hours: 96,
+    },
+    probes_changed_in: &[4, 5],
+    is_in_memory: false,
+    translates_booleans: false,
+    has_queue_leaders: false,
+    has_transfer_journal: true,
+    drops_messages_after_stop: true,
+};
+
+fn restart_refusal(values: ReleaseValues<'_>) -> Option<&'static str> {
+    if values.brokers().allow_restart() == Some(false) {
+        return Some(
+            "`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting",
+        );
+    }
+    values.brokers().storage().mode().is(StorageMode::EmptyDir).then_some(
+        "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
+         the data loss, restart the pods individually",
+    )
+}
 
 fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
     conversion::assess(old, new, assessment);

@@ -71,9 +71,10 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
         .and_then(|applied| applied.desired.as_ref());
     let is_due = rollout.rendering.keeps_pods
         && old.is_some_and(|old| {
-            let passes =
-                |minor| !old.has_hook_since(minor) && rollout.desired.has_hook_since(minor);
-            passes(4) || (old.chart == midships_model::rocketmq::CHART && passes(5))
+            let product = midships_model::charts::product(&old.chart);
+            let mut changes = product.iter().flat_map(|product| product.probes_changed_in);
+            changes
+                .any(|&minor| !old.has_hook_since(minor) && rollout.desired.has_hook_since(minor))
         });
     if !is_due {
         return Vec::new();

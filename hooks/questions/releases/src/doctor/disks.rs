@@ -178,7 +178,9 @@ fn usage_soon(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagn
 
 fn deleted(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     for file in &disk.deleted {
-        let remedy = if seen.family().is_some_and(|family| family.is_in_memory) {
+        let remedy = if midships_model::charts::product(&seen.desired.chart)
+            .is_some_and(|product| product.is_in_memory)
+        {
             seen.reconcile(
                 "Do not restart it: its data is only in memory. Have it write its AOF again.",
             )

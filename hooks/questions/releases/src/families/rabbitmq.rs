@@ -42,7 +42,6 @@ pub(crate) const FAMILY: Family = Family {
         (values.replicas() < Some(3))
             .then_some("fewer than three nodes keep no majority when one fails")
     },
-    is_in_memory: false,
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[

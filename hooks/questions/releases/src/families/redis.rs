@@ -51,7 +51,6 @@ pub(crate) const FAMILY: Family = Family {
         (chart == midships_model::redis::CHART || values.shards().replicas_per_shard() == Some(0))
             .then_some("a master has no replica that could take over")
     },
-    is_in_memory: true,
     has_standbys: true,
     topology: |access| Box::pin(topology(access)),
     listings: &[],

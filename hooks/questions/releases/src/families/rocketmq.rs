@@ -40,7 +40,6 @@ pub(crate) const FAMILY: Family = Family {
         (values.brokers().enabled() == Some(true) && !values.controllers().enabled())
             .then_some("without controllers, a group accepts no messages while its master is down")
     },
-    is_in_memory: false,
     has_standbys: false,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
