@@ -18,7 +18,8 @@ fn main() -> io::Result<()> {
             println!(
                 "cargo::warning=building the console without its web page, which needs Node.js 20 or later and npm: {error}"
             );
-            // A file that never exists makes Cargo try again on the next build.
+            // Watch a file that never exists, so that Cargo reruns this script and tries to bundle
+            // the page again on the next build.
             println!("cargo::rerun-if-changed=page/missing");
             Vec::new()
         }

@@ -28,7 +28,8 @@ use crate::state::SharedState;
 
 /// The container that runs `midships-hook backup`.
 const CONTAINER: &str = "hook";
-/// The kubelet counts each 16 KiB of a long line as a line, so this covers a list of several thousand backups.
+/// The number of lines that are read from the end of a backup Job's log. The kubelet counts each 16 KiB of a long line
+/// as one line, so this is enough for a JSON list of several thousand backups.
 const TAIL_LINES: i64 = 200;
 const MAX_LOG_BYTES: usize = 4 << 20;
 const SHOWN_LINES: usize = 10;
@@ -139,7 +140,8 @@ impl BackupRequest {
         Ok(())
     }
 
-    /// The Job for this request. `None` if the template does not run `backup create`.
+    /// Builds the Job for this request from the backup `CronJob`. Returns `None` if a list or
+    /// verify Job is requested and the `CronJob` does not run `backup create`.
     fn job(&self, template: &CronJob, name: String) -> Option<Job> {
         let subcommand = match self.action {
             BackupAction::Create | BackupAction::Drill => {
@@ -157,7 +159,8 @@ impl BackupRequest {
     }
 }
 
-/// A Job that only reads the store, and prints JSON. `None` if the template does not run `backup create`.
+/// Builds a Job that only reads the backup storage and prints JSON, by replacing `create` with `subcommand` in the
+/// template's `backup create` command. Returns `None` if the template has no such command.
 pub(crate) fn reading_job(
     template: &CronJob,
     name: String,

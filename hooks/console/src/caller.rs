@@ -97,7 +97,7 @@ impl Caller {
     }
 
     fn checked(token: &[u8]) -> Result<Self, Problem> {
-        // RFC 6750, section 2.1.
+        // Accept only the characters that RFC 6750, section 2.1, allows in a bearer token.
         let is_good = |byte: &u8| {
             byte.is_ascii_alphanumeric()
                 || matches!(byte, b'-' | b'.' | b'_' | b'~' | b'+' | b'/' | b'=')
@@ -117,8 +117,9 @@ fn refused<T>(detail: &str) -> Result<T, Problem> {
     Err(Problem::new(StatusCode::UNAUTHORIZED, detail))
 }
 
-/// Browsers cannot set `Authorization` on a WebSocket, and URLs end up in access logs. The token therefore travels as a
-/// subprotocol, in the Kubernetes API server's format. One that cannot be decoded is returned empty.
+/// Extracts the bearer tokens from the WebSocket subprotocol header, in the format that the Kubernetes API server uses.
+/// A token that cannot be decoded is returned as an empty one. Browsers send the token this way because they cannot set
+/// `Authorization` on a WebSocket, and URLs end up in access logs.
 fn subprotocol_tokens(headers: &HeaderMap, prefix: &str) -> Vec<Vec<u8>> {
     headers
         .get_all(header::SEC_WEBSOCKET_PROTOCOL)

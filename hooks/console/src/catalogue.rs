@@ -36,7 +36,8 @@ type FormFiles = BTreeMap<String, Bytes>;
 /// The built-in charts and the offerings, with their form files.
 #[derive(Clone, Debug)]
 pub struct Catalogue {
-    /// The `files` of these entries are empty; `list` fills them in.
+    /// The built-in charts and the offerings. Their `files` fields are empty here, and the `list`
+    /// method fills them in.
     pub(crate) charts: Vec<Chart>,
     /// The form files of the offerings. They are generated at startup, so that the server refuses
     /// to start with an offering that cannot be generated.

@@ -282,8 +282,8 @@ impl Cluster {
     }
 }
 
-/// Serializes a review's rules in sorted order. An incomplete list gets the token's digest appended, so that it matches no other
-/// caller.
+/// Builds a string that is equal for callers with equal RBAC permissions, from the sorted rules of a `SelfSubjectRulesReview`.
+/// If the rule list is incomplete, the token's digest is appended, so that the string matches no other caller.
 fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
     let status = review.status.unwrap_or_default();
     let rules = status.resource_rules.iter();
@@ -296,7 +296,8 @@ fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
     rules.concat()
 }
 
-/// A [`Cluster`] bound to a caller's token, as the [`Api`] that release queries use.
+/// A Kubernetes API client that sends one caller's token. It implements the [`Api`] trait, through
+/// which release queries read the cluster.
 #[derive(Debug)]
 pub struct CallerApi<'a> {
     cluster: &'a Cluster,

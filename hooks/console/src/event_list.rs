@@ -85,7 +85,8 @@ fn release_events(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> V
     own
 }
 
-/// Whether an Event only records that a self-healing Job was created, ran or finished. These would push all others out of the list.
+/// Whether an Event only records that a scheduled self-healing Job was created, ran or finished. These Events are so frequent that
+/// they would push all other Events out of the list.
 fn is_schedule_noise(event: &Event, full_name: &str) -> bool {
     let object = &event.involved_object;
     let name = object.name.as_deref().unwrap_or_default();

@@ -42,7 +42,8 @@ pub(crate) struct RemoteCluster {
 pub(crate) struct ClusterListEntry {
     pub name: String,
     site: String,
-    /// The name of the cluster whose token is sent to this one.
+    /// The name of the cluster that the user signs in to for this entry. Requests to this entry's
+    /// cluster carry the token from that sign-in.
     pub sign_in: String,
 }
 
@@ -74,7 +75,8 @@ impl Fleet {
         Ok(fleet)
     }
 
-    /// The console's own cluster, then the others.
+    /// Builds the entries of `/clusters.json`: the console's own cluster first, then the remote
+    /// clusters.
     pub(crate) fn entries(&self) -> Vec<ClusterListEntry> {
         let entry = |name: &String, site: &String, sign_in: &String| ClusterListEntry {
             name: name.clone(),

@@ -12,7 +12,8 @@ use governor::{DefaultDirectRateLimiter, DefaultKeyedRateLimiter, Quota, RateLim
 
 use crate::problem::Problem;
 
-/// The burst size, in seconds' worth of requests. All open pages reconnect at once when a console pod stops.
+/// The burst size of the rate limiter, in seconds' worth of requests. A burst is allowed because all open browser pages
+/// reconnect at once when a console pod stops.
 const BURST_SECONDS: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 
 /// The rate limiter's state for each client IP address.

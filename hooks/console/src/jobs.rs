@@ -13,9 +13,11 @@ use crate::problem::Result;
 /// The API group of Jobs.
 pub(crate) const BATCH: &str = "/apis/batch/v1";
 
-/// Builds a Job as `kubectl create job --from` does. It is deleted on uninstall.
+/// Builds a Job as `kubectl create job --from` does. The `CronJob` owns the Job, so uninstalling
+/// the release deletes it.
 ///
-/// A controlled Job counts toward the `CronJob`'s last success time, and its history limits apply.
+/// With `is_controlled`, the `CronJob` is also the Job's controller. The Job then counts toward the
+/// `CronJob`'s last success time, and is subject to its history limits.
 pub(crate) fn from_template(cron_job: &CronJob, name: String, is_controlled: bool) -> Job {
     let template = cron_job.spec.clone().unwrap_or_default().job_template;
     let manual = (

@@ -41,7 +41,7 @@ pub(crate) async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
 
 fn dual_stack(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = TcpSocket::new_v6()?;
-    // The default depends on the sysctl net.ipv6.bindv6only.
+    // Accept IPv4 connections too. Without this, the sysctl `net.ipv6.bindv6only` would decide.
     SockRef::from(&socket).set_only_v6(false)?;
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
@@ -70,7 +70,8 @@ pub(crate) async fn accept(
             () = &mut stop => break,
         };
         let (Ok(permit), Ok((stream, peer))) = next else {
-            // The client has disconnected, or file descriptors have run out.
+            // Accepting failed because the client has disconnected or file descriptors have run
+            // out. Pause briefly and try again.
             tokio::time::sleep(Duration::from_millis(10)).await;
             continue;
         };
@@ -91,7 +92,7 @@ pub(crate) async fn accept(
     }
     drop(listener);
     shutdown.send_replace(());
-    // Event streams never end by themselves.
+    // Limit the wait for open connections, because event streams never end by themselves.
     let _ = tokio::time::timeout(GRACE_PERIOD, shutdown.closed()).await;
 }
 
@@ -109,7 +110,7 @@ async fn serve(
             .serve_connection(TokioIo::new(stream), service)
             .with_upgrades()
     );
-    // A connection error concerns only that client.
+    // Ignore connection errors, because each affects only one client.
     tokio::select! {
         _ = connection.as_mut() => return,
         _ = shutdown.changed() => connection.as_mut().graceful_shutdown(),

@@ -86,8 +86,8 @@ impl WatchStream {
         }
         let look = match self.poll().await {
             Ok(look) => look,
-            // These errors are permanent, and may not apply to other callers. Any other may be transient and affects all callers,
-            // so it is shared.
+            // Return 401, 403 and 404 to this caller only, because they are permanent and may not apply to other callers. Any
+            // other error may be transient and affects all callers, so it becomes the shared poll result.
             Err(problem) if matches!(problem.status, 401 | 403 | 404) => return Err(problem),
             Err(problem) => ReleasePollResult::new("problem", &problem),
         };
@@ -108,7 +108,8 @@ impl WatchStream {
         })
     }
 
-    /// Waits for a change. Returns the event, and the watch unless the stream ends with it.
+    /// Waits until the poll result changes. Returns the event to send, and `self` unless that event
+    /// is the last of the stream.
     async fn next(mut self) -> (Event, Option<Self>) {
         loop {
             self.pause.tick().await;
@@ -141,7 +142,8 @@ pub async fn watch(
     stream_changes(shared, caller, which, WatchSubject::Release, &headers).await
 }
 
-/// Streams the `subject` of a release whenever it changes.
+/// Streams a release's details or its Kubernetes Events, as `subject` selects, whenever they
+/// change.
 pub(crate) async fn stream_changes(
     shared: SharedState,
     caller: Caller,

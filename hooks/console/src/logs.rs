@@ -78,8 +78,8 @@ impl JsonSchema for LogTimestamp {
 /// Reassembles the chunks of a log stream into complete lines.
 #[derive(Debug)]
 struct LineAssembler {
-    /// The time of the last line that the client already has; cleared at the first later line. The API server resumes only at a
-    /// whole second, so it repeats some lines.
+    /// The timestamp of the last log line that the client already has. It is used to skip repeated lines, because the API
+    /// server resumes a log only at a whole second. Cleared at the first later line.
     seen: Option<Timestamp>,
     rest: Vec<u8>,
 }

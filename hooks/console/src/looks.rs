@@ -1,4 +1,5 @@
-//! The latest poll of a release, shared by all watchers with the same RBAC permissions.
+//! Caches the latest result of polling a release, so that all event streams of callers with the
+//! same RBAC permissions share one poll.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};

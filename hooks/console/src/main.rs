@@ -208,7 +208,8 @@ fn main() -> ExitCode {
                 "midships-console",
                 &mut script,
             );
-            // The Bash generator spells a hyphen in the program's name in two ways, so its case labels would never match.
+            // Fix the Bash script: `clap_complete` spells the hyphen in the program's name in two different ways, so the
+            // script's `case` labels would never match.
             let script = String::from_utf8_lossy(&script)
                 .replace("midships__subcmd__console", "midships__console");
             print(script.as_bytes())

@@ -186,7 +186,8 @@ pub(crate) async fn preview(
     )))
 }
 
-/// Plans again, so that a request passes the same checks as a preview, and can only narrow the plan.
+/// Starts the Job that resends the previewed dead letters. The resend is planned again here, so that the request passes
+/// the same checks as a preview and can only narrow that plan.
 pub(crate) async fn resend(
     State(shared): State<SharedState>,
     caller: Caller,

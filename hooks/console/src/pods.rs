@@ -188,7 +188,8 @@ pub async fn restart(
     work.start(Map::new()).await.map(Json)
 }
 
-/// The reason to refuse a restart, if any: the operation would refuse it, or data would be lost with the pods.
+/// The reason to refuse a rolling restart, if any: the hook's restart operation would refuse it, or replacing the pods
+/// would lose data.
 fn restart_refusal(chart: &str, values: &Value) -> Option<String> {
     match families::of_chart(chart) {
         Some(family) => (family.restart_refusal)(chart, values).map(str::to_owned),

@@ -93,7 +93,8 @@ async fn run_query<T: Serialize, F: Future<Output = T>>(
     answer.map(Json).map_err(Problem::bug)
 }
 
-/// Runs a query on a blocking thread, with a timeout. Queries share state between their requests, so their futures are not `Send`.
+/// Runs a query on a blocking thread, with a timeout. A query needs its own thread because its future is not `Send`: it shares
+/// state between its requests.
 pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
     question: impl FnOnce() -> F + Send + 'static,
 ) -> Result<T> {

@@ -88,7 +88,8 @@ impl Prometheus {
         }))
     }
 
-    /// All active alerts. The API has no filter, and the `ALERTS` series lacks the annotations.
+    /// Fetches all active alerts, of every release. The alerts endpoint has no filter, and querying
+    /// the `ALERTS` series instead would not return the annotations.
     pub async fn alerts(&self) -> Result<Vec<ActiveAlert>> {
         let list: AlertList = self.get("alerts", &[]).await?;
         Ok(list.alerts.unwrap_or_default())
@@ -130,7 +131,7 @@ impl Prometheus {
             .get(format!("{}/api/v1/{endpoint}", self.url))
             .query(parameters);
         if let Some(path) = &self.token_file {
-            // Read each time, so that a rotated Secret needs no restart.
+            // Read the token file for each request, so that a rotated Secret needs no restart.
             let token = tokio::fs::read_to_string(path)
                 .await
                 .map_err(|error| failed(format!("cannot read the token: {error}")))?;
@@ -146,7 +147,7 @@ impl Prometheus {
         }
         let body = Limited::new(reqwest::Body::from(response), MAX_RESPONSE_BYTES);
         let body = body.collect().await.map_err(failed)?.to_bytes();
-        // A parse error could quote another tenant's alert.
+        // Discard the parser's error message, because it could quote another tenant's alert.
         let envelope: ApiResponse<T> = serde_json::from_slice(&body)
             .map_err(|_| failed("the response is not from the Prometheus API"))?;
         Ok(envelope.data)
@@ -156,7 +157,7 @@ impl Prometheus {
 fn tls(settings: &PrometheusSettings) -> Result<ClientConfig, Box<dyn std::error::Error>> {
     let certificates = match &settings.ca_file {
         Some(path) => CertificateDer::pem_file_iter(path)?.collect::<Result<_, _>>()?,
-        // The image has no system CA bundle.
+        // Use the built-in public CA certificates, because the image has no system CA bundle.
         None => webpki_root_certs::TLS_SERVER_ROOT_CERTS.to_vec(),
     };
     let mut roots = RootCertStore::empty();

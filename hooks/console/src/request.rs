@@ -182,7 +182,8 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
     }
 }
 
-/// In JSON Schema, `6.0` is an integer, but Serde rejects it. Only a rejected body is rewritten, so that values keep a version such as `8.0`.
+/// Parses a JSON request body. If that fails, it tries again with floats such as `6.0` converted to integers, because JSON Schema counts
+/// them as integers and Serde does not. A body that parses is not converted, so that Helm values keep a version such as `8.0`.
 fn parse_body<T: DeserializeOwned>(text: &str) -> Result<Json<T>, JsonRejection> {
     Json::from_bytes(text.as_bytes()).or_else(|rejection| {
         let Json(mut body) = Json::<Value>::from_bytes(text.as_bytes())?;
@@ -193,7 +194,8 @@ fn parse_body<T: DeserializeOwned>(text: &str) -> Result<Json<T>, JsonRejection>
     })
 }
 
-/// Replaces each float without a fraction by an integer, and returns their number.
+/// Replaces each whole-number float, such as `6.0`, with an integer. Returns how many were
+/// replaced.
 fn convert_whole_floats(value: &mut Value) -> usize {
     match value {
         Value::Array(items) => items.iter_mut().map(convert_whole_floats).sum(),

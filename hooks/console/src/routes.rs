@@ -50,7 +50,8 @@ fn documented_with_media(
         responses
             .responses
             .insert(DescribedStatus::Code(200), ReferenceOr::Item(answer));
-        // An empty body is a valid, empty stream of manifests.
+        // Mark the request body as optional, because an empty body is a valid, empty stream of
+        // manifests.
         if let Some(ReferenceOr::Item(body)) = &mut described.request_body {
             body.required = false;
         }
@@ -450,7 +451,8 @@ fn family_routes() -> ApiRouter<SharedState> {
     router
 }
 
-/// The endpoints of features that the console or the release must enable.
+/// The endpoints of optional features, which work only if the console's configuration or the
+/// release's values enable them.
 fn optional() -> ApiRouter<SharedState> {
     ApiRouter::new()
         .api_route(

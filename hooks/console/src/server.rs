@@ -228,8 +228,8 @@ async fn explain_limit(State(shared): State<SharedState>, response: Response) ->
     Problem::new(response.status(), detail).into_response()
 }
 
-/// Lists the Kubernetes clusters that the console shows, each with its site and the name of the
-/// token that it accepts. This needs no token, because the sign-in form shows the list.
+/// Lists the Kubernetes clusters that the console shows, each with its configured `site` and the
+/// name of the token that it accepts. This needs no token, because the sign-in form shows the list.
 async fn clusters(State(shared): State<SharedState>) -> Response {
     let entries: Vec<_> = shared.0.fleet.iter().map(|(entry, _)| entry).collect();
     axum::Json(entries).into_response()

@@ -1,6 +1,8 @@
-//! The links between releases at different sites.
+//! Endpoints that show how releases at different locations, such as other Kubernetes clusters, are
+//! linked. A `Site` describes one release that may have such links.
 //!
-//! The page collects each cluster's sites with that cluster's token, and posts them back to be joined.
+//! The web page collects each cluster's `Site`s with that cluster's token, and then posts them all back, so that the
+//! server can group the linked ones.
 
 use axum::Json;
 use axum::extract::State;
@@ -15,8 +17,8 @@ use crate::releases::{self, ReleaseFilter};
 use crate::request::{AuthenticatedCaller, JsonBody, QueryParameters};
 use crate::state::SharedState;
 
-/// The maximum number of sites in a request. It is limited because joining compares every site with
-/// every other.
+/// The maximum number of `Site`s (releases that may be linked to each other) in a request. It is
+/// limited because grouping them compares each with every other.
 const MOST_SITES: usize = 2_000;
 
 /// The sites of one or more clusters.
@@ -27,7 +29,7 @@ pub(crate) struct SiteList {
     sites: Vec<Site>,
 }
 
-/// Lists the releases that may be linked to other sites.
+/// Lists the releases in one cluster that may be linked to releases at other locations.
 pub(crate) async fn survey(
     State(shared): State<SharedState>,
     caller: Caller,
@@ -46,7 +48,8 @@ pub(crate) async fn survey(
     .await
 }
 
-/// Groups the posted sites by their links. It never contacts an address that they contain.
+/// Groups the posted releases (`Site`s) by the links between them. It never contacts an address
+/// that the request contains.
 pub(crate) async fn connect(
     _: AuthenticatedCaller,
     JsonBody(SiteList { sites }): JsonBody<SiteList>,

@@ -356,8 +356,8 @@ impl<'a> OperationJobs<'a> {
             let detail = format!("Job {} is not running", self.name());
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         };
-        // Expire the Job instead of deleting it. Helm would keep waiting for a deleted Job, and a failed one still records its
-        // values.
+        // Stop the Job by shortening its deadline instead of deleting it. Helm would keep waiting for a deleted Job, and a
+        // failed Job still records the values that it was started with.
         let change = json!({
             "metadata": {"uid": job.metadata.uid}, "spec": {"activeDeadlineSeconds": 1}
         });
@@ -510,7 +510,8 @@ struct TransferInput {
     seconds: u32,
 }
 
-/// The transfer values that the source release determines, and that a caller cannot override.
+/// The values of a topic transfer that follow from the RocketMQ release being transferred from. A
+/// caller cannot override them.
 fn fixed_values(release: &Desired<Value>) -> Result<Value> {
     let values = rocketmq_values(release)?;
     let defaults = transfer::Values::default();

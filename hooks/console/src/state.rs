@@ -63,10 +63,10 @@ impl Drop for StreamPermit {
 }
 
 impl SharedState {
-    /// Adds the other clusters of a fleet.
+    /// Adds the remote Kubernetes clusters from the `--fleet` file.
     ///
     /// # Errors
-    /// When the address, CA certificate or Prometheus settings of one cannot be used.
+    /// When the address, CA certificate or Prometheus settings of a cluster cannot be used.
     pub fn with_fleet(self, fleet: &Fleet) -> Result<Self, String> {
         let entries = fleet.entries();
         let own = entries

@@ -1,4 +1,5 @@
-//! The logs that Jobs saved, and the log files in a release's pods. Both are redacted.
+//! Endpoints for the logs that Jobs have saved, and for the log files in a release's pods. Secrets
+//! are redacted from both.
 
 use axum::Json;
 use axum::body::Body;
@@ -152,7 +153,8 @@ pub(crate) async fn file(
     let lines = options.lines.map(|lines| lines.0);
     let pieces = Box::pin(directory.read(&api, &options.name, lines, redactor)).await?;
     let pieces = pieces.inspect(move |_| {
-        // Counts against the limit of open streams until the download ends.
+        // Hold the stream permit, so that the download counts against the limit of open streams
+        // until it ends.
         let _ = &watcher;
     });
     Ok((TEXT, Body::from_stream(pieces)).into_response())

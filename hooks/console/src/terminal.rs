@@ -28,7 +28,8 @@ use crate::state::SharedState;
 
 /// The WebSocket subprotocol.
 const PROTOCOL: &str = "terminal.midships.v1";
-/// The only command that the console runs.
+/// The command that starts the terminal's shell: `bash` if the container has it, or else `sh`. The
+/// console runs no other command.
 const SHELL: [&str; 3] = [
     "sh",
     "-c",

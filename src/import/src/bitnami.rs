@@ -217,7 +217,8 @@ const PRESETS: [(&str, [&str; 4]); 7] = [
 /// The Helm release that is being imported.
 pub(crate) struct Release<'a> {
     pub context: &'a ImportContext<'a>,
-    /// The prefix of its object names, with `RELEASE` for an unknown release name.
+    /// The prefix of the release's object names. It contains the placeholder `RELEASE` if the
+    /// release name is unknown.
     pub full_name: String,
     chart: &'static str,
     /// Whether the chart version has a default `resourcesPreset`.
@@ -588,7 +589,8 @@ fn repository(_: &mut ValuesDraft, key: &Key, _: &str) {
     key.unsupported("rebuild a custom image from the official one, and set server.image");
 }
 
-/// `global.storageClass` overrides the class of a volume, while `global.defaultStorageClass` yields to it.
+/// Maps Bitnami's global storage class. `global.storageClass` overrides a volume's own class, while
+/// `global.defaultStorageClass` applies only to a volume without one.
 fn default_class(draft: &mut ValuesDraft, key: &Key, field: &str) {
     if draft.assigned(field).is_none() || key.path().ends_with(".storageClass") {
         draft.copy(field, key);

@@ -9,10 +9,10 @@ use crate::key::Key;
 use crate::options::{Options, Source};
 use crate::version::{Product, Series, numbers};
 
-/// The values of one release, or one custom resource.
+/// A deployment that can be imported: the values of one Helm release, or one custom resource.
 pub(crate) struct SourceDeployment {
     pub source: Source,
-    /// The value of `--key` that selects it.
+    /// The value of the `--key` option that selects this deployment.
     pub id: String,
     pub root: Key,
     /// The name of the release or resource.
@@ -24,7 +24,8 @@ pub(crate) struct SourceDeployment {
     /// Whether the detected chart is uncertain, because another chart also has all the keys that
     /// identified it.
     pub is_ambiguous: bool,
-    /// Whether only keys such as `primary` suggest Valkey rather than Redis.
+    /// Whether the chart was taken to be Valkey's rather than Redis's only because of key names
+    /// such as `primary`.
     pub is_product_assumed: bool,
     /// Whether this release is a subchart. Its parent chart may then set defaults that the input
     /// does not show.
@@ -55,7 +56,8 @@ impl SourceDeployment {
     }
 }
 
-/// Whether two namespaces can be the same. A manifest without one can be applied to any.
+/// Whether two namespaces can be the same. An empty namespace matches any, because a manifest
+/// without a namespace can be applied to any.
 pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
     one.is_empty() || other.is_empty() || one == other
 }
@@ -175,7 +177,8 @@ impl<'a> ImportContext<'a> {
         Some(release.unwrap_or(&self.deployment.name)).filter(|name| is_name(name))
     }
 
-    /// Whether an object can be in the deployment's namespace.
+    /// Whether an object may be in the imported deployment's namespace: the namespaces are equal,
+    /// or one of them is not stated.
     pub fn is_near(&self, object: &Key) -> bool {
         may_be_same(&self.deployment.namespace, &namespace_of(object))
     }
@@ -203,7 +206,7 @@ impl<'a> ImportContext<'a> {
         found.child("data")
     }
 
-    /// `kubectl` for the deployment's namespace.
+    /// The start of a suggested `kubectl` command, with the imported deployment's namespace.
     pub fn kubectl(&self) -> String {
         kubectl(&self.deployment.namespace)
     }
@@ -219,7 +222,8 @@ impl<'a> ImportContext<'a> {
         copy
     }
 
-    /// Asks the user to copy a Secret of another namespace. The name of the copy is distinct for each namespace.
+    /// Adds a report step that asks the user to copy a Secret from another namespace. Returns the name of the copy,
+    /// which includes that namespace.
     pub fn fetch_secret(&self, draft: &mut ValuesDraft, namespace: &str, secret: &str) -> String {
         let copy = format!("{secret}.{namespace}");
         if is_name(&copy) {

@@ -8,7 +8,7 @@ pub(crate) struct Directive {
     pub name: String,
     /// The directive as an input key, whose value is the directive's text.
     pub key: Key,
-    /// The line has a Helm template action, or is inside one.
+    /// Whether the line contains a Helm template action (`{{ … }}`), or is inside a template block.
     pub is_templated: bool,
 }
 
@@ -24,7 +24,8 @@ pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Parses text, or a list of lines. `separators` end the name of a directive.
+/// Splits configuration text, or a list of lines, into directives. A directive's name ends at the
+/// first of the `separators`.
 pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
     if key.value().is_array() {
         return key

@@ -62,10 +62,10 @@ impl Assignment {
     }
 }
 
-/// The values for one chart, before validation.
+/// The midships chart values that an import is building, before validation.
 pub(crate) struct ValuesDraft {
     pub chart: &'static str,
-    /// The name of the source's release or resource, or else of the chart.
+    /// The name of the imported release or resource, or else of the chart.
     pub name: String,
     pub assignments: Vec<Assignment>,
     /// Default settings of the imported chart or operator that have no equivalent here. They are
@@ -146,8 +146,9 @@ impl ValuesDraft {
         self.assignments.push(assignment);
     }
 
-    /// Copies a key, converting scalars to the field's type. Collections are copied entry by entry,
-    /// so that validation can remove one bad entry and keep the others.
+    /// Copies the value of an input key to a field, and converts scalars to the field's type.
+    /// Collections are copied entry by entry, so that validation can remove one bad entry and keep
+    /// the others.
     pub fn copy(&mut self, field: &str, key: &Key) {
         let text = key.text();
         match (self.default_of(field), key.value()) {
@@ -200,7 +201,8 @@ impl ValuesDraft {
             .map_or_else(|| self.default_of(field), |assignment| &assignment.value)
     }
 
-    /// Replaces a field's value, and reports the key that it came from as changed.
+    /// Replaces a field's value, and marks the input key that the value came from as changed in the
+    /// import report.
     pub fn adjust(&mut self, field: &str, value: impl Into<Value>, note: &str) {
         match self
             .assignments

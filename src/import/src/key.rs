@@ -17,7 +17,7 @@ struct KeyVerdict {
 
 #[derive(Default)]
 struct KeyNode {
-    /// `None` for a key that the input does not have.
+    /// The input file that contains this key, or `None` if the input does not have the key.
     file: Option<Rc<str>>,
     path: String,
     value: Value,
@@ -69,7 +69,8 @@ impl Key {
         }))
     }
 
-    /// Builds a mapping from existing keys. They are still reported at their paths in the input.
+    /// Builds a new mapping whose children are existing input keys. The import report still lists
+    /// those keys at their original paths.
     fn regrouped(&self, children: Vec<(String, Self)>) -> Self {
         Self(Rc::new(KeyNode {
             file: self.0.file.clone(),
@@ -107,8 +108,8 @@ impl Key {
         later.regrouped(children)
     }
 
-    /// Adds a child for one directive in this key's text. The children are then reported in place
-    /// of the text.
+    /// Adds a child key for one directive in this key's configuration text. The import report then
+    /// lists the directives instead of the whole text.
     pub fn part(&self, name: &str, value: impl Into<Value>) -> Self {
         let earlier = self
             .0
@@ -129,7 +130,8 @@ impl Key {
         )
     }
 
-    /// Adds the parsed form of this key's text.
+    /// Adds a child key that holds `value`, the parsed form of this key's text, and returns that
+    /// child.
     pub fn parsed(&self, value: Value) -> Self {
         self.attach("", self.0.path.clone(), value)
     }
@@ -281,7 +283,7 @@ impl Key {
         Rc::ptr_eq(&self.0, &other.0)
     }
 
-    /// The leaves that are unsupported so far, each with the reason.
+    /// The leaf keys below this key that have been marked as unsupported, each with the reason.
     pub fn losses(&self) -> Vec<(Self, String)> {
         let lost = |leaf: Self| {
             let verdict = leaf.0.verdict.borrow().clone()?;

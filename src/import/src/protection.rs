@@ -44,7 +44,8 @@ fn protects(key: &Key, note: &str) -> bool {
 /// later finds them, and so knows that the servers need a password.
 pub(crate) fn point_out(section: &Key, note: &str) {
     for key in section.leaves().iter().filter(|key| protects(key, "")) {
-        // Comments in configuration text do not count.
+        // Split multi-line configuration text into directives, so that a password setting in a
+        // comment is not counted.
         if directives::lines(&key.text()).nth(1).is_some() {
             directives::parse(key, &[' ', '\t']);
         }

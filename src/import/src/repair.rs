@@ -87,7 +87,8 @@ pub(crate) fn until_valid(draft: &mut ValuesDraft) -> Result<(), Error> {
         if findings.is_empty() {
             break;
         }
-        // Validation resets a malformed list to its default, so the other findings may be mere consequences.
+        // Fix malformed values first. Validation resets a malformed list to its default, so the other findings may be
+        // mere consequences of that.
         let is_malformed = |finding: &Finding| {
             is_one_of(
                 &finding.rule,
@@ -195,7 +196,8 @@ fn adjust(draft: &mut ValuesDraft, finding: &Finding) -> Option<()> {
     Some(())
 }
 
-/// The index of the assignment at or above `path`, or else those of all assignments below it.
+/// Finds the assignments that a validation finding at `path` is about, as indexes: the one that
+/// sets `path` or a parent of it, or else all that set something below it.
 fn assignments_at(paths: &BTreeMap<String, usize>, path: &str) -> Vec<usize> {
     let parents = path.rmatch_indices(['.', '[']).map(|(end, _)| &path[..end]);
     if let Some(index) = std::iter::once(path)

@@ -16,7 +16,8 @@ const SENSITIVE: &str = "requirep* *password* *passwd* *passphrase* *passcode *p
 const ISSUED: &str = "ghp_* gho_* ghs_* github_pat_* glpat-* xoxb-* xoxp-* sk_live_* AKIA* eyJ* *hooks.slack.com/services/*";
 /// Fields that take arbitrary text.
 const FREE_FORM: &str = "*/* *.env[] *.sidecars[] *.initContainers[] *.volumes[] *.jvmOptions[] *.modules[] *.advancedConfig";
-/// Passwords that are also ordinary words in these files. Finding one elsewhere reveals nothing.
+/// Passwords that are also ordinary words in values files. The import does not look for copies of
+/// these, because the same word under another key reveals nothing.
 const ORDINARY: &str = "redis valkey rabbit rabbitmq rocketmq guest admin user test password secret default true false";
 
 /// Whether the name of a key, variable or flag suggests that its value is a credential.

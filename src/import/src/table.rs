@@ -11,7 +11,7 @@ use crate::key::{Key, UNKNOWN};
 /// `apply`, a path in the chart's values such as `server`.
 pub(crate) type Table = &'static [(&'static str, Rule)];
 
-/// How a table row maps a key.
+/// How a row of a mapping table imports an input key.
 #[derive(Clone, Copy)]
 pub(crate) enum Rule {
     /// Copy the value to a field.
@@ -70,7 +70,8 @@ pub(crate) fn apply(draft: &mut ValuesDraft, root: &Key, table: Table, group: &s
     }
 }
 
-/// Applies the first row that matches a flat name, such as a directive. Returns whether there is one.
+/// Applies the first table row that matches an undivided name, such as that of a `redis.conf` directive. Returns
+/// whether a row matched.
 pub(crate) fn apply_named(draft: &mut ValuesDraft, name: &str, key: &Key, table: Table) -> bool {
     let row = table.iter().find(|row| is_one_of(name, row.0));
     row.inspect(|row| row.1.apply(draft, key, "")).is_some()

@@ -36,7 +36,7 @@ pub(crate) fn size(text: &str, binary: &[&str]) -> Option<u64> {
     }
 }
 
-/// A decimal factor applied to a number, rounded down.
+/// Multiplies `number` by a decimal factor that is given as text, and rounds down.
 pub(crate) fn scaled(factor: &str, number: u64) -> Option<u64> {
     u64::try_from(thousandths(factor)?.checked_mul(number.into())? / 1000).ok()
 }

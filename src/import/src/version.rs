@@ -28,8 +28,8 @@ pub(crate) fn split_image(image: &str) -> (&str, &str) {
     }
 }
 
-/// The first chart version of each minor server version, from the history of `Chart.yaml` in
-/// github.com/bitnami/charts.
+/// For each minor server version, the first version of Bitnami's chart that shipped it. The data is
+/// from the history of `Chart.yaml` in github.com/bitnami/charts.
 pub(crate) fn bitnami_history(chart: &str) -> &'static [(&'static [u32], Series)] {
     match chart {
         "redis" => &[

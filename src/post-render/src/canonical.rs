@@ -183,7 +183,8 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
         let NodeContent::Scalar { text, style } = &node.content else {
             return KeySnafu.fail();
         };
-        // Real merge keys are gone by now, so this `<<` is a string and must stay one.
+        // Merge keys have already been expanded, so a remaining `<<` key is an ordinary string.
+        // Quote it, so that it is not read as a merge key.
         let is_string = text == MERGE || node.tag_kind() == Some(&TagKind::Text);
         let written = match &node.tag {
             _ if is_string => scalar::quoted(text),
@@ -208,7 +209,7 @@ impl<'d, 't> CanonicalWriter<'d, 't> {
             return Ok(entries);
         }
         // For each key: its index in `entries`, and the precedence of its current value. A value
-        // from a `<<` merge replaces it only if its own precedence is at least as high.
+        // from a `<<` merge replaces the current value only if it has at least that precedence.
         let mut winners = BTreeMap::new();
         for (index, &(position, (key, _))) in own.iter().enumerate() {
             let position = match self.precedence {

@@ -43,7 +43,8 @@ fn patch(
 ) -> Map<String, Value> {
     let mut patch = Map::new();
     let template = object.template_path().filter(|keys| {
-        // A Pod has no template, so its own metadata is the only place to patch.
+        // Skip the template of a bare Pod, whose template path is empty. Only the Pod's own
+        // metadata is patched.
         !keys.is_empty() && document.find(object.id, keys).is_some()
     });
     for entry in policy

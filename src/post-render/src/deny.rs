@@ -10,7 +10,8 @@ use crate::image::Reference;
 use crate::object::Object;
 use crate::policy::{DenyRule, FieldCheck, ImageCheck, Policy};
 
-/// One rule failure in an object, before its position in the stream is added.
+/// One way in which an object breaks a rule. It becomes a [`Violation`] once the object's position
+/// in the manifest stream is added.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct RuleFailure {
     /// Name of the failed rule.

@@ -26,8 +26,8 @@ enum HelmOnlySyntax {
 
 /// Respells Helm-only syntax as standard YAML with the same meaning and line numbers. Returns `None` if there is none.
 ///
-/// Whether a character sequence is a quirk depends on its context, such as being inside a block scalar. To stay linear, all
-/// candidates are masked at once, and one parse of the masked text tells which of them are real.
+/// Whether a character sequence is Helm-only syntax depends on its context, such as being inside a block scalar. To run in
+/// linear time, this masks all candidates at once, and parses the masked text once to find the real ones.
 pub(crate) fn standardize(text: &str) -> Option<String> {
     let (masked, mut candidates) = mask(text);
     let mut edits = Vec::new();
@@ -149,7 +149,8 @@ fn mask(text: &str) -> (String, BTreeMap<usize, (usize, HelmOnlySyntax)>) {
     (masked, candidates)
 }
 
-/// Finds a YAML 1.1 line break if such breaks make Helm see fields that this parser does not, for example by ending a comment.
+/// Finds a character that is a line break in YAML 1.1 but not in 1.2. It is returned only if such characters make Helm see
+/// fields that this parser does not, for example by ending a comment.
 pub(crate) fn hidden_line_break(text: &str) -> Option<(usize, char)> {
     if text.is_ascii() {
         return None;

@@ -14,11 +14,12 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
     PAD.with_decode_allow_trailing_bits(true),
 );
-/// The prefix that `!!` stands for.
+/// The prefix of the standard YAML tags, which `!!` abbreviates.
 const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
-/// The key that merges other mappings into its own.
+/// The YAML merge key, which merges other mappings into the mapping that contains it.
 pub(crate) const MERGE: &str = "<<";
-/// The maximum nesting depth. Aliases can nest deeper than the parser's own limit on the text.
+/// The maximum nesting depth of a document. The parser's own limit is not enough, because expanding
+/// aliases can nest deeper than the source text does.
 pub(crate) const MOST_LEVELS: usize = 512;
 
 /// The index of a node in its document.
@@ -186,7 +187,8 @@ impl<'t> Document<'t> {
         }
     }
 
-    /// Ends a collection where its last child ends. Returns `None` if it is empty.
+    /// Sets a collection's end offset to that of its last child. Returns `None` if the collection
+    /// is empty.
     pub(crate) fn end_with(&mut self, id: NodeId, last: Option<NodeId>) -> Option<()> {
         let end = self.node(last?)?.end;
         self.nodes.get_mut(id.0)?.end = end;
@@ -200,8 +202,8 @@ impl<'t> Document<'t> {
     }
 
     /// Describes every node, so that tests can compare the fast reader's tree with the full
-    /// parser's. It omits offsets that do not matter: those of literal scalars, and the ends of
-    /// block collections, which may end in one.
+    /// parser's. It omits offsets that do not matter: those of literal block scalars, and the ends
+    /// of block collections, whose last child may be such a scalar.
     #[cfg(test)]
     pub(crate) fn shape(&self) -> Vec<String> {
         let shape = |node: &Node<'_>| {
@@ -508,7 +510,8 @@ impl<'t> Reader<'t> {
         if let Some(node) = document.nodes.get_mut(id.0) {
             node.tag = tag;
             node.anchor = anchor;
-            // This also matches `<<` as a value, which only causes a needless expansion.
+            // `is_merge_key` also matches `<<` as a value. That is harmless: the document is then
+            // expanded although it has no merge key.
             document.refers |= node.is_merge_key();
         }
         if let Some((parent, last)) = self.open.last_mut() {
@@ -518,8 +521,8 @@ impl<'t> Reader<'t> {
         id
     }
 
-    /// The offset of an omitted value, just after its colon or dash. The parser reports the end of
-    /// the previous token instead.
+    /// The offset of an omitted value, as in `key:`, which is just after the colon or dash. `end`
+    /// is the offset that the parser reports for it: the end of the previous token.
     fn end_of_nothing(&self, end: usize) -> usize {
         let rest = self.text.get(end..).unwrap_or_default();
         let bare = rest.trim_start_matches([' ', '\t', '\n', '\r']);

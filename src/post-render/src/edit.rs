@@ -55,7 +55,8 @@ impl<'d, 't> Editor<'d, 't> {
     }
 
     /// Merges a patch into a mapping: adds missing keys, replaces differing scalars, and prepends
-    /// list items. A value of another type than the patch is left for Kubernetes to reject.
+    /// list items. An existing value whose type differs from the patch's is left unchanged, for
+    /// Kubernetes to reject.
     pub(crate) fn merge(
         &mut self,
         id: NodeId,

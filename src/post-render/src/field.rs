@@ -130,7 +130,8 @@ fn follow(
         return;
     };
     match part {
-        // A list has no named fields, so assume an implicit `[*]`.
+        // The path names a field, but the node is a list, so look the field up in every item, as if
+        // the path had `[*]` here.
         PathSegment::Name(_) if id.is_some_and(|id| document.items(id).next().is_some()) => {
             follow(
                 document,
@@ -148,7 +149,8 @@ fn follow(
             let child = id.and_then(|id| document.items(id).nth(*number));
             follow(document, format!("{path}[{number}]"), child, rest, found);
         }
-        // An empty or missing list yields no fields, not even a missing one.
+        // `[*]` on an empty or missing list matches nothing, so no field is reported as missing
+        // either.
         PathSegment::EveryItem => {
             for (number, item) in id.into_iter().flat_map(|id| document.items(id)).enumerate() {
                 follow(

@@ -68,8 +68,8 @@ impl Reference {
         self.written(self.tag.as_deref())
     }
 
-    /// Whether a pattern matches the full reference, either as written or after it is resolved as an image name.
-    /// A resolved pattern without a tag or digest matches any.
+    /// Whether a pattern matches this image. The pattern is compared with the full reference, first as written and then
+    /// normalized like an image name. A normalized pattern without a tag or digest matches every tag and digest.
     pub(crate) fn matches(&self, pattern: &str) -> bool {
         if matches(pattern, &self.full()) {
             return true;
@@ -81,7 +81,8 @@ impl Reference {
         let has_version = match (&pattern.digest, &self.digest) {
             (Some(wanted), Some(digest)) => matches(wanted, digest),
             (Some(_), None) => false,
-            // The runtime ignores the tag of a pinned image, so only `*` can match it.
+            // The container runtime ignores the tag of an image that has a digest, so a pattern's
+            // tag matches only if it is `*` or absent.
             (None, Some(_)) => pattern.tag.as_deref().is_none_or(|tag| tag == "*"),
             (None, None) => self.has_tag_of(&pattern),
         };

@@ -1,7 +1,7 @@
 //! Checks field paths against the typed Kubernetes objects.
 //!
-//! Each type passes its field names to the deserializer that reads it. Following a path with such a deserializer needs no schema, which
-//! would add every field's documentation to the binary.
+//! Each `k8s_openapi` type passes its field names to the deserializer that reads it, so a custom deserializer can check a path. This
+//! avoids the types' JSON Schemas, which would add every field's documentation to the binary.
 
 use std::{fmt, iter};
 
@@ -67,11 +67,12 @@ pub(crate) struct PathMismatch {
     pub(crate) advice: String,
     /// The number of path segments that remained unresolved.
     left: usize,
-    /// Whether a field has nearly the same name.
+    /// Whether the type has a field with nearly the same name, which suggests a typo.
     is_typo: bool,
 }
 
-/// Suggests a fix if the path cannot exist in any selected object.
+/// Suggests a fix if a deny rule's field path cannot exist in any kind of object that the rule
+/// selects.
 pub(crate) fn correction(field: &Field, selector: &Selector) -> Option<String> {
     let mismatch = match field.start {
         PathRoot::Pod => in_pod(&field.parts),
@@ -95,7 +96,8 @@ fn in_pod(parts: &[PathSegment]) -> Option<PathMismatch> {
     follow::<core_v1::PodSpec>(parts)
 }
 
-/// Checks a path that starts at a container. An ephemeral container has all fields of the others.
+/// Checks a path that starts at a container. It uses `EphemeralContainer`, because that type also
+/// has all the fields of regular and init containers.
 fn in_container(parts: &[PathSegment]) -> Option<PathMismatch> {
     follow::<core_v1::EphemeralContainer>(parts)
 }
@@ -114,7 +116,8 @@ fn in_object(selector: &Selector, parts: &[PathSegment]) -> Option<PathMismatch>
     let is_built_in = |name: &String| selected.clone().any(|kind| kind.name == name.as_str());
     let only_built_in = !selector.kinds.is_empty() && selector.kinds.iter().all(is_built_in);
     let mismatches: Option<Vec<PathMismatch>> = selected.map(|kind| (kind.follow)(parts)).collect();
-    // A custom resource can have any field, so only a likely typo is reported if the rule can select one.
+    // If the rule can also select a custom resource, which may have any field, report the mismatch only if it is a
+    // likely typo.
     mismatches?
         .into_iter()
         .min_by_key(|mismatch| (mismatch.left, !mismatch.is_typo))

@@ -103,7 +103,8 @@ impl Object<'_> {
         Some(LocatedNode { path, id })
     }
 
-    /// The pod specs that deny rules check. In a kind that is not built in, these are the mappings that list containers.
+    /// The pod specs that deny rules check. In a custom resource, every mapping that has a list of containers counts as
+    /// a pod spec.
     pub(crate) fn pods(&self, document: &Document<'_>) -> Vec<LocatedNode> {
         if self.template_path().is_some() {
             return self.pod(document).into_iter().collect();

@@ -300,8 +300,8 @@ impl Policy {
         Ok(policy)
     }
 
-    /// Whether the policy has no effect. With a lock file (`locked`), even an empty one pins
-    /// images.
+    /// Whether the policy has no effect. With a lock file (`locked`), even an empty policy has one:
+    /// it pins images to their digests.
     pub(crate) fn is_empty(&self, locked: bool) -> bool {
         !locked && *self == Self::default()
     }

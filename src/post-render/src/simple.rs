@@ -12,9 +12,10 @@ use granit_parser::ScalarStyle;
 
 use crate::document::{Document, NodeContent, NodeId};
 
-/// Documents that nest deeper are left to the full parser.
+/// The maximum nesting depth in the fast reader. Deeper documents are left to the full parser.
 const MOST_LEVELS: usize = 64;
-/// Longer keys are left to the full parser, which has a higher limit of its own.
+/// The maximum length of a mapping key in the fast reader. Longer keys are left to the full parser,
+/// which has a higher limit of its own.
 const MOST_KEY_BYTES: usize = 512;
 
 /// Parses a single document into `document`. Returns `None` if the text is outside the subset.
@@ -243,7 +244,8 @@ impl<'t> FastReader<'_, 't> {
         }
     }
 
-    /// Adds a scalar, either as a key or as the pending value.
+    /// Adds a scalar to the innermost collection: as the value of the last key or list dash if that
+    /// has none yet, or else as a key.
     fn add(&mut self, content: NodeContent<'t>, start: usize, end: usize) -> Option<()> {
         let level = self.levels.last()?;
         let is_key = !level.sequence && !level.pending;
@@ -428,7 +430,7 @@ impl<'t> FastReader<'_, 't> {
     }
 }
 
-/// Whether nothing but a comment follows.
+/// Whether the rest of a line is blank or only a comment.
 fn is_end(text: &str) -> bool {
     let bare = text.trim_start_matches(' ');
     bare.is_empty() || (bare.starts_with('#') && bare.len() < text.len())

@@ -123,7 +123,8 @@ impl PostRenderer {
         }
     }
 
-    /// Processes a part of the stream. Document and line numbers are relative to the part.
+    /// Applies the policy to one part of the manifest stream, which consists of whole documents.
+    /// Document and line numbers in the result are relative to that part.
     fn render_part(&self, text: &str) -> Result<RenderedPart, DocumentError> {
         let mut all = OutputBuilder::new(text);
         let mut spare = Document::default();

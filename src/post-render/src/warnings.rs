@@ -133,8 +133,8 @@ fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<String> {
     problems
 }
 
-/// Rewrites a valid pattern to the name under its mirror. A pattern for a whole registry is exempt,
-/// because it only forbids bypassing the mirror.
+/// Rewrites a valid image pattern to the name that its images have after mirroring. A pattern for a
+/// whole registry is not rewritten, because its purpose is only to forbid bypassing the mirror.
 fn mirrored_pattern(pattern: &str, mirrors: &[Mirror]) -> Option<String> {
     let host = pattern.strip_suffix("/*");
     let is_registry = host.is_some_and(|host| !host.contains('/') && has_registry(host));
@@ -188,7 +188,8 @@ fn selectors(policy: &Policy) -> Vec<(String, &Selector)> {
     .concat()
 }
 
-/// The capitalized words after `kind:`. This only feeds suggestions, so it is not worth parsing the stream twice.
+/// Finds the object kinds in a manifest stream, as the capitalized words after `kind:`. They are only used to suggest
+/// corrections, so a text search is enough and saves parsing the stream twice.
 fn kinds_in(text: &str) -> impl Iterator<Item = &str> {
     text.split("kind").skip(1).filter_map(|rest| {
         let value = rest.trim_start_matches(['"', '\'']).strip_prefix(':')?;
@@ -206,7 +207,8 @@ pub(crate) fn has_custom_kind(text: &str) -> bool {
     kinds_in(text).any(|kind| !WORKLOADS.contains(&kind) && !WITHOUT_PODS.contains(&kind))
 }
 
-/// The fix for a kind that is a regular expression, misspelled, in another letter case or in the plural.
+/// Suggests a fix for a selector's kind pattern that is a regular expression, misspelled, in the wrong letter case or
+/// in the plural.
 fn wrong_kind(pattern: &str, kinds: &BTreeSet<&str>) -> Option<String> {
     if is_regex(pattern) || pattern.contains(".*") {
         return Some(NO_REGEX.to_owned());

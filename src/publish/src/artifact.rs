@@ -112,7 +112,7 @@ impl Artifact {
         }
     }
 
-    /// An image index. It has no layers, and its configuration is empty.
+    /// Creates the artifact for an OCI image index. It has no layers, and its config blob is empty.
     pub(crate) fn index(name: &str, tag: &str, manifest: Blob) -> Self {
         Self {
             name: name.to_owned(),

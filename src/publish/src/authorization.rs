@@ -171,7 +171,8 @@ impl Authorizer {
         registry: &str,
         login: CredentialsSource,
     ) -> Result<Self, reqwest::Error> {
-        // A redirect could send the password to a URL that has not been validated.
+        // Do not follow redirects, because one could send the password to a URL that has not been
+        // validated.
         let client = connection.client()?.redirect(Policy::none()).build()?;
         Ok(Self {
             client,
@@ -242,7 +243,8 @@ impl Authorizer {
     }
 
     fn no_answer(&self, what: &str, server: &str, source: reqwest::Error) -> Error {
-        // The message already names the server, and a token URL has a long query string.
+        // Remove the URL from the error: the message already names the server, and a token URL has
+        // a long query string.
         let source = source.without_url();
         NoResponseError::new(
             format!("{what} {server}"),

@@ -64,7 +64,7 @@ pub enum Program {
     /// `midships-hook`, which runs in the charts' hook Jobs.
     Hook,
     /// `midships-console`, the web console. It has a separate image to keep the hook image small,
-    /// because nodes pull that in the middle of an upgrade.
+    /// because nodes pull the hook image in the middle of an upgrade.
     Console,
 }
 

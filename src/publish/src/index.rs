@@ -106,7 +106,8 @@ pub enum Error {
 /// The size limit of a Chart.yaml. It equals Helm's limit for a file in a chart.
 const MAXIMUM_METADATA_BYTES: u64 = 5 * 1024 * 1024;
 
-/// The most that is decompressed from an archive. It equals Helm's limit for a chart.
+/// The maximum number of bytes that are decompressed from a chart archive. It equals Helm's limit
+/// for a chart.
 const MAXIMUM_ARCHIVE_BYTES: u64 = 100 * 1024 * 1024;
 
 /// The base URL under which a web server serves the chart archives.

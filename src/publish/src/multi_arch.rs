@@ -24,7 +24,8 @@ pub struct DuplicateArchitecture {
 /// # Errors
 /// When two images have the same architecture.
 pub fn image_artifacts(mut images: Vec<Image>) -> Result<Vec<Artifact>, DuplicateArchitecture> {
-    // The digest must not depend on the order of the flags.
+    // Sort the images, so that the digest of their index does not depend on the order of the
+    // command-line flags.
     images.sort_by_key(|image| image.architecture().name());
     let [first, _, ..] = images.as_slice() else {
         return Ok(images.iter().map(Artifact::from).collect());

@@ -93,8 +93,8 @@ impl Registry {
     ) -> Result<PushResult, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
-            // If a registry policy blocks reading the tag, it may have been overwritten since this
-            // manifest was pushed, so push again.
+            // A registry policy blocks reading the tag, so `Same` only means that this manifest was
+            // pushed at some time. The tag may have been overwritten since, so push again.
             (TagState::Same, OverwritePolicy::Replace)
                 if session.look_up(&session.reference).await?.is_none() =>
             {
@@ -182,9 +182,9 @@ impl Registry {
                 RegistryAuth::Bearer(token)
             }
             RequestAuth::Basic { user, password } => {
-                // Put the password in the token cache. Given it as `RegistryAuth::Basic`, the
-                // client would request the challenge again, and send the password to an unvalidated
-                // URL.
+                // Put the password directly into the OCI client's token cache. If it were passed as
+                // `RegistryAuth::Basic`, the client would request the authentication challenge
+                // again, and send the password to an unvalidated URL.
                 for operation in [RegistryOperation::Pull, RegistryOperation::Push] {
                     let proof = RegistryTokenType::Basic(user.clone(), password.clone());
                     client.tokens.insert(&reference, operation, proof).await;
@@ -231,9 +231,9 @@ impl Session<'_> {
         if let Some(standing) = self.look_up(&self.reference).await? {
             return Ok(standing);
         }
-        // A registry policy blocks reading the tag, so look up our manifest by digest. If that
-        // exists and is blocked too, it was pushed with this tag, because a manifest contains its
-        // version.
+        // A registry policy blocks reading the tag, so look up the artifact's manifest by digest.
+        // If the manifest exists and is blocked too, it was pushed with this tag, because a
+        // manifest contains the version that its tag is derived from.
         let digest = self.artifact.manifest().digest().to_owned();
         let ours = self.reference.clone_with_digest(digest);
         Ok(match self.look_up(&ours).await? {

@@ -69,7 +69,7 @@ impl Timestamp {
 }
 
 impl fmt::Display for Timestamp {
-    /// The seconds, as [`Timestamp::parse`] reads them.
+    /// Formats the timestamp as Unix seconds, which [`Timestamp::parse`] can read back.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(formatter)
     }

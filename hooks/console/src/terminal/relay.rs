@@ -13,7 +13,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::problem::Problem;
 
-// The first byte of each message in the Kubernetes remote command protocol.
+// The channel numbers of the Kubernetes remote command protocol. Each message starts with one of
+// these bytes.
 const STDIN: u8 = 0;
 const STDOUT: u8 = 1;
 const STATUS: u8 = 3;
@@ -21,7 +22,8 @@ const RESIZE: u8 = 4;
 
 const CONTROL_C: u8 = 3;
 const CONTROL_D: u8 = 4;
-/// Proxies commonly close a connection after 60 seconds of silence.
+/// The keepalive interval of an idle connection. Proxies commonly close a connection after 60
+/// seconds without traffic.
 const KEEPALIVE: Duration = Duration::from_secs(20);
 /// Time limit for closing both connections.
 const CLOSING: Duration = Duration::from_secs(5);
@@ -69,7 +71,8 @@ pub(super) async fn run(
     let (mut to_browser, mut from_browser) = browser.split();
     let (mut to_pod, mut from_pod) = exec.into_stream().split();
     let typed = Notify::new();
-    // The directions run concurrently, so Ctrl-C gets through while output is backed up.
+    // Input and output are relayed concurrently, so that Ctrl-C reaches the pod while output is
+    // backed up.
     let input = async {
         loop {
             let frame = match timeout(KEEPALIVE, from_browser.next()).await {
@@ -88,7 +91,8 @@ pub(super) async fn run(
                 Ok(_) => return ExitMessage::Disconnected,
             };
             if to_pod.send(frame.into()).await.is_err() {
-                // The other direction still delivers the remaining output and the exit status.
+                // The pod accepts no more input. Wait, so that the `output` future can still
+                // deliver the remaining output and the exit status.
                 return std::future::pending().await;
             }
         }
@@ -124,7 +128,8 @@ pub(super) async fn run(
             .await?;
         to_browser.close().await
     };
-    // Container runtimes leave the shell running when its stream closes. Ctrl-C also discards a half-typed command.
+    // End the shell with Ctrl-D, because container runtimes leave it running when its stream closes. Send Ctrl-C first,
+    // which also discards a half-typed command.
     let close_shell = async {
         for key in [CONTROL_C, CONTROL_D, CONTROL_D] {
             to_pod.send(vec![STDIN, key].into()).await?;
@@ -132,7 +137,7 @@ pub(super) async fn run(
         }
         to_pod.close().await
     };
-    // Either side may be gone already.
+    // Ignore errors, because the browser or the pod may have disconnected already.
     let _ = timeout(CLOSING, futures::future::join(close_browser, close_shell)).await;
 }
 

@@ -4,7 +4,8 @@ use std::fmt;
 
 use crate::Problem;
 
-/// The category of a [`Problem`]. It displays as the words that start the problem's message, which are defined only here.
+/// The category of a [`Problem`]. Its `Display` text is the phrase that starts the problem's message, and those phrases
+/// are defined only here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum ProblemKind {
@@ -14,9 +15,9 @@ pub enum ProblemKind {
     Split,
     /// A RabbitMQ node cannot reach another.
     Partitioned,
-    /// A queue has a quorum, but not all its replicas.
+    /// A RabbitMQ queue still has a quorum, but some of its replicas are offline.
     OfflineReplicas,
-    /// A name server lacks a broker that another one lists.
+    /// A RocketMQ name server does not list a broker that another name server lists.
     BrokerUnlisted,
     /// A Redis Cluster node refuses commands.
     NotServing,

@@ -73,7 +73,8 @@ const SHOVELS: [ColumnMapping; 5] = [
     (Column::Text("DESTINATION"), "destination", "/dest"),
 ];
 
-/// The result of listing one [`ListedResource`] of object. In JSON, the entries are under the name of that kind.
+/// The result of listing the objects of one [`ListedResource`] type. In JSON, the entries are under the name of that
+/// type.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct List {
     #[serde(flatten)]
@@ -116,7 +117,8 @@ impl List {
         }
         let (mut found, mut is_truncated, mut statuses) = (Vec::new(), false, Vec::new());
         if kind == ListedResource::Shovels {
-            // Without `rabbitmq_shovel_management`, this path does not exist, and the states stay unknown.
+            // Ignore errors: without the `rabbitmq_shovel_management` plugin, this endpoint does not exist, and the
+            // shovel states stay unknown.
             statuses = client
                 .get(&endpoint.address, &["shovels"], &[])
                 .await

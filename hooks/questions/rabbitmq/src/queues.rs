@@ -217,7 +217,8 @@ pub(crate) async fn require_vhost(
     Ok(())
 }
 
-/// The first node that responds, and its member list. The requests race, so that a node that is down costs no timeout.
+/// Returns the first node that responds, and its list of cluster members. All nodes are queried concurrently, so that a
+/// node that is down causes no wait for a timeout.
 ///
 /// # Errors
 /// When no node responds.

@@ -3,7 +3,7 @@
 /// The management API of one node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Endpoint {
-    /// The name that problems use for the node: a pod name, a node name or the address.
+    /// The name of the node in problem messages: a pod name, a node name or the address.
     pub name: String,
     /// Its `host:port`.
     pub address: String,
@@ -14,14 +14,16 @@ pub struct Endpoint {
 pub struct Scope {
     /// The known nodes.
     pub endpoints: Vec<Endpoint>,
-    /// Whether to also contact the other members, at the hosts in their node names.
+    /// Whether to also contact the cluster members that are not in `endpoints`. Their hostnames are
+    /// taken from their RabbitMQ node names.
     pub discover: bool,
     /// The number of members that the cluster should have, if known.
     pub expected_members: Option<usize>,
 }
 
 impl Scope {
-    /// The cluster that the nodes at these `host:port` addresses belong to.
+    /// Creates a scope for the whole cluster that the nodes at these `host:port` addresses belong
+    /// to.
     #[must_use]
     pub fn from_addresses(addresses: &[String]) -> Self {
         let endpoints = addresses.iter().map(|address| Endpoint {

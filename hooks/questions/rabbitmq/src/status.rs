@@ -143,7 +143,8 @@ impl NodeResponses {
             name: name.to_owned(),
             state: match view {
                 _ if !node.running => "down",
-                // Maintenance mode can suspend the management listener too.
+                // Check for maintenance mode before `unreachable`, because that mode can also
+                // suspend the node's management listener.
                 _ if node.being_drained => "maintenance",
                 None => "unreachable",
                 Some(_) => "running",
@@ -226,7 +227,8 @@ impl ClusterMember {
                 .iter()
                 .map(|alarm| format!("has a {alarm} alarm, which blocks publishers")),
         );
-        // Khepri reports no partitions. There, a partition shows as a live member that this node sees as down.
+        // With the Khepri metadata store, RabbitMQ reports no partitions. A partition then shows as a running member
+        // that this node sees as down.
         let cut_off: BTreeSet<_> = all
             .iter()
             .filter(|peer| peer.state != "down")

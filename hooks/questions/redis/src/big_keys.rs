@@ -15,7 +15,8 @@ use crate::query::Query;
 use crate::reading::{count, text};
 use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
 
-/// The maximum number of distinct prefixes. Further ones are counted together.
+/// The maximum number of distinct key prefixes that are tracked. Keys with further prefixes are
+/// counted in one shared group.
 const MOST_PREFIXES: usize = 10_000;
 
 /// The options for sampling keys.
@@ -150,7 +151,8 @@ impl SampleTotals {
             let memory_bytes = match memory {
                 Some(Ok(value)) => count(&value),
                 Some(Err(refusal)) => {
-                    // A key that has just migrated is counted on its new master, or not at all.
+                    // A redirect is not a problem: the key has just migrated, and is counted on its
+                    // new master or not at all.
                     if !["MOVED", "ASK", "TRYAGAIN"].contains(&refusal.code.as_str()) {
                         let why = format!("rejected MEMORY USAGE: {refusal}");
                         self.problems.insert(Problem::new(&place.address, why));
@@ -186,7 +188,7 @@ impl SampleTotals {
         let place = of_type
             .biggest
             .partition_point(|other| order(other) < order(&big));
-        // `SCAN` may return a key twice.
+        // Skip a key that is already listed, because `SCAN` may return a key twice.
         if of_type.biggest.iter().all(|other| other.key != big.key) {
             of_type.biggest.insert(place, big);
             of_type.biggest.truncate(sample.limit);

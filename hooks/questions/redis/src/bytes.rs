@@ -96,8 +96,8 @@ fn escape(formatter: &mut fmt::Formatter<'_>, letter: char) -> fmt::Result {
         '\t' => formatter.write_str("\\t"),
         '"' | '\'' => formatter.write_char(letter),
         _ if letter.is_ascii_control() => write!(formatter, "\\x{:02x}", u32::from(letter)),
-        // Combining marks, zero-width characters and direction overrides would be misleading in a
-        // table.
+        // Escape combining marks, zero-width characters and direction overrides, because they would
+        // be misleading in a table.
         _ => write!(formatter, "{}", letter.escape_debug()),
     }
 }

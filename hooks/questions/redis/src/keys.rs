@@ -81,7 +81,7 @@ impl Keys {
         let mut keys = Vec::new();
         let mut is_limited = false;
         while let Some(mut portion) = walk.next().await {
-            // `SCAN` may return a key twice.
+            // Drop duplicates, because `SCAN` may return a key twice.
             portion.keys.retain(|key| seen.insert(key.clone()));
             match fetch_metadata(&asking, portion).await {
                 Ok(described) => keys.extend(described.into_iter().filter(|key| {

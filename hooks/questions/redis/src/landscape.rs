@@ -1,5 +1,5 @@
-//! Discovers the topology from seed addresses, by querying each server and then the peers that it
-//! reports.
+//! Discovers the topology from the given addresses, by querying each server and then the peers that
+//! it reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -115,7 +115,8 @@ impl DiscoveredServer {
     }
 }
 
-/// The unreachable address that the servers of a standby release announce to their primary.
+/// The placeholder address that the servers of a standby release, which replicates from another
+/// release, announce to the master there. No server is reachable at this address.
 const STANDBY: &str = "127.0.0.1:1";
 
 /// Formats `host:port`, with brackets around an IPv6 host.
@@ -243,7 +244,8 @@ impl Discovery {
         new
     }
 
-    /// Fetches `CLUSTER NODES` and `CLUSTER INFO` from the cluster nodes among `new`.
+    /// Fetches `CLUSTER NODES` and `CLUSTER INFO` from the newly discovered servers that are Redis
+    /// Cluster nodes.
     async fn clusters<S: Servers>(
         &mut self,
         asking: &QuerySession<'_, S>,
@@ -280,7 +282,7 @@ impl Discovery {
         }
     }
 
-    /// Fetches the monitored masters from the Sentinels among `new`.
+    /// Fetches the monitored masters from the newly discovered servers that are Sentinels.
     async fn sentinels<S: Servers>(
         &mut self,
         asking: &QuerySession<'_, S>,
@@ -425,7 +427,8 @@ impl Discovery {
         self.found.iter().find(is_at)
     }
 
-    /// The view of slot ownership that most nodes share. The higher epoch breaks a tie.
+    /// The `CLUSTER NODES` response whose slot owners most nodes agree on. The higher configuration
+    /// epoch breaks a tie.
     pub(crate) fn reference(&self) -> Option<&Nodes> {
         let views: Vec<&Nodes> = self.views().collect();
         let weight = |view: &&&Nodes| {
@@ -509,7 +512,8 @@ impl Discovery {
         }
         let masters = self.found.iter().filter(|found| found.is_master());
         let masters: BTreeSet<String> = masters.map(|found| found.address().to_owned()).collect();
-        // The servers of a standby have priority 0, and their master is at another site.
+        // A standby release has no master of its own: its servers have replica priority 0, and
+        // replicate from a master at another location. Read keys from the most up-to-date one.
         let standbys = self.found.iter().filter(|found| {
             found.information.text("slave_priority") == Some("0")
                 && found.master().is_some_and(|master| master != STANDBY)

@@ -58,7 +58,8 @@ pub use value::Value;
 /// The Redis servers or Sentinels from which an inspection starts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Scope {
-    /// The seed servers or Sentinels, as `host:port`. The others are discovered from them.
+    /// The servers or Sentinels to contact first, as `host:port`. The others are discovered from
+    /// them.
     pub servers: Vec<String>,
     /// The name of the master whose keys are read, if the Sentinels monitor several.
     pub set: Option<String>,

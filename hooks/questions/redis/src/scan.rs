@@ -16,8 +16,8 @@ use crate::reading::{bytes, count, list, read};
 const PORTIONS_PER_SECOND: u32 = 20;
 /// The maximum number of keys per batch.
 const MOST_AT_ONCE: u32 = 1_000;
-/// Extra batches allowed beyond what a master's key count suggests, because its hash table is
-/// sparse while it grows or shrinks.
+/// The number of `SCAN` batches that are allowed beyond what a master's key count suggests. They
+/// are needed because a master's hash table is sparse while it grows or shrinks.
 const MORE_PORTIONS: u64 = 1_000;
 
 /// The rate limit of a scan, in keys per second across all masters.
@@ -187,7 +187,8 @@ impl<'a, S: Servers> KeyspaceScan<'a, S> {
     }
 }
 
-/// A master's proportional share of `quota`, which is at least 1.
+/// The number of keys to scan on one master: its share of `quota`, in proportion to its `keys` out
+/// of all `of` keys, and at least 1.
 fn share(quota: u64, keys: u64, of: u64) -> u64 {
     let share = u128::from(quota) * u128::from(keys) / u128::from(of.max(1));
     u64::try_from(share).unwrap_or(u64::MAX).max(1)
@@ -214,7 +215,8 @@ async fn scan<S: Servers>(
                 return None;
             };
             let keys: Option<Vec<Bytes>> = list(keys)?.iter().map(bytes).collect();
-            // The cursor is a string that uses all 64 bits.
+            // Parse the cursor as a `u64`, because Redis returns it as a string and uses all 64
+            // bits.
             let cursor = String::from_utf8(bytes(cursor)?.0).ok()?.parse().ok()?;
             Some((cursor, keys?))
         },
@@ -222,7 +224,8 @@ async fn scan<S: Servers>(
     master.cursor = cursor;
     master.portions_left -= 1;
     let looked = master.looked.saturating_add(portion.into());
-    // A finished scan has covered all keys, whatever the estimate.
+    // Cursor 0 means that the scan of this master is complete, so count all its keys as scanned,
+    // whatever the running estimate says.
     master.looked = if cursor == 0 {
         master.keys
     } else {

@@ -45,9 +45,9 @@ pub(crate) struct Server {
     pub(crate) answers: BTreeMap<String, Value>,
     /// Its keys.
     pub(crate) keys: BTreeMap<Bytes, StoredKey>,
-    /// The redirect that it returns for each of these keys.
+    /// The keys for which this server returns a redirect, each with that error reply.
     pub(crate) elsewhere: BTreeMap<Bytes, &'static str>,
-    /// The importing keys, which it serves only after `ASKING`.
+    /// The keys in slots that this server is importing, which it serves only after `ASKING`.
     pub(crate) coming: BTreeSet<Bytes>,
 }
 
@@ -264,7 +264,7 @@ impl Server {
     }
 }
 
-/// A scope with one seed server.
+/// A scope that starts discovery from one server.
 pub(crate) fn scope(server: &str) -> Scope {
     Scope {
         servers: vec![server.to_owned()],

@@ -111,7 +111,8 @@ fn without_secrets(mut words: Vec<Bytes>) -> Vec<Bytes> {
     let upper = |word: &Bytes| word.0.to_ascii_uppercase();
     let of =
         |name: &str, word: Option<&Bytes>| word.is_some_and(|word| upper(word) == name.as_bytes());
-    // `requirepass`, `masterauth`, `tls-key-file-pass` and the like.
+    // Matches the names of settings that hold a secret, such as `requirepass`, `masterauth` and
+    // `tls-key-file-pass`.
     let is_of_secret = |word: &Bytes| {
         let text = word.to_string().to_ascii_lowercase();
         text.contains("pass") || text.contains("auth")

@@ -301,7 +301,8 @@ fn measure(landscape: &Discovery, servers: &mut [Server]) {
                 .as_ref()
                 .and_then(|master| offsets.get(master));
             let behind = master.zip(server.offset);
-            // The replica may have been queried after its master, and so appear to be ahead.
+            // Clamp the lag to 0, because a replica that was queried after its master can appear to
+            // be ahead.
             server.behind_bytes = behind.map(|(master, own)| master.saturating_sub(own));
             server.heard_seconds = heard.get(&server.address).copied();
         }

@@ -13,7 +13,8 @@ use crate::owner::{KeyOwner, owner};
 use crate::query::Query;
 use crate::reading::{bytes, count, list, number, read, text};
 
-/// The maximum size to fetch, based on the server's memory estimate.
+/// The maximum number of bytes of a value to fetch, as judged by the server's `MEMORY USAGE`
+/// estimate.
 const MOST_BYTES: u64 = 64 << 20;
 /// The maximum number of scan batches for a hash or a set.
 const MOST_PORTIONS: usize = 1_000;

@@ -49,7 +49,8 @@ pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<DeadLetterQu
     let topic = topic_of(group);
     let queues = master.queues(&topic).await?.into_iter();
     let parked = queues.map(|(queue, stored)| {
-        // An offset beyond the end belongs to messages that the broker has lost since.
+        // Ignore a committed offset beyond the end of the queue. It refers to messages that the
+        // broker has since lost.
         let resent = master
             .offset(TOOLS_GROUP, &topic, queue)
             .filter(|offset| *offset <= stored.end);
@@ -65,7 +66,8 @@ pub async fn parked(master: &Master<'_>, group: &str) -> Result<Vec<DeadLetterQu
 
 /// The topic to which a dead letter was originally sent.
 ///
-/// For a pop consumer, the `RETRY_TOPIC` property names the retry topic instead, so its prefix is removed.
+/// This is normally the `RETRY_TOPIC` property. For a consumer in pop mode, that property names the retry topic
+/// instead, so the retry prefix and the group name are removed from it.
 #[must_use]
 pub fn original_topic<'a>(letter: &'a StoredMessage, group: &str) -> &'a str {
     let named = letter.property("RETRY_TOPIC");

@@ -176,7 +176,8 @@ impl Master<'_> {
         times: &Range<i64>,
     ) -> Result<(Vec<StoredMessage>, bool), Problem> {
         let query = async |count| {
-            // The index has times in seconds.
+            // Widen the range by a second on each side, because the broker's index stores times in
+            // seconds.
             let (since, until) = (
                 times.start.saturating_sub(1_000).max(0),
                 times.end.saturating_add(1_000),
@@ -194,7 +195,8 @@ impl Master<'_> {
             Ok((found, is_cut_off))
         };
         match query(MOST_BY_KEY).await {
-            // With TLS, RocketMQ 4 never finishes a response with several messages (`FileRegionEncoder` miscounts the bytes).
+            // On RocketMQ 4, retry with a single message. With TLS, it never finishes a response with several messages
+            // (`FileRegionEncoder` miscounts the bytes).
             Err(_) if self.version < ProductVersion::FIRST_OF_FIVE => query(1).await,
             found => found,
         }
@@ -294,7 +296,7 @@ impl Master<'_> {
         Ok(messages)
     }
 
-    /// Passes the first `limit` messages of a range to `take`.
+    /// Reads the first `limit` messages in an offset range of a queue, and passes each to `take`.
     pub async fn read(
         &self,
         topic: &str,

@@ -76,7 +76,7 @@ impl Message {
         }
     }
 
-    /// The columns that all lists of messages have, under [`COLUMNS`].
+    /// This message's table cells for [`COLUMNS`], the columns that all message lists share.
     pub(crate) fn cells(&self) -> [String; 6] {
         let text = |text: &str| if text.is_empty() { NOTHING } else { text }.to_owned();
         let place = format!("{}/{}/{}", self.broker, self.queue, self.offset);

@@ -50,7 +50,8 @@ pub(crate) async fn fetch_ranges<S: Servers>(
             let known = places.get(&(*index, topic.clone()));
             let known = known.map(|queues| u32::try_from(queues.len()).unwrap_or(u32::MAX));
             let there = holding.topics.get(topic).map(queues);
-            // A topic without any reported queue may have been deleted. The second request then returns nothing.
+            // This also selects a topic without any reported queue, which may have been deleted. The consume statistics
+            // request below then returns nothing for it.
             known.zip(there).is_some_and(|(known, there)| known < there)
         })
         .cloned()
@@ -100,7 +101,8 @@ async fn add<S: Servers>(
                 .into_iter()
                 .map(|queue| {
                     let place = OffsetRange {
-                        // A queue that has never had a message also has the minimum offset 0.
+                        // Consume statistics lack the minimum offset. It is known only for a queue
+                        // that has never had a message, where it is 0.
                         minimum: (queue.broker_offset == 0).then_some(0),
                         maximum: queue.broker_offset,
                         updated: 0,

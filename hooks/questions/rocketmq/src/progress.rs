@@ -167,8 +167,8 @@ impl ConsumptionData {
     }
 }
 
-/// The topics that a group consumes, each with the clusters in which it does. Other clusters may have unrelated topics of that
-/// name.
+/// The topics that a consumer group consumes, each with the clusters in which the group consumes it. Other clusters may have
+/// unrelated topics of the same name.
 type ConsumedTopics = BTreeMap<String, BTreeSet<String>>;
 
 /// The indices of the brokers that have a topic and belong to one of `clusters`.

@@ -137,7 +137,9 @@ impl Messages {
             result.problems.dedup();
             let upper = search.id.as_deref().map(str::to_ascii_uppercase);
             if result.messages.is_empty() && upper != search.id {
-                // Clients generate IDs in upper case, but an application can set any.
+                // Nothing was found, so retry with the ID in upper case, which is how clients
+                // generate IDs. The ID was first tried as given, because an application can set any
+                // ID.
                 return Self::ask(
                     brokers,
                     scope,
@@ -187,7 +189,7 @@ impl Search {
         for term in self.terms() {
             let (mut messages, has_more) = self.lookup(master, topic, term).await?;
             is_cut_off |= has_more;
-            // A key that a message has twice is indexed twice.
+            // Drop duplicates, because a message that has the same key twice is indexed twice.
             messages.retain(|it| seen.insert(it.offset_id.clone()));
             found.extend(messages.iter().map(show));
         }
@@ -199,7 +201,8 @@ impl Search {
         let Some(id) = self.id.as_deref() else {
             return self.key.as_deref().into_iter().collect();
         };
-        // An application can also set one ID that contains a comma.
+        // Look up each comma-separated part and also the whole text, because an application can set
+        // one ID that contains a comma.
         let parts = id.split(',').map(str::trim).filter(|part| !part.is_empty());
         parts.chain([id]).collect()
     }
@@ -223,7 +226,8 @@ impl Search {
             return Ok((viewed, false));
         }
         let words: Vec<_> = key.split(' ').filter(|word| !word.is_empty()).collect();
-        // The index holds an ID as a whole, but each of a message's keys separately.
+        // Look up an ID as a whole, but only the first of several keys, because the broker indexes
+        // each of a message's keys separately.
         let indexed = words.first().filter(|_| self.id.is_none()).unwrap_or(&key);
         let (mut found, mut is_cut_off) = (Vec::new(), false);
         let is_searched = |name: &&String| {

@@ -20,7 +20,8 @@ use crate::printer::Printer;
 
 /// The longest value that is printed whole.
 const MAX_WIDTH: usize = 160;
-/// How many removed lines, and how many added ones, are printed of a longer value.
+/// The maximum number of removed lines, and of added lines, that are printed for a value longer
+/// than `MAX_WIDTH`.
 const MAX_LINES: usize = 10;
 
 /// Prints each changed field with its effect, and the operations that the upgrade runs.
@@ -83,7 +84,7 @@ fn new_values(options: &arguments::ChangeOptions, old: &str) -> Result<(String, 
     };
     let name = path.display().to_string();
     let settings = set_flags::settings(&options.flags)?;
-    // The comparison reports a file that is not valid YAML.
+    // Return invalid YAML unchanged, because the comparison of old and new values reports it later.
     if settings.is_empty() || ValuesFiles::merge(&[text.as_str()]).is_err() {
         return Ok((name, text));
     }
@@ -130,7 +131,8 @@ pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
     lines
 }
 
-/// A value with one line for each entry, or for each line of a text such as a manifest.
+/// Splits a value into lines for a diff: one line for each entry of a collection, or for each line
+/// of a text such as a manifest.
 fn lines_of(value: &Value) -> Vec<String> {
     match value {
         Value::String(text) => text.lines().map(str::to_owned).collect(),
@@ -142,7 +144,7 @@ fn lines_of(value: &Value) -> Vec<String> {
     }
 }
 
-/// The lines of one side that the other side lacks, each after a sign.
+/// One half of a diff: the lines in `own` that `other` lacks, each prefixed with `sign`.
 fn only_in(sign: char, own: &[String], other: &[String]) -> Vec<String> {
     let mut counts: HashMap<&String, isize> = HashMap::new();
     for line in other {

@@ -183,7 +183,8 @@ fn with_flag_hint(mut finding: Finding) -> Finding {
     finding
 }
 
-/// Recognizes an unknown key that holds values of this chart, as a subchart's name or alias does in an umbrella chart.
+/// Adds a hint to pass `--subchart` if an unknown key contains values of this chart. In an umbrella chart, a subchart's
+/// name or alias is such a key.
 fn point_to_subchart(file: &mut CheckedFile, target: &TargetChart) {
     let Some((documents, _)) = decode(&file.bytes)
         .ok()
@@ -221,7 +222,8 @@ fn point_to_subchart(file: &mut CheckedFile, target: &TargetChart) {
     }
 }
 
-/// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.
+/// Suggests `midships import` if the file is for another chart or an operator, because its unknown fields should then
+/// be translated instead of removed.
 fn point_to_import(file: &mut CheckedFile) -> Option<String> {
     let is_foreign =
         |finding: &Finding| ["unknown-field", "yaml-documents"].contains(&finding.rule.as_str());
@@ -279,7 +281,8 @@ fn validate_files(
     Ok(findings)
 }
 
-/// One JSON report. With several files, the report names the last one and each finding names its own.
+/// Combines the findings of all files into one JSON report. With several files, the report names the last file, and
+/// each finding names the file that it is in.
 fn report(files: &[CheckedFile], chart: &str) -> Result<Value, Error> {
     let mut combined = Value::Null;
     for file in files {

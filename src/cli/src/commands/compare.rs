@@ -12,10 +12,12 @@ use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, counted, read
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
-/// How many locked fields are named. The JSON output has all of them.
+/// The maximum number of an offering's locked fields that the text output lists. The JSON output
+/// lists all of them.
 const MAX_NAMED: usize = 10;
 
-/// Prints the comparison. The verdict is a refusal unless every release can upgrade with its current values.
+/// Prints what the new offering does to the releases of the previous one. Returns `Verdict::Refused` unless every
+/// release can upgrade with its current values.
 ///
 /// # Errors
 /// When a file cannot be read, or the previous offering is invalid.
@@ -93,7 +95,8 @@ fn can_lose_data(release: &ReleaseUpgrade) -> bool {
         .any(|risk| risk.kind == RiskKind::DataLoss)
 }
 
-/// The verdict and the counts in one line.
+/// Summarizes the comparison in one line: the overall result, and the number of releases with each
+/// upgrade outcome.
 fn summary(comparison: &Comparison, are_examples: bool) -> String {
     let releases = &comparison.releases;
     let with = |outcome| {

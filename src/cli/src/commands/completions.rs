@@ -33,7 +33,8 @@ pub fn run(options: &CompletionsOptions, printer: &mut Printer<'_>) -> Result<Ve
     let mut script = Vec::new();
     clap_complete::generate(options.shell, &mut program, "midships", &mut script);
     if options.shell == Shell::Fish {
-        // The fish generator omits the values of positional arguments.
+        // Add the chart names by hand, because `clap_complete` omits the values of positional
+        // arguments for fish.
         let line = format!(
             "complete -c midships -n '__fish_midships_using_subcommand install form' -f -a '{}'\n",
             charts.join(" ")

@@ -28,7 +28,8 @@ pub fn run(options: &arguments::FormOptions) -> Result<Verdict, Error> {
     start(&mut command).context(ConsoleSnafu)
 }
 
-/// Replaces this process, so that a signal to it stops the server.
+/// Replaces this process with the console (`exec`), so that a signal sent to this process stops the
+/// form server.
 #[cfg(unix)]
 fn start(command: &mut Command) -> io::Result<Verdict> {
     Err(std::os::unix::process::CommandExt::exec(command))

@@ -10,7 +10,7 @@ use super::{DirectorySnafu, Error, GenerateSnafu, Verdict, output};
 use crate::arguments;
 use crate::printer::Printer;
 
-/// Updates the output directory, or with `--check` lists its drift on standard output.
+/// Updates the output directory, or with `--check` lists its out-of-date files on standard output.
 ///
 /// # Errors
 /// When the chart is unknown, a user's file would be overwritten, or a file cannot be read or written.

@@ -58,7 +58,7 @@ pub fn run(options: &arguments::IndexOptions, printer: &mut Printer<'_>) -> Resu
     Ok(Verdict::Done)
 }
 
-/// Reads an earlier index.
+/// Reads an existing `index.yaml`, whose entries are merged into the new index.
 fn parse(path: &Path) -> Result<Index, Error> {
     let text = String::from_utf8(read(path)?)
         .ok()

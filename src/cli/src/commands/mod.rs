@@ -62,7 +62,8 @@ pub enum Error {
         /// The limit in MiB.
         limit: u64,
     },
-    /// A file that midships did not package has the name of an archive.
+    /// Writing a chart archive would overwrite a file of the same name that midships did not
+    /// package.
     #[snafu(display("`{}` already exists and is not a midships chart; move it, choose another directory with --out, or pass --force to overwrite it", path.display()))]
     ForeignArchive {
         /// The archive path that would be overwritten.

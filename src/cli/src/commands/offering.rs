@@ -78,7 +78,7 @@ impl TargetChart {
         }
     }
 
-    /// The warning about a version without security fixes.
+    /// Returns a warning if the values select a server version that gets no more security fixes.
     pub fn end_of_life(&self, text: &str) -> Result<Vec<Finding>, Error> {
         match self {
             Self::Chart(chart) => generate::end_of_life(chart, text).context(ValidateSnafu),
@@ -120,7 +120,7 @@ impl TargetChart {
     }
 }
 
-/// Updates the output directory, or with `--check` lists its drift on standard output.
+/// Updates the output directory, or with `--check` lists its out-of-date files on standard output.
 ///
 /// # Errors
 /// When a file cannot be read or written, or the output would replace a chart that was not generated from an offering.

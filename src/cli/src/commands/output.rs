@@ -9,7 +9,8 @@ use snafu::ResultExt;
 use super::{Error, GenerateSnafu, OutputSnafu, Verdict, counted};
 use crate::printer::Printer;
 
-/// Lists the drift on standard output. `command` is the command line that fixes it.
+/// Lists the files that differ from the generated ones on standard output. `command` is the command
+/// line that regenerates them.
 pub(super) fn check(
     plan: &OutputPlan,
     command: &str,
@@ -36,7 +37,7 @@ pub(super) fn check(
     Ok(Verdict::Refused)
 }
 
-/// Applies the plan and prints a summary.
+/// Writes the generated files to the output directory, and prints a summary.
 pub(super) fn write(
     mut plan: OutputPlan,
     root: &Path,

@@ -12,7 +12,8 @@ use snafu::{OptionExt, ResultExt};
 
 use super::{ArchitectureSnafu, Error, ImageSnafu, NoImageSnafu, PushSnafu, ReadSnafu, read};
 
-/// The files that were installed with this binary: the release archive's images, or else the program in the same directory.
+/// Finds the image archives of the hook or the console that came with `midships` in the release archive. Without them, it
+/// falls back to that program's binary next to `midships`.
 pub(super) fn find(program: Program) -> Result<Vec<PathBuf>, Error> {
     let name = program.repository();
     let own = env::current_exe().and_then(fs::canonicalize).ok();
@@ -78,7 +79,8 @@ pub(super) fn field(program: Program) -> &'static str {
     }
 }
 
-/// The artifacts to push for the images of one program, and the chart default that refers to them.
+/// Returns the OCI artifacts to push for the images of the hook or the console, and the image
+/// reference to use as the default in the charts' values.
 pub(super) fn in_registry(
     program: Program,
     images: Vec<Image>,

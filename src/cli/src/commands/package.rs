@@ -16,7 +16,8 @@ use super::{
 use crate::arguments;
 use crate::printer::Printer;
 
-/// Writes each archive and its `DIGEST PATH` to standard output.
+/// Writes each chart archive to the output directory, and prints its `DIGEST PATH` to standard
+/// output.
 ///
 /// # Errors
 /// When a chart cannot be packed or a file cannot be written.
@@ -52,7 +53,8 @@ pub fn run(
     Ok(Verdict::Done)
 }
 
-/// Whether an archive holds a chart from any midships version, judging by files that all of them have.
+/// Whether an archive holds a chart from any midships version. It checks for marker files that every generated chart
+/// has.
 fn is_midships_chart(path: &Path) -> bool {
     const MARKERS: [&str; 3] = [
         "questions.yaml",
@@ -151,7 +153,7 @@ pub fn named<'a>(charts: &'a [Chart], name: &str) -> Result<&'a Chart, Error> {
     })
 }
 
-/// Packs charts from memory.
+/// Packages generated charts as Helm archives, in memory.
 pub fn pack(charts: &[Chart], created: Timestamp) -> Result<Vec<Package>, Error> {
     charts
         .iter()

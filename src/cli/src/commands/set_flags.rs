@@ -25,7 +25,8 @@ pub(super) fn settings(flags: &SetFlags) -> Result<Vec<Setting>, Error> {
     Ok(settings)
 }
 
-/// The YAML that has the effect of the settings when it is merged over `files`. The caller reports the errors of those files.
+/// Builds a YAML values file that has the effect of the `--set` flags when it is merged over `files`. Errors in `files` are
+/// ignored here, because the caller reports them.
 pub(super) fn file(settings: &[Setting], files: &[&str]) -> String {
     let merged = ValuesFiles::merge(files).unwrap_or_default();
     let values = read_yaml(merged.text())

@@ -99,7 +99,8 @@ fn is_umbrella(values: &Key) -> bool {
     let proof = best_match(values).map_or(0, |fit| fit.proof);
     let mut found = Vec::new();
     subcharts(values, "", None, &mut found);
-    // Sections of redis-ha and of Bitnami's charts are named like subcharts, but have none of these keys.
+    // Require keys that are typical of a subchart, because redis-ha and Bitnami's charts have sections of their own
+    // that are merely named like subcharts.
     found.iter().map(|(path, ..)| values.at(path)).any(|block| {
         block.at("enabled install deploy").is_given()
             || (block.at("architecture auth cluster").is_given()
@@ -148,7 +149,8 @@ fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
         Some(ChartEvidence::Against) => return at("", forced.map(proven)),
         None => {}
     }
-    // Other projects publish charts of the same names, most of them still at version 0.
+    // Assume Bitnami's chart only from chart version 1 on. Other projects publish charts of the
+    // same names, most of them still at version 0.
     let is_bitnami_version =
         release.version.is_given() && !release.version.text().starts_with("0.");
     if let Some(source) = named.filter(|_| is_bitnami_version) {

@@ -13,8 +13,8 @@ pub(super) enum ChartEvidence {
     Against,
 }
 
-/// Keys that distinguish the supported charts, once a name or other keys have ruled out unrelated
-/// ones.
+/// Keys that tell the supported charts apart, each with the chart that they suggest. They are used
+/// only after a name or other keys have ruled out unsupported charts.
 const TYPICAL: &[(&str, Source)] = &[
     ("primary global.valkey", Source::BitnamiValkey),
     ("master slave", Source::BitnamiRedis),
@@ -24,7 +24,7 @@ const TYPICAL: &[(&str, Source)] = &[
     ),
 ];
 
-/// Other keys that only Bitnami's charts for Redis have.
+/// Keys that only Bitnami's Redis charts have, besides those in `TYPICAL`.
 const OF_BITNAMI_REDIS: &str = "replica.replicaCount replica.resources replica.persistence commonConfiguration usePassword global.redis \
     sentinel.masterSet";
 
@@ -44,10 +44,12 @@ const FLAT: &str = "resources persistence replicaCount replicas service nodeSele
 /// Top-level keys that all Bitnami charts ignore and other charts read.
 const FOREIGN: &str =
     "config storage env environment ports persistentVolume exporter haproxy authentication";
-/// Keys of Bitnami's charts for other products, which otherwise look alike.
+/// Keys that identify a Bitnami chart for an unsupported product. The values of those charts
+/// otherwise resemble those of the supported ones.
 const OF_OTHER_PRODUCTS: &str =
     "rootUser replicaSetName arbiter coordinating data.replicaCount worker.replicaCount";
-/// Keys of Bitnami's database charts. They count only in a block without a `master` section.
+/// Keys that identify one of Bitnami's database charts, unless the values also have a `master`
+/// section.
 const OF_DATABASES: &str = "auth.postgresPassword auth.rootPassword auth.rootUser auth.replicationPassword auth.database auth.databases \
     readReplicas secondary";
 /// Keys that only Redis and RabbitMQ charts have. They outweigh any sign of another product.
@@ -57,7 +59,7 @@ const OTHER_PRODUCTS: &str = "*postgres* *timescale* *mysql* *mariadb* *mongo* *
 
 /// The paths at which charts set their server image.
 const IMAGES: &str = "image image.repository image.name master.image master.image.repository server.image.repository";
-/// Keys of the supported charts that outweigh an unrecognized image name.
+/// Keys that indicate a supported chart even if the values set an image with an unrecognized name.
 const OF_OWN_LAYOUT: &str = "architecture sentinel replica commonConfiguration usePassword auth.enabled auth.existingSecret hardAntiAffinity";
 
 /// The names under which applications keep the address of a server.
@@ -71,7 +73,7 @@ pub(super) fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or_default()
 }
 
-/// Bitnami's chart for the exact name of a chart or image.
+/// The Bitnami chart whose name is exactly the last segment of a chart or image reference.
 pub(super) fn bitnami_chart(reference: &str) -> Option<Source> {
     Source::named(&format!(
         "bitnami-{}",
@@ -222,8 +224,8 @@ fn is_client(values: &Key) -> bool {
         && ((has_address(values) && !is_switched) || sections.iter().any(has_address))
 }
 
-/// The chart that best matches a section of Helm values. On a tie, the one with the most keys that
-/// only it has wins.
+/// The chart that best matches a section of Helm values. On a tie, the chart with the highest score
+/// from its distinctive keys wins.
 pub(super) fn best_match(values: &Key) -> Option<MatchScore> {
     let best = vocabulary::best(values, chart_of_image(values));
     best.into_iter().rev().max_by_key(|fit| fit.proof)
@@ -247,8 +249,8 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence
     let best = vocabulary::best(values, image);
     let proven: Vec<_> = best.iter().filter(|fit| fit.proof > 0).collect();
     if let Some(image) = image {
-        // The image does not settle the chart, because Bitnami's Redis and Valkey charts can run
-        // each other's images.
+        // A Bitnami image does not prove which chart is used, because Bitnami's Redis and Valkey
+        // charts can run each other's images.
         let is_sibling = |source: &Source| {
             source.bitnami_chart().is_some() && source.is_rabbitmq() == image.is_rabbitmq()
         };
@@ -360,7 +362,8 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
     if values.at(vocabulary::OF_BITNAMI).is_given() {
         return Some((source, false));
     }
-    // A mirror of Bitnami's image has the name of the product, but not the path of the official image.
+    // Recognize a mirrored Bitnami image: it is named after the product, but its path is not that of the official
+    // image.
     let is_official = is_one_of(
         image.trim_start_matches("docker.io/"),
         "redis rabbitmq *library/* *valkey/valkey",

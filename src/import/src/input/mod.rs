@@ -25,7 +25,8 @@ use wrappers::{Release, ReleaseExtractor};
 pub(crate) struct Input {
     /// The parsed documents, before any merging.
     pub documents: Vec<Key>,
-    /// All documents except plain values, with each `List` unpacked and patches merged.
+    /// All input documents except Helm values files. Each Kubernetes `List` is unpacked, and
+    /// documents for the same object, such as patches, are merged.
     pub objects: Vec<Key>,
     pub warnings: Vec<String>,
     /// Whether a file is empty, as the output of a failed command would be.
@@ -89,7 +90,7 @@ impl Input {
         Ok(input)
     }
 
-    /// Fills `objects`, and returns the other documents, which are plain values.
+    /// Fills `objects`, and returns the remaining documents, which are Helm values files.
     fn collect_objects(&mut self) -> Vec<Key> {
         let mut plain = Vec::new();
         let mut known: HashMap<_, usize> = HashMap::new();

@@ -93,7 +93,8 @@ pub(super) fn file(
     bytes: &[u8],
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Key>, Error> {
-    // Redis does not decode comments, so old files have them in any encoding.
+    // Tolerate invalid UTF-8 in the comments of a Redis configuration file. Redis does not decode
+    // comments, so old files have them in any encoding.
     let text = decode(name, bytes).or_else(|error| {
         let text = String::from_utf8_lossy(bytes).into_owned();
         let is_readable =
@@ -128,7 +129,7 @@ pub(super) fn file(
     Ok(keys.collect())
 }
 
-/// Reads embedded values, which are either a mapping or YAML text.
+/// Reads Helm values that are embedded in a resource, either as a mapping or as YAML text.
 pub(super) fn embedded(key: &Key, warnings: &mut Vec<String>) -> Result<Key, Error> {
     let Some(text) = key.value().as_str() else {
         if key.value().is_object() {

@@ -9,7 +9,7 @@ use crate::table::is_one_of;
 
 /// The keys of one chart, as paths separated by spaces.
 struct ChartKeys {
-    /// `None` stands for the unsupported charts.
+    /// The chart that these keys belong to, or `None` for keys of unsupported charts.
     source: Option<Source>,
     /// Distinctive keys, which identify this chart without a name or an image.
     proof: &'static str,
@@ -42,7 +42,7 @@ const PRIMARY: &str = "primary primary.persistence primary.resources primary.res
 const PASSWORD: &str =
     "auth.enabled auth.password auth.existingSecret auth.existingSecretPasswordKey auth.sentinel";
 const SENTINEL: &str = "sentinel.enabled sentinel.quorum";
-/// The settings of the server pods, in the charts that have them at the top level.
+/// Keys for server pod settings, in the charts that have them at the top level of their values.
 const FLAT: &str = "resources nodeSelector tolerations affinity podAnnotations";
 const WORKLOAD: &str = "replicaCount persistence service";
 

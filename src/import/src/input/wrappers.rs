@@ -5,7 +5,7 @@ use crate::deployment::{namespace_of, resolve};
 use crate::error::Error;
 use crate::key::Key;
 
-/// A chart with its merged values.
+/// A Helm release that was found in the input: its chart and its merged values.
 #[derive(Default)]
 pub(super) struct Release {
     pub id: String,
@@ -131,7 +131,8 @@ impl ReleaseExtractor<'_> {
                     .merged(&embedded(&layer.child(name), self.warnings)?);
             }
         }
-        // A reference with a `targetPath` overrides even the inline values.
+        // Apply the `valuesFrom` references that have a `targetPath` last, because they override
+        // even the inline values.
         for (path, value) in targeted.into_iter().chain(spec.child("set").fields()) {
             release.set(&path, &typed(&value));
         }
@@ -168,7 +169,8 @@ impl ReleaseExtractor<'_> {
         Ok(release)
     }
 
-    /// An entry of kustomize's `helmCharts` or helmfile's `releases`. In both, the namespace of the file overrides the entry's.
+    /// Reads a release from an entry of kustomize's `helmCharts` or helmfile's `releases`. In both, the file's top-level
+    /// namespace overrides that of the entry.
     fn listed(&mut self, object: &Key, entry: &Key) -> Result<Release, Error> {
         let name = entry.at("releaseName name").text();
         let mut release = Release {

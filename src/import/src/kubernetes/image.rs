@@ -6,7 +6,8 @@ use crate::version::{Product, Series, numbers, split_image};
 pub(crate) const OFFICIAL: &str = "replaced by the official image of the same series";
 pub(crate) const OWN_EXPORTER: &str = "the chart has its own exporter image; see metrics.image";
 
-/// Sets the version from an operator's image. The image itself is kept, unless it is built for the operator.
+/// Sets the server version from the image in an operator's resource. The generated values keep using that image, unless
+/// it is built specifically for the operator.
 pub(crate) fn server(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
@@ -43,7 +44,7 @@ pub(crate) fn server(
     series
 }
 
-/// Accepts both names and `{name: NAME}` references.
+/// Maps image pull Secrets, which may be given as names or as `{name: NAME}` references.
 pub(crate) fn pull_secrets(draft: &mut ValuesDraft, key: &Key, _: &str) {
     for item in key.items() {
         draft.set(

@@ -9,7 +9,8 @@ pub(crate) const OWN_ORDER: &str = "the chart orders starts and restarts itself"
 pub(crate) const RESTRICTED: &str = "the chart sets this for the Restricted Pod Security Standard";
 pub(crate) const OWN_SCRAPING: &str = "the chart configures scraping when metrics.enabled is true";
 
-/// The names that Kubernetes, Bitnami and the operators use for the same settings.
+/// The mapping table for pod and container settings. It covers the different names that Kubernetes,
+/// Bitnami and the operators use for the same setting.
 pub(crate) const POD: Table = &[
     ("resources", With(resources, ".resources")),
     ("imagePullPolicy", To(".image.pullPolicy")),
@@ -77,7 +78,7 @@ pub(crate) const POD: Table = &[
     ),
 ];
 
-/// The `redis_exporter` sidecar of an operator.
+/// The mapping table for the `redis_exporter` sidecar in an operator's resource.
 pub(crate) const EXPORTER: Table = &[
     ("image tag pullPolicy", Changed(image::OWN_EXPORTER)),
     ("imagePullPolicy", To("metrics.image.pullPolicy")),
@@ -219,7 +220,8 @@ fn containers(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-/// Copies a container, unless it mounts a volume that only the source's pods have.
+/// Copies a sidecar or init container to the generated values, unless it mounts a volume that only
+/// the imported deployment's pods have.
 pub(crate) fn container(draft: &mut ValuesDraft, key: &Key, field: &str) {
     let is_copied = |mount: &Key| {
         draft.assignments.iter().any(|one| {

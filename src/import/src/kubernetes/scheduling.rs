@@ -139,7 +139,8 @@ pub(crate) fn presets(draft: &mut ValuesDraft, key: &Key, component: &str) {
     }
     match (placement(draft, component), anti.text().as_str()) {
         (None, _) => anti.not_needed(SINGLE),
-        // Setting `pod.affinity` replaces the rules of `antiAffinity`, so write them explicitly.
+        // In the midships chart, setting `pod.affinity` replaces the rules that `antiAffinity`
+        // generates, so add the anti-affinity rule to `pod.affinity` explicitly.
         (_, word @ ("hard" | "soft")) if draft.assigned(&field).is_some() => {
             let term =
                 json!({"labelSelector": own_selector(draft, component), "topologyKey": HOSTNAME});

@@ -3,7 +3,7 @@
 
 use crate::prelude::*;
 
-/// The spec of a PVC, or Bitnami's `persistence`.
+/// The mapping table for a PVC spec, or for the `persistence` section of a Bitnami chart.
 pub(crate) const CLAIM: Table = &[
     ("size resources.requests.storage", To(".size")),
     ("storageClass storageClassName", To(".className")),
@@ -44,8 +44,9 @@ pub(crate) const RETENTION: Table = &[
     ("enabled", NotNeeded("the policy always applies")),
 ];
 
-/// Maps an imported deployment without a PVC, as stated by `key`. Returns whether the chart also
-/// uses an `emptyDir`; pods whose cluster state must survive a restart get PVCs instead.
+/// Maps the storage of an imported deployment that has no PVC; `key` is the input key that says so.
+/// Returns whether the generated values use an `emptyDir` too. Pods whose cluster state must
+/// survive a restart get PVCs instead.
 pub(crate) fn ephemeral(draft: &mut ValuesDraft, key: &Key, group: &str) -> bool {
     let needs_identity = group == "sentinels.storage"
         || draft.chart == "redis-cluster"

@@ -7,7 +7,8 @@ use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
 use crate::prelude::*;
 
-/// The settings that the default `configuration` template fills in from other values.
+/// The `rabbitmq.conf` settings that the default `configuration` template of Bitnami's chart fills
+/// in from other Helm values.
 const DERIVED: &str = "default_user default_pass cluster_* load_definitions queue_* loopback_users* ssl_options.* listeners.ssl.default \
     auth_backends.* auth_ldap.* prometheus.tcp.port total_memory_* vm_memory_high_watermark.* tcp_listen_options.*";
 

@@ -82,7 +82,8 @@ const SETTINGS: Table = &[
 /// Maps `rabbitmq.conf` text. Templated settings that match `derived` are skipped, because they
 /// only repeat other values.
 ///
-/// Returns the settings that load a definitions file, for the caller to give a verdict.
+/// Returns the settings that load a definitions file. The caller must record their status in the
+/// import report.
 pub(super) fn text(draft: &mut ValuesDraft, key: &Key, derived: &str) -> Vec<Key> {
     let mut loaders = Vec::new();
     for directive in directives::parse(key, &['=']) {

@@ -1,4 +1,5 @@
-//! Entries of the chart's `topology`, from a definitions export or from resources.
+//! Builds the entries of the chart's `topology` values, from a RabbitMQ definitions export or from
+//! Topology Operator resources.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,8 @@ impl<'a> TopologyEntry<'a> {
         };
         for (paths, name) in fields.iter().chain(&[("vhost", "vhost")]) {
             let source = key.at(paths);
-            // Files that were written by hand often quote numbers and Booleans.
+            // Parse these fields from text, because hand-written files often quote numbers and
+            // Booleans.
             let typed = is_one_of(
                 name,
                 "priority maxHops prefetchCount durable autoDelete internal",
@@ -107,7 +109,8 @@ pub(super) fn secret_key(name: &str) -> String {
         .collect()
 }
 
-/// Declares the listed virtual hosts and those that are only referred to. Returns the default queue type of each.
+/// Adds virtual hosts to `topology`: those that the definitions file lists, and those that its other objects merely
+/// refer to. Returns the default queue type of each.
 pub(super) fn vhosts(draft: &mut ValuesDraft, file: &Key) -> BTreeMap<String, Value> {
     let default = draft
         .get("tuning.configuration/default_queue_type")

@@ -8,10 +8,11 @@ pub(super) const KINDS: &str = "Vhost User Permission TopicPermission Policy Ope
 
 const ALLOWED_NAMESPACES: &str = "rabbitmq.com/topology-allowed-namespaces";
 
-/// A `RabbitmqCluster`, or the connection Secret of another cluster.
+/// The RabbitMQ cluster that a Topology Operator resource refers to: a `RabbitmqCluster`, or the
+/// Secret with the connection settings of another cluster.
 pub(crate) struct ClusterReference {
     pub name: String,
-    /// Empty if the manifests do not state it.
+    /// The namespace of the referenced cluster, or empty if the manifests do not state it.
     pub namespace: String,
 }
 
@@ -42,7 +43,7 @@ impl ClusterReference {
     }
 }
 
-/// The resources that the operator applies to the imported cluster.
+/// The Topology Operator resources in the input that belong to the imported RabbitMQ cluster.
 pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
     let deployment = context.deployment;
     let all = context.objects.iter();

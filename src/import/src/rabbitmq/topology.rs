@@ -142,7 +142,8 @@ fn credentials(context: &ImportContext<'_>, user: &Key) -> Key {
     resolve(context.objects, "Secret", &name, &namespace_of(user))
 }
 
-/// A user's name is not in its spec, but in its status or its Secret.
+/// The RabbitMQ user name of a `User` resource. It is not in the spec, so it is read from the
+/// status or from the credentials Secret.
 fn user_name(context: &ImportContext<'_>, object: &Key) -> Option<String> {
     let secret = credentials(context, object);
     let decoded = BASE64_STANDARD
@@ -206,7 +207,8 @@ fn permission(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key
     else {
         return spec.unsupported(UNNAMED);
     };
-    // The operator grants nothing for a missing pattern, whereas the chart's default grants everything.
+    // Write missing permission patterns as empty ones. The operator grants nothing for a missing pattern, whereas the
+    // chart's default grants everything.
     let none = if list == "permissions" {
         json!({"configure": "", "write": "", "read": ""})
     } else {

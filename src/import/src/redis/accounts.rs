@@ -56,8 +56,8 @@ impl AclUser {
                     account.passwords.push(rule);
                     account.accepts_any_password = false;
                 }
-                // The server starts only if the password to remove exists. Only the number of
-                // remaining passwords matters here, so remove any one.
+                // A `<` or `!` rule removes a password. Redis starts only if that password exists,
+                // and only the number of remaining passwords matters here, so remove any one.
                 _ if rule.starts_with(['<', '!']) => drop(account.passwords.pop()),
                 _ => account.permissions.push(rule),
             }
@@ -69,14 +69,16 @@ impl AclUser {
         has_all_rights(&self.permissions.join(" "))
     }
 
-    /// Whether this is the default user, and a client without credentials lacks full access.
+    /// Whether this ACL user denies full access to clients without credentials. Only the `default`
+    /// user can do that.
     pub fn closes_server(&self) -> bool {
         self.name == "default"
             && !(self.is_on && self.accepts_any_password && self.has_all_rights())
     }
 }
 
-/// Maps the last `requirepass` and `aclfile`, and the `user` lines. The latter two replace what `requirepass` sets.
+/// Maps the last `requirepass` and `aclfile` directives, and the `user` lines. `aclfile` and `user` override the
+/// password that `requirepass` sets.
 ///
 /// `file` can also be the section with which a chart or operator mounts an ACL file.
 pub(super) fn import(draft: &mut ValuesDraft, required: &Key, users: &[Key], file: &Key) {

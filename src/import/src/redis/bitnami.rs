@@ -21,8 +21,9 @@ const ROOT: Table = &[
         NotNeeded("internal to Bitnami's chart"),
     ),
     ("auth.username auth.database", NotNeeded(PARENTS)),
-    // Keys that this chart version ignores: those from the other side of the renaming in chart 14,
-    // and top-level keys that belong in the master or replica section.
+    // Keys that the imported chart version ignores: the old or new names of keys that chart 14
+    // renamed, whichever this version does not use, and top-level keys that belong in the master or
+    // replica section.
     (
         "usePassword password existingSecret* cluster slave configmap redisPort persistence resources* replicaCount replicas service \
       *Probe extraEnvVars extraFlags nodeSelector tolerations affinity podAnnotations podLabels priorityClassName securityContext \
@@ -143,7 +144,8 @@ impl TopologyKeys {
     fn of(context: &ImportContext<'_>) -> Self {
         let root = context.root();
         let product = context.deployment.source.bitnami_chart().unwrap_or("redis");
-        // No chart before version 14 ships Redis 7.
+        // Old key names suggest a chart before version 14 only with Redis 6 or older, or an unknown
+        // Redis version, because those charts never shipped Redis 7.
         let looks_legacy =
             has_legacy_keys(root) && stated_series(context).is_none_or(|series| series.0 < 7);
         let is_legacy = product == "redis"
@@ -161,7 +163,8 @@ impl TopologyKeys {
             architecture.unsupported("expected standalone or replication");
         }
         let is_replicated = !is_one_of(&architecture.text(), "standalone false");
-        // The valkey chart named the section `master` before version 2.
+        // Bitnami's `valkey` chart calls the section `primary` from version 2 on, and `master`
+        // before.
         let says_primary = product == "valkey"
             && context.chart_version.first().map_or(
                 root.child("primary").is_given() || !root.child("master").is_given(),

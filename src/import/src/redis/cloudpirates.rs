@@ -222,7 +222,8 @@ fn configuration(context: &ImportContext<'_>, is_valkey: bool, conf: &mut RedisC
         }
     }
     conf.text(&root.child("extraConfig"));
-    // The Redis chart appends its password to the file, and the Valkey chart passes it as the last flag.
+    // Whether `extraFlags` can override the password differs: the Redis chart appends its password to the configuration
+    // file, while the Valkey chart passes it as the last flag.
     let flags = root.child("extraFlags");
     if is_valkey {
         conf.flags(&flags);

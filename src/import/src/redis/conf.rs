@@ -182,27 +182,29 @@ impl RedisConfig {
     pub fn take_last(&mut self, name: &str) -> Key {
         let mut keys = self.take(name);
         let last = keys.pop().unwrap_or_default();
-        // A file that is included twice has the same keys twice.
+        // Do not report the effective line as overridden by itself. It appears twice if its file is
+        // included twice.
         for key in keys.iter().filter(|key| !key.is_same(&last)) {
             key.not_needed(OVERRIDDEN);
         }
         last
     }
 
-    /// Drops the `requirepass` lines so far, because the password of the source's chart replaces them.
+    /// Drops the `requirepass` lines that have been added so far, because the password setting of the imported chart
+    /// overrides them.
     pub fn prefer_chart_password(&mut self) {
         for key in self.take("requirepass") {
             key.not_needed("the password of the source's chart takes precedence");
         }
     }
 
-    /// The arguments of the last directive with this name so far.
+    /// The arguments of the most recently added directive with this name.
     pub fn last_words(&self, name: &str) -> Option<Vec<String>> {
         let last = self.0.iter().rfind(|one| one.0 == name);
         last.map(|one| words(&one.1))
     }
 
-    /// Whether the last `requirepass` so far has this value.
+    /// Whether the most recently added `requirepass` directive sets this password.
     pub fn requires(&self, password: &str) -> bool {
         self.last_words("requirepass")
             .is_some_and(|words| words == [password])
@@ -240,11 +242,12 @@ impl RedisConfig {
         }
     }
 
-    /// Removes all `save` lines, and returns the effective ones. They normally accumulate, but with
-    /// included files some replace all earlier ones.
+    /// Removes all `save` lines, and returns those that take effect. `save` lines normally
+    /// accumulate, but when files are included, some of them discard all earlier ones.
     ///
-    /// In 6.2, the first `save` of each file replaces them. From 7.0, every `save` after the end of
-    /// an included file does, as does the first of the remaining ones.
+    /// In Redis 6.2, the first `save` of each file discards the earlier ones. From 7.0, every
+    /// `save` after the end of an included file does so, and so does the first of the other `save`
+    /// lines.
     fn take_saves(&mut self, version: Version) -> Vec<Key> {
         let is_listed = |name: &str| ["save", BEGIN_INCLUDE, END_INCLUDE].contains(&name);
         let (mut saves, mut dropped) = (Vec::new(), Vec::new());

@@ -8,11 +8,12 @@ use crate::directives::{self, Directive, lines, unquoted};
 use crate::key::Key;
 use crate::table::is_one_of;
 
-/// The only key of the document that wraps a plain configuration file.
+/// The key under which the text of a configuration file such as `redis.conf` is stored. It is the
+/// only key of that file's input document.
 pub(crate) const CONFIGURATION: &str = "conf";
 
-/// Directives that also identify a file: those that are commands rather than settings, and prefixes
-/// that forks extend.
+/// Further directive names that identify a file as Redis configuration: those that are commands
+/// rather than settings, and prefixes to which Redis forks add their own directives.
 const OTHER: &str =
     "include loadmodule rename-command sentinel user append* maxmemory* tcp-* cluster-*";
 
@@ -80,11 +81,12 @@ fn included_path(directive: &Directive) -> Option<String> {
     is_include.then(|| path.trim_start_matches("./").to_owned())
 }
 
-/// The server files of the input, each parsed once.
+/// The Redis configuration files of the input, each with its name and its parsed directives.
 struct ConfigFiles<'a>(Vec<(&'a str, Vec<Directive>)>);
 
 impl ConfigFiles<'_> {
-    /// The number of trailing segments that a path has in common with that of a file.
+    /// The number of trailing path segments that the `include` path `path` shares with the name of
+    /// the input file at `index`.
     fn common_suffix_length(&self, path: &str, index: usize) -> usize {
         let names = self.0[index].0.rsplit(['/', '\\']);
         path.rsplit(['/', '\\'])

@@ -11,8 +11,8 @@ use crate::units::{mebibytes, quantity, size};
 const LIMIT: &str = "server.resources.limits.memory";
 pub(super) const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 
-/// Maps `maxmemory` to a percentage of the memory limit, from which the chart derives it. The
-/// result is never below the source's value.
+/// Maps `maxmemory` to a percentage of the container's memory limit, from which the chart derives
+/// `maxmemory`. The derived value is never below the imported one.
 pub(super) fn memory(draft: &mut ValuesDraft, key: &Key) {
     let limit = draft
         .assigned(LIMIT)
@@ -61,8 +61,9 @@ pub(super) fn memory(draft: &mut ValuesDraft, key: &Key) {
     draft.change("memory.percent", percent, key, &note);
 }
 
-/// Maps `client-output-buffer-limit`. The source repeats it for each client class, but the chart
-/// has one entry. Before version 7, an entry holds one class.
+/// Maps `client-output-buffer-limit`. A `redis.conf` repeats the directive for each client class,
+/// but the chart's values can set it only once. Before Redis 7, one directive can hold only one
+/// class.
 pub(super) fn buffer_limits(draft: &mut ValuesDraft, version: Version, keys: &[Key]) {
     let spelled = |text: &str| -> Vec<Vec<String>> {
         let text = unquoted(text)

@@ -108,7 +108,8 @@ const SENTINELS: Table = &[
 
 pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let spec = context.root();
-    // The first API versions had one kind for both modes.
+    // The operator's first API versions had one kind for standalone and cluster mode, and selected
+    // the mode with `spec.mode`.
     let kind = if spec.child("mode").is("cluster") {
         "RedisCluster"
     } else {

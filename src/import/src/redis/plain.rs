@@ -64,8 +64,8 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     Ok(draft)
 }
 
-/// The reason why the source, without a password, accepts only local clients. The chart's servers
-/// accept other pods, so such a source needs a password after the import.
+/// The reason why the imported server accepts only local clients when it has no password, if that
+/// is so. The chart's servers accept connections from other pods, so they then need a password.
 fn local_only_reason(
     conf: &RedisConfig,
     protected_mode: &Key,
@@ -91,9 +91,9 @@ fn local_only_reason(
     (!is_off).then_some("the source relies on protected mode to refuse other hosts")
 }
 
-/// Sets `version`, and returns the imported server's major and minor version. Unless the user
-/// states it, this is the version that knows most of the file's directives: the earliest such one
-/// from Redis 8.2 or Valkey 9.0 on.
+/// Sets `version` in the generated values, and returns the imported server's major and minor
+/// version. Unless the user states it, this is the earliest version, from Redis 8.2 or Valkey 9.0
+/// on, that recognizes the most directives in the file.
 fn version(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
@@ -144,7 +144,8 @@ fn version(
     };
     let assumed = best.map_or((8, 2), Version::number);
     let series = context.set_version(draft, product, &Key::default(), None, assumed);
-    // Like the chart, Valkey frees memory in the background by default since version 8.
+    // Turn lazy freeing off to match the imported server's default. Only Valkey 8 and later free
+    // memory in the background by default, as the chart does.
     if product == Product::Redis || series < (8, 0) {
         draft.assume("tuning.lazyFreeing", false, "");
     }

@@ -35,8 +35,8 @@ pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &Key) {
     }
 }
 
-/// Maps a Bitnami chart's password. `section` is `auth`, or the root in the cluster chart and in
-/// old charts.
+/// Maps a Bitnami chart's password. `section` holds the password keys: it is the `auth` section, or
+/// the top-level values in the Redis Cluster chart and in old charts.
 pub(super) fn bitnami_password(
     draft: &mut ValuesDraft,
     release: &Release<'_>,
@@ -62,7 +62,8 @@ pub(super) fn bitnami_password(
     );
 }
 
-/// Maps a chart's password. `own_key` is its key in the Secret that the source's chart creates.
+/// Maps the password of an imported chart. `own_key` is the key that holds the password in the
+/// Secret which that chart creates.
 pub(super) fn chart_password(
     draft: &mut ValuesDraft,
     release: &Release<'_>,
@@ -180,7 +181,8 @@ pub(super) fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     );
 }
 
-/// Reports that the source admits only clients with a certificate, which the chart cannot verify.
+/// Reports that the imported servers require client certificates, which the midships chart cannot
+/// verify. The generated values then require a password.
 pub(super) fn client_certificates(draft: &mut ValuesDraft, key: &Key, path: &str) {
     draft.protection = Some(CERTIFICATES);
     draft.report_lost(

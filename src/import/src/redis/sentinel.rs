@@ -7,7 +7,8 @@ use crate::prelude::*;
 use crate::protection::SENTINEL_PASSWORD;
 use crate::report::Status;
 
-/// The settings under their names in Bitnami's values, the OT operator and `sentinel.conf`.
+/// The mapping table for Sentinel settings. It covers their names in Bitnami's values, in the
+/// OT-CONTAINER-KIT operator and in `sentinel.conf`.
 pub(super) const SETTINGS: Table = &[
     (
         "masterSet primarySet masterGroupName masterName",
@@ -89,7 +90,8 @@ fn server_password(draft: &mut ValuesDraft, key: &Key, _: &str) {
     key.not_needed("the chart configures how Sentinels reach the servers");
 }
 
-/// Chooses the target chart. Replicas without Sentinel need `--sentinel` to get `redis-sentinel`.
+/// Chooses the midships chart: `redis-sentinel` if the imported deployment has Sentinel, or if it
+/// has replicas and the user passed `--sentinel`. Otherwise `redis`.
 pub(super) fn chart(
     context: &ImportContext<'_>,
     has_sentinel: bool,
@@ -157,8 +159,8 @@ pub(super) fn place_like_servers(draft: &mut ValuesDraft, section: &Key) -> Key 
     placement
 }
 
-/// Reports a source whose servers have a password but whose Sentinels do not. The chart's Sentinels
-/// require it, so the clients must change.
+/// Adds a report entry if the imported servers have a password but their Sentinels do not. The
+/// chart's Sentinels require the password, so Sentinel clients must be reconfigured.
 pub(super) fn require_password(draft: &mut ValuesDraft, key: &Key, path: &str, default: bool) {
     if !key.switch(default) && draft.get("authentication.source") != "None" {
         draft.report_lost(key, path, SENTINEL_PASSWORD);

@@ -77,7 +77,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         Product::of(&image.text()),
         (8, 2),
     );
-    // The operator treats 0 as its default, 3.
+    // The operator treats a replica count of 0 as its default, which is 3.
     let count = |key: &Key| Some(key.count(0)).filter(|count| *count > 0).unwrap_or(3);
     let (servers, sentinels) = (spec.at("redis.replicas"), spec.at("sentinel.replicas"));
     sentinel::servers(&mut draft, count(&servers), &servers);

@@ -149,7 +149,8 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     apply(&mut draft, root, ROOT, "");
     release.workload(&mut draft, root);
     conf.text(&root.at("valkeyConfig extraConfig"));
-    // The chart's ACL file replaces what `requirepass` sets.
+    // With `auth.enabled`, the imported chart writes an ACL file, which overrides any
+    // `requirepass`.
     if root.at("auth.enabled").condition(false) {
         conf.prefer_chart_password();
     }
@@ -180,7 +181,7 @@ fn volume(draft: &mut ValuesDraft, root: &Key, is_new: bool, has_replicas: bool)
         (false, false) => "dataStorage",
     });
     let enabled = key.child("enabled");
-    // Without a size, the source uses an emptyDir even if the volume is enabled.
+    // Without a size, the imported chart uses an emptyDir even if persistence is enabled.
     let is_claimed =
         (has_replicas || enabled.switch(false)) && !key.at("size requestedSize").is_empty();
     if is_claimed

@@ -149,7 +149,8 @@ fn raise_versions_for_acl(draft: &mut ValuesDraft) {
     }
 }
 
-/// The new brokers also register with the old name servers, so that topics can move to them.
+/// Adds the imported cluster's name servers to `nameServers.extraAddresses`. The new brokers then
+/// register with them too, so that topics can be moved to the new brokers.
 fn former_name_servers(draft: &mut ValuesDraft, context: &ImportContext<'_>, addresses: &Key) {
     let reported = context
         .all("NameService")

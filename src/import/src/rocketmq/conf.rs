@@ -56,8 +56,8 @@ pub(super) fn properties(draft: &mut ValuesDraft, key: &Key) {
     }
 }
 
-/// Enforces ACL unless the value is `false`. Any other value, such as a placeholder, may enable it
-/// in the source.
+/// Enables ACL in the generated values unless the broker property is `false`. Any other value, such
+/// as a placeholder, may enable ACL in the imported cluster.
 pub(super) fn access_control(draft: &mut ValuesDraft, key: &Key, _: &str) {
     if key.boolean() == Some(false) {
         return key.not_needed("this value needs no setting");

@@ -42,7 +42,8 @@ impl RenderedPart {
 pub(super) struct OutputBuilder<'t> {
     /// The original text of all parts.
     before: &'t str,
-    /// The length of the unchanged prefix. It is copied only once a part changes.
+    /// The length in bytes of the leading parts that the policy did not change. They are copied to
+    /// the output only once a later part changes.
     unchanged: usize,
     all: RenderedPart,
 }
@@ -85,7 +86,8 @@ impl<'t> OutputBuilder<'t> {
         }
     }
 
-    /// Makes the position of an error in the next part relative to the whole text.
+    /// Converts the document and line numbers of an error, which are relative to the part being
+    /// processed, to numbers in the whole text.
     pub(super) fn to_absolute_position(&self, fault: DocumentError) -> DocumentError {
         DocumentError {
             document: fault.document + self.all.documents,

@@ -11,7 +11,7 @@ const SOURCE: &str = "# Source: ";
 /// The annotation in which Helm 4 records each document's template path.
 const FILENAME: &str = "postrenderer.helm.sh/postrender-filename";
 
-/// A document's byte range in a text, which starts at the end of the previous document.
+/// The byte range of one document in a text. The range starts where the previous document ends.
 pub(super) struct DocumentRange<'t> {
     pub(super) text: &'t str,
     pub(super) begin: usize,
@@ -61,7 +61,8 @@ pub(super) fn end_of(document: &Document<'_>, begin: usize) -> usize {
     root.map_or(begin, |root| root.end.max(begin))
 }
 
-/// Converts a syntax error. The parser looks ahead, so the error may be in a later document.
+/// Converts the YAML parser's error to a [`DocumentError`]. The parser looks ahead, so the error
+/// may be in a later document than the one that starts at `begin`.
 pub(super) fn syntax_error(
     text: &str,
     documents: usize,

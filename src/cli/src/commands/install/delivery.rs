@@ -28,7 +28,7 @@ const CONSOLE_CHART: &str = "midships-console";
 
 /// The location from which Helm reads the charts, and the push or image load that must precede the install. Preparing it changes nothing.
 pub struct ChartDelivery {
-    /// The registry path or the directory that has each chart under its name.
+    /// The registry path or local directory that contains the charts. A chart is at `CHARTS/NAME`.
     pub charts: String,
     /// The flags that Helm needs to read a chart from the location in `charts`.
     pub flags: Vec<OsString>,
@@ -47,7 +47,7 @@ enum DeliveryAction {
     Load {
         nodes: Nodes,
         loader: ImageLoader,
-        /// Each image with its name on the nodes.
+        /// The images to load, each with the reference under which the nodes will know it.
         images: Vec<(String, Image)>,
         directory: PathBuf,
     },

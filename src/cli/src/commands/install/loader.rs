@@ -35,7 +35,8 @@ pub enum ImageLoader {
 }
 
 impl ImageLoader {
-    /// Loads the archive of an image into these nodes, or into all.
+    /// Loads an image archive into the cluster. Loaders that work node by node load it only into
+    /// `nodes`; the others load it into all nodes.
     pub fn load(
         &self,
         image: &str,
@@ -105,7 +106,8 @@ fn minikube(verb: &str, profile: &str) -> Command {
     command(&["minikube", "image", verb, &flag("profile", profile)])
 }
 
-/// Builds a `docker` command. It falls back to the default context, because a desktop app that owns the default socket creates none.
+/// Builds a `docker` command for a Docker context. If that context does not exist, it uses the default one, because a desktop app
+/// that owns the default Docker socket creates no context of its own.
 fn docker(context: &str, arguments: &[&str]) -> Result<Command, Error> {
     let exists = try_output(&mut command(&["docker", "context", "inspect", context]))?.is_ok();
     let context = flag("context", if exists { context } else { "default" });

@@ -126,7 +126,7 @@ fn check_arguments(options: &InstallOptions) -> Result<(), Error> {
 
 fn require_namespace(tools: &ClusterClients, options: &InstallOptions) -> Result<(), Error> {
     let namespace = &tools.namespace;
-    // An account that may not read namespaces can still install.
+    // Fail only on `NotFound`, because an account that may not read namespaces can still install.
     let found = try_output(tools.kubectl().args(["get", "namespace", namespace]))?;
     if !options.create_namespace && found.is_err_and(|why| why.contains("(NotFound)")) {
         return Err(problem(format!(

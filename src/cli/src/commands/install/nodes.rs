@@ -39,7 +39,8 @@ impl Nodes {
             .or_else(|| self.detect_loader(machine.trim(), is_root))
     }
 
-    /// Desktop programs run the cluster in a virtual machine, and name the kubeconfig context after themselves.
+    /// Detects the cluster of a desktop app, such as Docker Desktop or Colima, and returns the way to load images into
+    /// it. These apps run the cluster in a virtual machine, and name the kubeconfig context after themselves.
     fn desktop_loader(&self, context: &str) -> Option<ImageLoader> {
         let docker = match context {
             "docker-desktop" => "desktop-linux",
@@ -81,7 +82,8 @@ impl Nodes {
         (is_here && self.0.len() == 1).then_some(ImageLoader::K3s { is_root })
     }
 
-    /// A `--load-command` for a single containerd node that is recognized, but whose tool may need other options or `sudo`.
+    /// Suggests a `--load-command` for a single-node containerd cluster of `MicroK8s`, Rancher Desktop or Colima. The
+    /// command is not run automatically, because it may need other options or `sudo`.
     pub fn suggested_command(&self, context: &str) -> Option<String> {
         const IMPORT: &str = "ctr --namespace k8s.io images import -";
         let [node] = &self.0[..] else { return None };

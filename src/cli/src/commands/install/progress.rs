@@ -1,4 +1,5 @@
-//! Reports the release's pods while Helm waits, which it does silently.
+//! Reports the state of the release's pods during an install, because Helm prints nothing while it
+//! waits.
 
 use std::collections::BTreeSet;
 use std::process::Command;

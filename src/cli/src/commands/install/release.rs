@@ -41,7 +41,8 @@ pub struct DeployedRevision {
 }
 
 impl ReleaseState {
-    /// Reads the release from Helm's history. Fails if it must not be changed, whatever flags are given.
+    /// Reads the release from Helm's history. Fails if the release is in a state in which no flag allows
+    /// `midships install` to change it.
     pub fn read(tools: &ClusterClients, options: &InstallOptions) -> Result<Self, Error> {
         let name = options.release.as_str();
         let history = match try_output(&mut tools.helm(&["history", name, "--output=json"]))? {

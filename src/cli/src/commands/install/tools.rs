@@ -24,7 +24,8 @@ pub struct ClusterClients {
 }
 
 impl ClusterClients {
-    /// Checks Helm and kubectl, and pins the context so that `kubectl config use-context` cannot redirect a later step.
+    /// Checks Helm and kubectl, and resolves the kubeconfig context once, so that a concurrent
+    /// `kubectl config use-context` cannot redirect later commands to another cluster.
     pub fn select(options: &InstallOptions) -> Result<Self, Error> {
         let version = output(Command::new("helm").args(["version", "--short"]))?;
         if version_numbers(&version) < OLDEST_HELM {
@@ -88,7 +89,8 @@ impl ClusterClients {
         helm
     }
 
-    /// A kubectl command that still needs its verb.
+    /// Builds a kubectl command with the selected kubeconfig, context and namespace, but no
+    /// subcommand.
     pub fn kubectl(&self) -> Command {
         let mut kubectl = Command::new("kubectl");
         self.add_cluster_flags(&mut kubectl, "--context");
