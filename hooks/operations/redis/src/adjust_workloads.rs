@@ -18,7 +18,7 @@ use crate::vocabulary::Query;
 
 /// Selects the operation to plan: `pin_host_paths`, `recreate_stateful_sets` or `remove_leftovers`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum AdjustmentKind {
+pub(crate) enum StatefulSetChangeKind {
     Pin,
     Recreate,
     RemoveLeftovers,
@@ -27,21 +27,27 @@ pub(crate) enum AdjustmentKind {
 #[derive(Clone, Debug)]
 pub(crate) struct AdjustWorkloads {
     desired: Desired,
-    task: AdjustmentKind,
+    task: StatefulSetChangeKind,
     run: OperationTrigger,
 }
 
 impl AdjustWorkloads {
-    pub(crate) fn new(desired: Desired, task: AdjustmentKind, run: OperationTrigger) -> Self {
+    pub(crate) fn new(
+        desired: Desired,
+        task: StatefulSetChangeKind,
+        run: OperationTrigger,
+    ) -> Self {
         Self { desired, task, run }
     }
 
     fn adjustment(&self, view: View<'_>) -> Result<Option<StatefulSetChange>, Unanswered> {
         let desired = &self.desired;
         Ok(match self.task {
-            AdjustmentKind::Pin => self.pin(),
-            AdjustmentKind::Recreate => Some(self.recreate(view.inventory(&desired.full_name)?)),
-            AdjustmentKind::RemoveLeftovers => {
+            StatefulSetChangeKind::Pin => self.pin(),
+            StatefulSetChangeKind::Recreate => {
+                Some(self.recreate(view.inventory(&desired.full_name)?))
+            }
+            StatefulSetChangeKind::RemoveLeftovers => {
                 let sets = view.stateful_sets(&desired.full_name)?;
                 let leftovers: Vec<u32> = desired
                     .leaving(sets)
@@ -112,9 +118,9 @@ impl Operation for AdjustWorkloads {
 
     fn name(&self) -> &'static str {
         match self.task {
-            AdjustmentKind::Pin => "pin_host_paths",
-            AdjustmentKind::Recreate => "recreate_stateful_sets",
-            AdjustmentKind::RemoveLeftovers => "remove_leftovers",
+            StatefulSetChangeKind::Pin => "pin_host_paths",
+            StatefulSetChangeKind::Recreate => "recreate_stateful_sets",
+            StatefulSetChangeKind::RemoveLeftovers => "remove_leftovers",
         }
     }
 
@@ -136,7 +142,7 @@ impl Operation for AdjustWorkloads {
             Ok(adjustment) => adjustment
                 .map(|one| one.queries(cluster))
                 .unwrap_or_default(),
-            Err(_) if self.task == AdjustmentKind::Recreate => {
+            Err(_) if self.task == StatefulSetChangeKind::Recreate => {
                 vec![Query::Inventory(cluster.clone())]
             }
             Err(_) => vec![ask_stateful_sets(cluster)],

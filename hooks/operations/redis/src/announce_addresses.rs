@@ -12,7 +12,7 @@
 use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswered};
 use midships_operations_workloads::operation;
 
-use crate::announcement::Announcement;
+use crate::announcement::AnnouncedAddress;
 use crate::desired::{Desired, Server, Shard};
 use crate::query::Observation;
 use crate::steps::RedisStep;
@@ -57,7 +57,7 @@ impl AnnounceAddresses {
     fn wanted<'a>(
         &'a self,
         shards: &'a [Shard],
-    ) -> impl Iterator<Item = (&'a Server, Announcement)> {
+    ) -> impl Iterator<Item = (&'a Server, AnnouncedAddress)> {
         shards.iter().flat_map(|shard| {
             let places = shard
                 .servers
@@ -125,7 +125,7 @@ impl AnnounceAddresses {
 /// Plans one step for each server whose announced address changes, replicas first.
 fn planned(
     shards: &[Shard],
-    mut changes: Vec<(&Server, Announcement, Announcement)>,
+    mut changes: Vec<(&Server, AnnouncedAddress, AnnouncedAddress)>,
     view: View<'_>,
     nothing: &str,
 ) -> PlanningOutcome<RedisStep> {

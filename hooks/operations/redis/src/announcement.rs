@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// The ports and hostname that a server advertises to clients and to other servers.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Announcement {
+pub struct AnnouncedAddress {
     /// The node ports, keyed by the setting that announces each. Empty if the server is reached at
     /// its pod.
     pub ports: BTreeMap<String, u32>,
@@ -15,3 +15,6 @@ pub struct Announcement {
     /// Whether redirects (`MOVED`, `ASK`) use hostnames instead of IP addresses.
     pub by_name: bool,
 }
+
+/// The former name of [`AnnouncedAddress`].
+pub use self::AnnouncedAddress as Announcement;

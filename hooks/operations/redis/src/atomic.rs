@@ -24,7 +24,7 @@ const RECENT: u64 = 10;
 const TELLING: i64 = 5_000;
 
 /// The atomic slot migrations that the masters report.
-pub(crate) struct Migrations<'a> {
+pub(crate) struct AtomicSlotMigrations<'a> {
     /// Each master with its outgoing and incoming migrations, newest first.
     told: Vec<(ServerClusterView<'a>, &'a [SlotMigration])>,
     /// Whether every server supports atomic migration. Replicas must too, because the migration is
@@ -35,7 +35,7 @@ pub(crate) struct Migrations<'a> {
     imports: Option<MasterSlotImports<'a>>,
 }
 
-impl<'a> Migrations<'a> {
+impl<'a> AtomicSlotMigrations<'a> {
     /// Reads the migrations from an observation.
     ///
     /// # Errors
@@ -185,7 +185,7 @@ pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
     let Ok(landscape) = view.landscape(shards) else {
         return Vec::new();
     };
-    match Migrations::seen(&landscape, view) {
+    match AtomicSlotMigrations::seen(&landscape, view) {
         Ok(migrations) if migrations.imports.is_none() && MigrationProgress::is_due(seen) => {
             let ends = migrations.under_way();
             ends.map(|(one, migration)| keys(one, migration)).collect()
@@ -225,7 +225,7 @@ impl MigrationProgress {
 
     /// Computes the migration progress from this observation's key counts. Without counts, returns
     /// the progress that an earlier observation stored.
-    fn of(migrations: &Migrations<'_>, seen: &Observation) -> Option<Self> {
+    fn of(migrations: &AtomicSlotMigrations<'_>, seen: &Observation) -> Option<Self> {
         let known = Self::known(&seen.memory);
         let counts = migrations.under_way().map(|(one, migration)| {
             let answer = seen.answer(&keys(one, migration))?.as_ref().ok()?;

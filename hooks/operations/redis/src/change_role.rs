@@ -12,7 +12,7 @@ use midships_model::view::{Choice, ReleaseValues};
 use crate::desired::Server;
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
-use crate::standby::{self, Site, Takeover};
+use crate::standby::{self, ReplicationSite, Takeover};
 use crate::steps::RedisStep;
 use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{View, ask_config_map, describe_failures};
@@ -66,7 +66,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
 
 /// How writes to the external master are stopped, if this run promotes the standby of a master that
 /// midships does not manage. Otherwise `None`.
-fn cutover(job: &PlanInput, site: &Site, seen: &Observation) -> Option<SourceWrites> {
+fn cutover(job: &PlanInput, site: &ReplicationSite, seen: &Observation) -> Option<SourceWrites> {
     let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
     let takeover = job.desired.requirements.takeover.as_ref()?;
     (promotes && job.run != OperationTrigger::Scheduled && !site.replication.force_promotion)
@@ -75,7 +75,7 @@ fn cutover(job: &PlanInput, site: &Site, seen: &Observation) -> Option<SourceWri
 
 fn take_over(
     job: &PlanInput,
-    site: &Site,
+    site: &ReplicationSite,
     writes: SourceWrites,
     seen: &Observation,
 ) -> PlanningOutcome<RedisStep> {
@@ -107,8 +107,8 @@ fn take_over(
     }
 }
 
-fn site(job: &PlanInput, view: View<'_>) -> Site {
-    let mut site = Site::of(&job.desired);
+fn site(job: &PlanInput, view: View<'_>) -> ReplicationSite {
+    let mut site = ReplicationSite::of(&job.desired);
     let applied = view
         .config_map(&job.desired.after_config_map())
         .ok()
@@ -123,7 +123,11 @@ fn site(job: &PlanInput, view: View<'_>) -> Site {
     site
 }
 
-fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> PlanningOutcome<RedisStep> {
+fn validate(
+    job: &PlanInput,
+    site: &ReplicationSite,
+    seen: &Observation,
+) -> PlanningOutcome<RedisStep> {
     let (view, name) = (View::new(seen), job.desired.after_config_map());
     if let Err(unanswered) = view.config_map(&name) {
         return absent(&describe_failures(&[unanswered]));
@@ -153,7 +157,7 @@ fn validate(job: &PlanInput, site: &Site, seen: &Observation) -> PlanningOutcome
 }
 
 /// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
-fn check_last_copy(job: &PlanInput, site: &Site, seen: &Observation) -> Option<Problem> {
+fn check_last_copy(job: &PlanInput, site: &ReplicationSite, seen: &Observation) -> Option<Problem> {
     let (view, required) = (View::new(seen), &job.desired.requirements);
     let server = site
         .stranded(seen)
@@ -195,7 +199,7 @@ fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<
 /// other site.
 fn obstacle(
     job: &PlanInput,
-    site: &Site,
+    site: &ReplicationSite,
     applied: Choice<Role>,
     seen: &Observation,
 ) -> Option<Problem> {

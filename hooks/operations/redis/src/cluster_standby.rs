@@ -22,7 +22,7 @@ use midships_model::redis::replication::Role;
 
 pub use self::command::SiteCommand;
 use self::plans::{SiteOperation, SiteOperationKind};
-use self::site::Site;
+use self::site::ClusterSite;
 pub use self::site::configuration;
 /// The former name of [`RoleChangeStep`].
 pub use self::step::RoleChangeStep as OwnStep;
@@ -43,7 +43,7 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
     if desired.kind != TopologyKind::Cluster {
         return wrap(usual, |_| None);
     }
-    let site = Site::of(desired, replication);
+    let site = ClusterSite::of(desired, replication);
     // Until their promotion, the servers are not cluster nodes, so run only the operations that
     // also work on a standby.
     let mut as_standby = desired.clone();
@@ -109,7 +109,7 @@ pub fn incompatibility(server: &Information, product: &str, version: &str) -> Op
 
 fn wrap(
     usual: Vec<Box<dyn Operation<Step = RedisStep>>>,
-    gate: impl Fn(&str) -> Option<Site>,
+    gate: impl Fn(&str) -> Option<ClusterSite>,
 ) -> Operations {
     let wrap =
         |operation: Box<dyn Operation<Step = RedisStep>>| -> Box<dyn Operation<Step = SiteStep>> {
@@ -125,7 +125,7 @@ fn wrap(
 /// `gate` is being promoted.
 struct GatedOperation {
     operation: Box<dyn Operation<Step = RedisStep>>,
-    gate: Option<Site>,
+    gate: Option<ClusterSite>,
 }
 
 impl GatedOperation {
@@ -156,7 +156,7 @@ impl Operation for GatedOperation {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let mut queries = seen.unasked(self.gate.iter().flat_map(Site::first_queries));
+        let mut queries = seen.unasked(self.gate.iter().flat_map(ClusterSite::first_queries));
         if !self.is_skipped(seen) {
             queries.extend(self.operation.observe(seen));
         }

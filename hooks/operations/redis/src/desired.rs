@@ -18,8 +18,8 @@ use midships_model::redis_sentinel::{SENTINEL_PORT, SENTINEL_TLS_PORT};
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde::{Deserialize, Serialize};
 
-use crate::announcement::Announcement;
-use crate::requirements::Requirements;
+use crate::announcement::AnnouncedAddress;
+use crate::requirements::ServerRequirements;
 
 /// The label that holds the shard number, on a shard's StatefulSet and pods.
 pub const SHARD_LABEL: &str = "midships/shard";
@@ -121,7 +121,7 @@ pub struct Desired {
     /// How long a restarted server may take to stop, start and sync with its master, in seconds.
     pub renewal_seconds: u64,
     /// The values that are checked against the running servers.
-    pub requirements: Requirements,
+    pub requirements: ServerRequirements,
 }
 
 impl Desired {
@@ -263,7 +263,7 @@ impl Desired {
             patience_seconds: (u64::from(values.deadline_seconds()) / 2).min(LONGEST_PATIENCE),
             // A full sync takes about as long as loading the data from disk.
             renewal_seconds: 2 * u64::from(values.restart_seconds()),
-            requirements: Requirements::of(&groups, &file.templates),
+            requirements: ServerRequirements::of(&groups, &file.templates),
         }
     }
 
@@ -369,14 +369,14 @@ impl Desired {
 
     /// The address that a cluster server should announce. `place` is its ordinal in the shard.
     #[must_use]
-    pub fn announcement(&self, shard: u32, place: u32, server: &Server) -> Announcement {
+    pub fn announcement(&self, shard: u32, place: u32, server: &Server) -> AnnouncedAddress {
         let at_pod = self.announcement_at_pod(server);
         match &self.outside {
             ExternalAccess::Closed => at_pod,
             // Keep announcing the pod's hostname if it is already used, as with TLS, where the
             // certificates are issued for the pods' names.
             ExternalAccess::Balanced if at_pod.by_name => at_pod,
-            ExternalAccess::Balanced => Announcement {
+            ExternalAccess::Balanced => AnnouncedAddress {
                 name: format!(
                     "{}-outside.{}.svc.{}",
                     server.pod, self.namespace, self.domain
@@ -389,7 +389,7 @@ impl Desired {
                 let ports = ports.iter();
                 let ports = ports
                     .map(|(setting, first)| ((*setting).to_owned(), u32::from(*first) + above));
-                Announcement {
+                AnnouncedAddress {
                     ports: ports.collect(),
                     name: String::new(),
                     by_name: false,
@@ -400,9 +400,9 @@ impl Desired {
 
     /// The address that a cluster server announces without external access.
     #[must_use]
-    pub fn announcement_at_pod(&self, server: &Server) -> Announcement {
+    pub fn announcement_at_pod(&self, server: &Server) -> AnnouncedAddress {
         let (name, _) = server.address.rsplit_once(':').unwrap_or_default();
-        Announcement {
+        AnnouncedAddress {
             ports: BTreeMap::new(),
             name: name.to_owned(),
             by_name: self.port == TLS_PORT,

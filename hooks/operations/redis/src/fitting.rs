@@ -11,7 +11,7 @@ use crate::vocabulary::Query;
 pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
 
 /// A master with the slots that it gives and receives.
-struct SlotChange<'a> {
+struct MasterSlotChange<'a> {
     shard: u32,
     master: &'a Server,
     given: Slots,
@@ -23,7 +23,7 @@ fn changes<'a>(
     landscape: &ClusterTopology<'a>,
     before: &[ShardSlots],
     after: &[ShardSlots],
-) -> Vec<SlotChange<'a>> {
+) -> Vec<MasterSlotChange<'a>> {
     let changed = before.iter().zip(after).filter(|(had, has)| had != has);
     changed
         .filter_map(|(had, has)| {
@@ -31,7 +31,7 @@ fn changes<'a>(
                 .shards()
                 .iter()
                 .find(|shard| shard.number == has.shard)?;
-            Some(SlotChange {
+            Some(MasterSlotChange {
                 shard: has.shard,
                 master: landscape.master(shard)?.server,
                 given: had.slots.without(&has.slots),
@@ -45,9 +45,9 @@ fn changes<'a>(
 /// The target masters that would run out of memory in the worst case, in which they receive all the
 /// data of their source masters. Individual slots are measured only if there is such a master.
 fn at_risk<'a>(
-    changes: &'a [SlotChange<'a>],
+    changes: &'a [MasterSlotChange<'a>],
     view: View<'_>,
-) -> Result<Vec<&'a SlotChange<'a>>, Unanswered> {
+) -> Result<Vec<&'a MasterSlotChange<'a>>, Unanswered> {
     let mut at_risk = Vec::new();
     for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
         let memory = view.memory(taker.master)?;

@@ -7,7 +7,7 @@ use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait_with};
 
-use crate::atomic::Migrations;
+use crate::atomic::AtomicSlotMigrations;
 use crate::fitting;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
@@ -151,7 +151,7 @@ pub(crate) fn repair(
     view: View<'_>,
     seen: &Observation,
 ) -> Result<Verdict<Command>, Unanswered> {
-    let migrations = Migrations::seen(landscape, view)?;
+    let migrations = AtomicSlotMigrations::seen(landscape, view)?;
     if migrations.is_under_way() {
         // Wait until the atomic migration ends before looking for misplaced keys, because its
         // target holds keys that are not visible yet.
@@ -230,7 +230,7 @@ fn moved(
         let why = "clearing the migration state of slots that have finished migrating";
         return act(settle, why);
     }
-    let migrations = match Migrations::seen(landscape, view) {
+    let migrations = match AtomicSlotMigrations::seen(landscape, view) {
         Ok(migrations) => migrations,
         Err(unanswered) => return patient(describe_failures(&[unanswered]), seen),
     };

@@ -31,13 +31,13 @@ impl Planner {
         desired: Desired,
         run: OperationTrigger,
     ) -> impl Operation<Step = RedisStep> {
-        BoundPlanner(self, PlanInput { desired, run })
+        PlannerOperation(self, PlanInput { desired, run })
     }
 }
 
-struct BoundPlanner(Planner, PlanInput);
+struct PlannerOperation(Planner, PlanInput);
 
-impl Operation for BoundPlanner {
+impl Operation for PlannerOperation {
     type Step = RedisStep;
 
     fn name(&self) -> &'static str {

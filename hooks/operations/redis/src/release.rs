@@ -3,7 +3,7 @@
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Phase};
 
-use crate::adjust_workloads::{AdjustWorkloads, AdjustmentKind};
+use crate::adjust_workloads::{AdjustWorkloads, StatefulSetChangeKind};
 use crate::announce_addresses::AnnounceAddresses;
 use crate::await_pods::AWAIT_PODS;
 use crate::change_replicas::ChangeReplicas;
@@ -55,10 +55,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
             CHECK_ACCESS.bind(own(), run),
         ),
         when(is_before, CHECK_DATA.bind(own(), run)),
-        when(is_pinned, adjust(AdjustmentKind::Pin)),
+        when(is_pinned, adjust(StatefulSetChangeKind::Pin)),
         when(
             is_after && is_cluster,
-            adjust(AdjustmentKind::RemoveLeftovers),
+            adjust(StatefulSetChangeKind::RemoveLeftovers),
         ),
         when(is_after, REPLACE_PODS.bind(own(), run)),
         // The later operations need the hook and the servers to authenticate with the same
@@ -103,13 +103,13 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
         // Volume expansion and StatefulSet recreation run last before Helm applies the manifests,
         // because they delete StatefulSets that earlier operations read.
         when(true, GrowVolumes::new(own(), phase)),
-        when(is_before, adjust(AdjustmentKind::Recreate)),
+        when(is_before, adjust(StatefulSetChangeKind::Recreate)),
         when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
             is_after && is_cluster && desired.requirements.zones.enabled,
             SPREAD_MASTERS.bind(own(), run),
         ),
-        when(is_after && is_pinned, adjust(AdjustmentKind::Pin)),
+        when(is_after && is_pinned, adjust(StatefulSetChangeKind::Pin)),
     ]
     .into_iter()
     .flatten()
@@ -123,7 +123,7 @@ pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
     [
         when(
             desired.requirements.host_path().is_some(),
-            AdjustWorkloads::new(own(), AdjustmentKind::Pin, run),
+            AdjustWorkloads::new(own(), StatefulSetChangeKind::Pin, run),
         ),
         when(true, REPLACE_PODS.bind(own(), run)),
         when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),

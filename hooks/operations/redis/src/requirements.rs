@@ -11,7 +11,7 @@ use midships_model::zones::Zones;
 
 /// The requirements that a release's values place on its servers. A missing value is not checked.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Requirements {
+pub struct ServerRequirements {
     /// The number of databases, from `tuning.databases` in the Helm values.
     pub databases: Option<u32>,
     /// `server.resources.limits.memory`, in MiB.
@@ -42,7 +42,10 @@ pub struct Requirements {
     pub zones: Zones,
 }
 
-impl Requirements {
+/// The former name of [`ServerRequirements`].
+pub use self::ServerRequirements as Requirements;
+
+impl ServerRequirements {
     /// The storage of the servers, if it is HostPath.
     pub(crate) fn host_path(&self) -> Option<&Storage> {
         self.storage

@@ -33,7 +33,7 @@ use midships_model::redis::version::Version;
 use crate::desired::{
     Desired, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
 };
-use crate::requirements::Requirements;
+use crate::requirements::ServerRequirements;
 use crate::steps::leaving::LEAST;
 
 const SECOND: Moment = 1_000;
@@ -250,7 +250,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
         revision: None,
         patience_seconds: 600,
         renewal_seconds: 900,
-        requirements: Requirements::default(),
+        requirements: ServerRequirements::default(),
     };
     desired.shards = (0..shards)
         .map(|number| desired.shard(number, replicas + 1))

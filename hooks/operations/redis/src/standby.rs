@@ -14,7 +14,9 @@ mod takeover;
 
 use midships_engine::step::Verdict;
 
-pub use self::site::Site;
+pub use self::site::ReplicationSite;
+/// The former name of [`ReplicationSite`].
+pub use self::site::ReplicationSite as Site;
 #[doc(hidden)]
 pub use self::source::CUTOVER_FENCE;
 pub use self::status::lineage;
@@ -25,7 +27,7 @@ use crate::query::Observation;
 use crate::vocabulary::Command;
 
 /// Evaluates whether a release has its desired role.
-pub(crate) fn assess(site: &Site, seen: &Observation) -> Verdict<Command> {
+pub(crate) fn assess(site: &ReplicationSite, seen: &Observation) -> Verdict<Command> {
     let verdict = if site.is_standby() {
         demotion::assess(site, seen)
     } else {

@@ -31,16 +31,16 @@ use serde::{Deserialize, Serialize};
 use self::condition::{Condition, PendingReason};
 use self::dead_pods::ReleasePods;
 use self::leaving::SentinelScaleIn;
-use self::migration::{Migration, SlotGoal};
+use self::migration::{MigrateSlotsStep, SlotGoal};
 use self::passwords::RotationTargets;
 use self::restart::ServerRestart;
 use self::workloads::StatefulSetChange;
-use crate::announcement::Announcement;
+use crate::announcement::AnnouncedAddress;
 use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
 use crate::flushing::FsyncPolicies;
 pub use crate::query::Observation;
 pub use crate::shard_slots::ShardSlots;
-use crate::standby::{Site, Takeover};
+use crate::standby::{ReplicationSite, Takeover};
 use crate::view::{View, ask_nodes};
 use crate::vocabulary::{Answer, Command, Query};
 
@@ -56,7 +56,7 @@ steps! {
             shards: Vec<Shard>,
             /// The unassigned slots, grouped by their new shard.
             slots: Vec<ShardSlots>,
-        } as "slots_assigned" => &formation::SlotsAssigned { shards, slots },
+        } as "slots_assigned" => &formation::AssignSlotsStep { shards, slots },
         /// Slots are owned by their planned shards.
         SlotsPlaced {
             /// The shards of the cluster, including those being removed.
@@ -68,7 +68,7 @@ steps! {
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<FsyncPolicies>,
         } as "slots_placed"
-            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Placed(before, after) },
+            => &MigrateSlotsStep { shards, flushing: *flushing, goal: SlotGoal::Placed(before, after) },
         /// The shards being removed own no slots. This cannot be undone: a master that loses its
         /// last slot becomes a replica of the new owner, and so do its replicas.
         ShardsEmptied {
@@ -81,38 +81,38 @@ steps! {
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<FsyncPolicies>,
         } as "shards_emptied"
-            => &Migration { shards, flushing: *flushing, goal: SlotGoal::Emptied(before, after) },
+            => &MigrateSlotsStep { shards, flushing: *flushing, goal: SlotGoal::Emptied(before, after) },
         /// No slot is open, and no master has keys in a slot that it does not own.
         SlotsRepaired {
             /// The shards of the cluster, including those being removed.
             shards: Vec<Shard>,
             /// The `appendfsync` override during the migration, if the servers use an AOF.
             flushing: Option<FsyncPolicies>,
-        } as "slots_repaired" => &Migration { shards, flushing: *flushing, goal: SlotGoal::Repaired },
+        } as "slots_repaired" => &MigrateSlotsStep { shards, flushing: *flushing, goal: SlotGoal::Repaired },
         /// The remaining servers have forgotten the removed ones (`CLUSTER FORGET`).
         NodesForgotten {
             /// The remaining servers, by shard.
             staying: Vec<Shard>,
             /// The servers being removed, by shard.
             leaving: Vec<Shard>,
-        } as "nodes_forgotten" => &formation::NodesForgotten { staying, leaving },
+        } as "nodes_forgotten" => &formation::ClusterForgetStep { staying, leaving },
         /// No server being removed is a master, and the remaining replicas are in sync.
         MastersStay {
             /// The remaining shards, including their servers that are being removed.
             shards: Vec<Shard>,
             /// The same shards with only the remaining servers.
             staying: Vec<Shard>,
-        } as "masters_stay" => &handing_over::MastersSwitchedOver { shards, staying },
+        } as "masters_stay" => &handing_over::ScaleInSwitchoverStep { shards, staying },
         /// All servers know each other.
         NodesMet {
             /// The shards of the cluster.
             shards: Vec<Shard>,
-        } as "nodes_met" => &formation::NodesMet(shards),
+        } as "nodes_met" => &formation::ClusterMeetStep(shards),
         /// Every server that is not its shard's master replicates from that master.
         ReplicasAttached {
             /// The shards of the cluster.
             shards: Vec<Shard>,
-        } as "replicas_attached" => &formation::ReplicasAttached(shards),
+        } as "replicas_attached" => &formation::AttachReplicasStep(shards),
         /// A cluster server is on the current revision, ready, and in sync with its master.
         NodeRestarted {
             /// The shards of the cluster.
@@ -120,7 +120,7 @@ steps! {
             /// The server and its pod.
             renewal: ServerRestart,
         } as format!("node_restarted/{}", renewal.server.pod)
-            => &restart::NodeRestarted { shards, renewal },
+            => &restart::RestartClusterNodeStep { shards, renewal },
         /// A server outside a cluster is on the current revision, ready, and in sync with its
         /// master.
         ServerRestarted {
@@ -131,7 +131,7 @@ steps! {
             /// The server and its pod.
             renewal: ServerRestart,
         } as format!("server_restarted/{}", renewal.server.pod)
-            => &renewal::ServerRestarted { servers, watch: watch.as_ref(), renewal },
+            => &renewal::RestartServerStep { servers, watch: watch.as_ref(), renewal },
         /// A Sentinel is on the current revision, has a quorum, and knows all replicas.
         SentinelRestarted {
             /// All Sentinels of the release.
@@ -141,7 +141,7 @@ steps! {
             /// The Sentinel and its pod.
             renewal: ServerRestart,
         } as format!("sentinel_restarted/{}", renewal.server.pod)
-            => &renewal::SentinelRestarted { watch, replicas: *replicas, renewal },
+            => &renewal::RestartSentinelStep { watch, replicas: *replicas, renewal },
         /// The master of a Sentinel release is not being removed, and writes require no more
         /// replicas than will remain.
         WatchedMasterStays {
@@ -155,7 +155,7 @@ steps! {
             everybody: RotationTargets,
             /// The passwords that the Secret provides.
             shown: ProvidedPasswords,
-        } as "passwords_rotated" => &passwords::PasswordsRotated { everybody, shown: *shown },
+        } as "passwords_rotated" => &passwords::RotatePasswordsStep { everybody, shown: *shown },
         /// A cluster server announces a new address, and all other servers are connected to it
         /// there.
         AddressAnnounced {
@@ -164,25 +164,25 @@ steps! {
             /// The server whose address changes.
             server: Server,
             /// Its address when the plan was made, which an undo restores.
-            before: Announcement,
+            before: AnnouncedAddress,
             /// The address to announce.
-            after: Announcement,
+            after: AnnouncedAddress,
         } as format!("address_announced/{}", server.pod)
-            => &addresses::AddressAnnounced { shards, server, before, after },
+            => &addresses::AnnounceAddressStep { shards, server, before, after },
         /// Running servers have the desired values of settings that need no restart.
         ServersConfigured {
             /// The servers to configure.
             servers: Vec<Server>,
             /// The desired value of each setting.
             settings: BTreeMap<String, String>,
-        } as "servers_configured" => &settings::ServersConfigured { servers, settings },
+        } as "servers_configured" => &settings::ConfigureServersStep { servers, settings },
         /// PVCs have been expanded.
         ClaimsGrown {
             /// The release's full name.
             cluster: String,
             /// The PVCs with their desired sizes.
             claims: Vec<GrownClaim>,
-        } as "claims_grown" => &volumes::ClaimsGrown { cluster, claims },
+        } as "claims_grown" => &volumes::ExpandPvcsStep { cluster, claims },
         /// A StatefulSet with an outdated volume size is deleted, orphaning its pods.
         RoomMade {
             /// The release's full name.
@@ -192,14 +192,14 @@ steps! {
             /// The PVC size of the new StatefulSet, in MiB.
             mebibytes: u64,
         } as format!("room_made/{stateful_set}")
-            => &volumes::PodsOrphaned { cluster, stateful_set, mebibytes: *mebibytes },
+            => &volumes::OrphanPodsStep { cluster, stateful_set, mebibytes: *mebibytes },
         /// StatefulSets are changed in a way that Helm cannot.
         WorkloadsAdjusted {
             /// The release's full name.
             cluster: String,
             /// The change to make.
             adjustment: StatefulSetChange,
-        } as adjustment.name() => &workloads::WorkloadsAdjusted { cluster, adjustment },
+        } as adjustment.name() => &workloads::ChangeStatefulSetsStep { cluster, adjustment },
         /// No Pending or crash-looping pod is on an outdated template.
         PodsReplaced {
             /// The pods of the release.
@@ -212,7 +212,7 @@ steps! {
             /// Whether slots without a surviving copy are assigned again, empty.
             discards_lost_slots: bool,
         } as "members_repaired"
-            => &membership::MembersRepaired { shards, discards_lost_slots: *discards_lost_slots },
+            => &membership::RepairMembershipStep { shards, discards_lost_slots: *discards_lost_slots },
         /// New servers have the ACL users and functions of the others.
         DefinitionsCopied {
             /// The shards whose servers are compared.
@@ -220,35 +220,35 @@ steps! {
             /// Whether the shards form a Redis Cluster.
             is_cluster: bool,
         } as "definitions_copied"
-            => &definitions::DefinitionsCopied { shards, is_cluster: *is_cluster },
+            => &definitions::CopyUsersAndFunctionsStep { shards, is_cluster: *is_cluster },
         /// The servers are a standby of another release, or have been promoted.
         RoleChanged {
             /// The release and its desired role.
-            site: Site,
-        } as "role_changed" => &role::RoleChanged(site),
+            site: ReplicationSite,
+        } as "role_changed" => &role::ChangeSiteRoleStep(site),
         /// No zone has half of the masters.
         MastersSpread {
             /// The release's full name.
             cluster: String,
             /// The shards of the cluster.
             shards: Vec<Shard>,
-        } as "masters_spread" => &master_zones::MastersSpread { cluster, shards },
+        } as "masters_spread" => &master_zones::SpreadMastersStep { cluster, shards },
         /// All servers agree on slot ownership and report a healthy cluster.
         ClusterServing {
             /// The shards of the cluster.
             shards: Vec<Shard>,
-        } as "cluster_serving" => &formation::ClusterServing(shards),
+        } as "cluster_serving" => &formation::AwaitHealthyClusterStep(shards),
         /// The external master that is being taken over accepts no writes, and the standby has all
         /// of its data.
         SourceFenced {
             /// The standby release and the external master that it replaces.
             takeover: Takeover,
-        } as "source_fenced" => &takeover::SourceFenced(takeover),
+        } as "source_fenced" => &takeover::BlockSourceWritesStep(takeover),
         /// The standby has been promoted in place of the external master that it replicated from.
         StandbyPromoted {
             /// The standby release and the external master that it replaces.
             takeover: Takeover,
-        } as "standby_promoted" => &takeover::StandbyPromoted(takeover),
+        } as "standby_promoted" => &takeover::PromoteStandbyStep(takeover),
     }
 }
 

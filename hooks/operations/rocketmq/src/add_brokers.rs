@@ -32,7 +32,7 @@ use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 use midships_operations_workloads::operation;
 
 use crate::desired::{Broker, Desired, Phase};
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
 use crate::scene::PlanContext;
@@ -141,7 +141,7 @@ impl AddBrokers {
         if coming.is_empty() || !self.desired.is_elected() || !is_seen || !stands {
             return Ok(gone);
         }
-        if Health::of(&self.desired.full_name, view).never_served(&controllers) {
+        if ReleaseHealth::of(&self.desired.full_name, view).never_served(&controllers) {
             return Ok(gone);
         }
         let claims = view.claims(&self.desired.full_name)?;
@@ -252,7 +252,7 @@ impl AddBrokers {
     fn addition(&self, view: View<'_>) -> Result<Option<AdditionFindings>, Unanswered> {
         view.inventory(&self.desired.full_name)?;
         let is_lost = |master: &Broker| {
-            Health::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
+            ReleaseHealth::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
         };
         let mut found = Vec::new();
         for master in self.desired.masters() {

@@ -25,7 +25,7 @@ use sha2::{Digest, Sha256};
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::fixed;
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::recovery::stateful_sets;
 use crate::scene::PlanContext;
 use crate::steps::{self, BrokerNameServers, RestartReason, RocketmqStep};
@@ -247,7 +247,7 @@ impl ChangeNameServers {
         }
         let mut leaving = self.leaving(sets);
         let configuration = view.config_map(&self.desired.broker_config_map())?;
-        let health = Health::of(&self.desired.full_name, view);
+        let health = ReleaseHealth::of(&self.desired.full_name, view);
         let binding = stateful_sets::binding(&self.desired, sets, view);
         let has_store = leaving.standing.is_empty()
             || leaving
@@ -328,7 +328,7 @@ impl ChangeNameServers {
     /// Whether only the upgrade can restore service: every name server that stays is failing, and
     /// those being removed hold no key-value configuration that would be lost.
     fn only_new_values_help(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
-        let health = Health::of(&self.desired.full_name, view);
+        let health = ReleaseHealth::of(&self.desired.full_name, view);
         let namespaces = &self.desired.key_value_namespaces;
         let is_empty = |server: &String| {
             namespaces
@@ -411,7 +411,9 @@ impl ChangeNameServers {
             }
         }
         let (mut kept, targets) = self.kept_and_new(settings);
-        kept.retain(|server| !Health::of(&self.desired.full_name, view).is_failing_at(server));
+        kept.retain(|server| {
+            !ReleaseHealth::of(&self.desired.full_name, view).is_failing_at(server)
+        });
         if targets.is_empty() || kept.is_empty() {
             return None;
         }

@@ -11,7 +11,7 @@ use midships_operations_workloads::operation;
 use crate::desired::{Desired, Phase};
 use crate::scene::PlanContext;
 use crate::steps::condition::Condition;
-use crate::steps::{Declaration, RocketmqStep};
+use crate::steps::{RocketmqStep, TopicAndGroupDeclarations};
 use crate::survey::{self, nothing};
 use crate::view::{View, ask_config_map};
 use crate::vocabulary::{Answer, Command, Query};
@@ -22,7 +22,7 @@ use crate::{health, metadata};
 pub struct DeclareTopics {
     desired: Desired,
     phase: Phase,
-    declaration: Declaration,
+    declaration: TopicAndGroupDeclarations,
 }
 
 /// The error to report if the values declare a topic or consumer group with a name that RocketMQ
@@ -59,7 +59,7 @@ impl DeclareTopics {
     /// Validates the declarations before an upgrade, and applies them after it.
     #[must_use]
     pub fn new(desired: Desired, phase: Phase) -> Self {
-        let declaration = Declaration {
+        let declaration = TopicAndGroupDeclarations {
             scene: PlanContext::of(&desired, Vec::new()),
             declared: desired.declared.clone(),
             spread: desired.ordered_topics == OrderedTopics::Spread,

@@ -129,7 +129,7 @@ pub fn without_one_master<'a>(
 
 /// How broker groups are drained during a scale-in.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Drain {
+pub struct DrainSettings {
     /// How long consumers may take to read the remaining messages, in seconds.
     pub seconds: u64,
     /// Whether dead-letter messages may be deleted with their brokers.
@@ -138,6 +138,9 @@ pub struct Drain {
     #[serde(default)]
     pub discard_unread: bool,
 }
+
+/// The former name of [`DrainSettings`].
+pub use self::DrainSettings as Drain;
 
 /// The topics and consumer groups that the values declare.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -203,7 +206,7 @@ pub struct Desired {
     /// How to treat retained PVCs of earlier brokers that had the same names as new ones.
     pub kept_volumes: KeptVolumes,
     /// How broker groups are drained during a scale-in.
-    pub drain: Drain,
+    pub drain: DrainSettings,
     /// How the StatefulSets with HostPath volumes are pinned to the nodes that hold their data.
     #[serde(default)]
     pub host_paths: Vec<Policy>,
@@ -290,7 +293,7 @@ impl Desired {
             broker_template: file.templates.get("broker").cloned(),
             broker_settings: values.brokers.online_settings(),
             kept_volumes: values.brokers.kept_volumes,
-            drain: Drain {
+            drain: DrainSettings {
                 seconds: u64::from(values.brokers.drain_minutes) * 60,
                 discard_dead_letters: values.brokers.discard_dead_letters,
                 discard_unread: values.brokers.discard_unread_messages,

@@ -10,8 +10,8 @@ use crate::desired::{Broker, Desired};
 use crate::view::{View, ask_inventory, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
-/// The queries that [`Health`] needs. The inventory of the release's StatefulSets, pods and PVCs is
-/// requested only if a pod is not ready.
+/// The queries that [`ReleaseHealth`] needs. The inventory of the release's StatefulSets, pods and
+/// PVCs is requested only if a pod is not ready.
 pub(crate) fn queries(cluster: &str, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
     if let Ok((sets, pods)) = view.sets_and_pods(cluster) {
@@ -34,15 +34,15 @@ pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
 /// The health of a release's pods, read from the inventory of its StatefulSets, pods and PVCs. If
 /// the inventory was not queried, every check returns `false`.
 #[derive(Clone, Copy)]
-pub(crate) struct Health<'a>(Option<&'a Inventory>);
+pub(crate) struct ReleaseHealth<'a>(Option<&'a Inventory>);
 
-impl<'a> From<&'a Inventory> for Health<'a> {
+impl<'a> From<&'a Inventory> for ReleaseHealth<'a> {
     fn from(inventory: &'a Inventory) -> Self {
         Self(Some(inventory))
     }
 }
 
-impl<'a> Health<'a> {
+impl<'a> ReleaseHealth<'a> {
     pub(crate) fn of(cluster: &str, view: View<'a>) -> Self {
         Self(view.inventory(cluster).ok())
     }

@@ -88,7 +88,7 @@ impl fmt::Display for UndeliveredMessages {
 
 /// The undelivered messages on one master.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Lag {
+pub(crate) struct MasterBacklog {
     /// The counts, by recipient, topic and queue.
     pub(crate) remainders: Vec<UndeliveredMessages>,
     /// The broadcasting groups, which a drain does not wait for.
@@ -266,14 +266,14 @@ pub(crate) fn lag(
     master: &Broker,
     discard_unread: bool,
     view: View<'_>,
-) -> Result<Lag, Unanswered> {
+) -> Result<MasterBacklog, Unanswered> {
     let settings = view.settings(&master.address)?;
-    let mut lag = Lag {
+    let mut lag = MasterBacklog {
         goes_by: settings
             .properties
             .get(TIMER_SETTING)
             .is_none_or(|value| value != "false"),
-        ..Lag::default()
+        ..MasterBacklog::default()
     };
     for group in unrecorded(master, view)?.into_keys() {
         let connections = view.consumer_connections(&master.address, group)?;
@@ -472,7 +472,11 @@ pub(crate) fn timed(
 }
 
 /// Adds the half messages and POP revive entries that the broker has not processed.
-pub(crate) fn internal(master: &Broker, view: View<'_>, lag: &mut Lag) -> Result<(), Unanswered> {
+pub(crate) fn internal(
+    master: &Broker,
+    view: View<'_>,
+    lag: &mut MasterBacklog,
+) -> Result<(), Unanswered> {
     let topics = view.topic_configurations(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
     for (topic, group) in internal_groups(master) {

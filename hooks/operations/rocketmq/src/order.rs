@@ -4,9 +4,12 @@ use std::fmt;
 
 /// The queue list of an ordered topic, such as `broker-0:8;broker-1:8`. Producers index into it, so its order matters.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct OrderEntry(pub Vec<(String, u32)>);
+pub struct OrderedTopicQueueList(pub Vec<(String, u32)>);
 
-impl OrderEntry {
+/// The former name of [`OrderedTopicQueueList`].
+pub use self::OrderedTopicQueueList as OrderEntry;
+
+impl OrderedTopicQueueList {
     /// Parses a queue list such as `broker-0:8;broker-1:8`. Malformed elements are skipped, because
     /// producers cannot read them either.
     #[must_use]
@@ -41,7 +44,7 @@ impl OrderEntry {
     }
 }
 
-impl fmt::Display for OrderEntry {
+impl fmt::Display for OrderedTopicQueueList {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts: Vec<_> = self
             .0

@@ -26,7 +26,7 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Respons
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
 use crate::desired::{Broker, Desired, Phase, without_one_master};
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::lag;
 use crate::losses::{self, ScaleInSafeguards, check_topics_remain_writable, dead_letters};
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
@@ -86,8 +86,8 @@ impl RemoveBrokers {
         sets
     }
 
-    fn health<'a>(&self, view: View<'a>) -> Health<'a> {
-        Health::of(&self.desired.full_name, view)
+    fn health<'a>(&self, view: View<'a>) -> ReleaseHealth<'a> {
+        ReleaseHealth::of(&self.desired.full_name, view)
     }
 
     /// The name servers that these brokers use, except failing ones.

@@ -13,7 +13,7 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::guard;
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::restart_targets::{ServerKind, UnresponsivePod};
 use crate::steps::RocketmqStep;
 use crate::survey::{self, nothing, wait_for_unresponsive};
@@ -112,7 +112,7 @@ impl Operation for RenewPods {
             };
             let loses_messages = silent.server == ServerKind::Broker
                 && set.data == DataVolume::EmptyDir
-                && !Health::of(cluster, view).never_started(&pod.name);
+                && !ReleaseHealth::of(cluster, view).never_started(&pod.name);
             if loses_messages && !self.desired.drain.discard_unread {
                 continue;
             }

@@ -15,7 +15,7 @@ use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Broker, Desired, Phase};
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
 use crate::scene::PlanContext;
@@ -76,7 +76,7 @@ impl RestartBrokers {
             return Ok(survey::release_absent());
         }
         let changing = self.changing(view);
-        let health = Health::of(cluster, view);
+        let health = ReleaseHealth::of(cluster, view);
         // Detect failing pods, as after a failed revision. The restart check is then skipped,
         // because rejecting the upgrade here would also keep those pods from being replaced. The
         // post-upgrade phase replaces them first, and then refuses to restart the healthy ones.

@@ -9,7 +9,7 @@ use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::is_encryption_changing;
-use crate::health::{self, Health};
+use crate::health::{self, ReleaseHealth};
 use crate::restart_targets::NameServerRestart;
 use crate::steps::{RocketmqStep, key_values};
 use crate::survey::{self, PlanningResult, nothing, or_wait, steps_or, wait_for_unresponsive};
@@ -48,7 +48,7 @@ impl RestartNameServers {
         let tag = &self.desired.name_server_tag;
         // Skip the version check in a rollback, or while pods are failing. Name servers are
         // upgraded before brokers and store only a JSON file, so they must not block a rollback.
-        let health = Health::of(&self.desired.full_name, view);
+        let health = ReleaseHealth::of(&self.desired.full_name, view);
 
         let is_recovering = health::is_rollback(&self.desired, view) || health.any_failing();
         for pod in &self.desired.own_name_servers {
@@ -90,7 +90,7 @@ impl RestartNameServers {
             return None;
         };
         if set.data != DataVolume::EmptyDir
-            || Health::of(&self.desired.full_name, view).is_failing(pod)
+            || ReleaseHealth::of(&self.desired.full_name, view).is_failing(pod)
         {
             return None;
         }

@@ -11,18 +11,18 @@ use midships_model::redis::cluster_standby::{
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
-use super::site::{Assessment, RespondingServer, Site};
+use super::site::{Assessment, ClusterSite, RespondingServer};
 use crate::query::Observation;
 use crate::view::View;
 
 /// Stops the writes of every server. Replicas are included, because a failover could promote one.
-pub(super) fn writes_stopped(site: &Site, fence: u64, seen: &Observation) -> Assessment {
+pub(super) fn writes_stopped(site: &ClusterSite, fence: u64, seen: &Observation) -> Assessment {
     site.all_respond(seen)?;
     let open = site.members(seen).filter(|one| one.fence() != Some(fence));
     Ok(act(open.map(|one| one.set_fence(fence)), "stopping writes"))
 }
 
-pub(super) fn withdrawals(site: &Site, seen: &Observation) -> Vec<SiteCommand> {
+pub(super) fn withdrawals(site: &ClusterSite, seen: &Observation) -> Vec<SiteCommand> {
     site.members(seen)
         .filter_map(RespondingServer::withdrawal)
         .collect()
@@ -30,7 +30,7 @@ pub(super) fn withdrawals(site: &Site, seen: &Observation) -> Vec<SiteCommand> {
 
 /// Cancels each server's pending role change, and only then lets it accept writes again. Otherwise
 /// a server could accept writes that its next restart would lose by demoting it.
-pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
+pub(super) fn writes_resumed(site: &ClusterSite, seen: &Observation) -> Assessment {
     let orders = withdrawals(site, seen);
     if !orders.is_empty() {
         return Ok(act(
@@ -48,7 +48,7 @@ pub(super) fn writes_resumed(site: &Site, seen: &Observation) -> Assessment {
 
 /// Detects a master that has restarted during the demotion and accepts writes again. A restart
 /// resets `min-replicas-to-write`, which was raised to `fence` to block writes.
-fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
+fn reopened(site: &ClusterSite, fence: u64, seen: &Observation) -> Option<Problem> {
     let may_take_writes = |one: &RespondingServer| {
         !one.is_standby() && one.info.text("role") == Some("master") && one.fence() != Some(fence)
     };
@@ -65,7 +65,7 @@ fn reopened(site: &Site, fence: u64, seen: &Observation) -> Option<Problem> {
 /// Stores in the site's ConfigMap which server holds each shard's data. With `drains`, it first
 /// waits until the recorder has uploaded every write to the bucket.
 pub(super) fn handover_recorded(
-    site: &Site,
+    site: &ClusterSite,
     id: u64,
     drains: bool,
     seen: &Observation,
@@ -111,7 +111,7 @@ pub(super) fn handover_recorded(
     Ok(site.write(entries, "recording which server has each shard"))
 }
 
-pub(super) fn handover_removed(site: &Site, id: u64, seen: &Observation) -> Assessment {
+pub(super) fn handover_removed(site: &ClusterSite, id: u64, seen: &Observation) -> Assessment {
     let is_recorded = site.record(seen)?.handover.is_some_and(|it| it.id == id);
     Ok(if is_recorded {
         site.write(remove(&[HANDOVER]), "canceling the demotion")
@@ -122,7 +122,11 @@ pub(super) fn handover_removed(site: &Site, id: u64, seen: &Observation) -> Asse
 
 /// Restarts the servers as standby replicas. If `fence` is given, every master must still block
 /// writes with that `min-replicas-to-write` value.
-pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observation) -> Assessment {
+pub(super) fn servers_demoted(
+    site: &ClusterSite,
+    fence: Option<u64>,
+    seen: &Observation,
+) -> Assessment {
     if let Some(problem) = fence.and_then(|fence| reopened(site, fence, seen)) {
         return Ok(Verdict::Fail(problem));
     }
@@ -146,7 +150,7 @@ pub(super) fn servers_demoted(site: &Site, fence: Option<u64>, seen: &Observatio
 ///
 /// While cluster nodes remain, the recorder does not publish the demotion, so the other site cannot
 /// have been promoted.
-pub(super) fn demotion_reversed(site: &Site, id: u64, seen: &Observation) -> Assessment {
+pub(super) fn demotion_reversed(site: &ClusterSite, id: u64, seen: &Observation) -> Assessment {
     let record = site.record(seen)?;
     if record.promotion.is_some() {
         return Ok(Verdict::Done);
@@ -169,7 +173,7 @@ pub(super) fn demotion_reversed(site: &Site, id: u64, seen: &Observation) -> Ass
 
 /// Waits until the site's write log in the bucket is sealed, that is, marked as complete. Only then
 /// can the other site be promoted.
-pub(super) fn recording_sealed(site: &Site, seen: &Observation) -> Assessment {
+pub(super) fn recording_sealed(site: &ClusterSite, seen: &Observation) -> Assessment {
     let chain = site.record(seen)?.handover.map(|it| it.chain);
     Ok(if site.recorder(SEALED, seen)? == chain.as_deref() {
         Verdict::Done

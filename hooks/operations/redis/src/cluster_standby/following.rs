@@ -12,7 +12,7 @@ use midships_model::redis::cluster_standby::{ACCEPTED, ANY_CHAIN, Cause, INTENT,
 use midships_operations_workloads::verdict::wait;
 
 use super::command::{remove, set};
-use super::site::{Assessment, Site, failure, now, wait_up_to};
+use super::site::{Assessment, ClusterSite, failure, now, wait_up_to};
 use crate::query::Observation;
 
 /// A placeholder for the ID of the primary's recording that may overwrite local data. It means that
@@ -22,7 +22,7 @@ pub(super) const USED: &str = "used";
 /// failure.
 const GRACE_SECONDS: i64 = 15;
 
-pub(super) fn standby_following(site: &Site, seen: &Observation) -> Assessment {
+pub(super) fn standby_following(site: &ClusterSite, seen: &Observation) -> Assessment {
     let record = site.record(seen)?;
     if record.intent.is_some() || record.stop.is_some() || record.promotion.is_some() {
         return Ok(site.write(

@@ -6,7 +6,7 @@ use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::site::{Assessment, RespondingServer, Site};
+use super::site::{Assessment, ClusterSite, RespondingServer};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{ServerClusterView, View};
@@ -15,7 +15,7 @@ use crate::view::{ServerClusterView, View};
 /// every slot in which it has a key, so a stray key could otherwise take a slot from the shard that
 /// has the slot's data.
 pub(super) fn stray_slots_dropped(
-    masters: &Site,
+    masters: &ClusterSite,
     slots: &[ShardSlots],
     seen: &Observation,
 ) -> Assessment {
@@ -49,7 +49,7 @@ pub(super) fn is_left_over(one: RespondingServer, seen: &Observation) -> bool {
 }
 
 /// Whether the servers other than those in `pods` together own every hash slot.
-pub(super) fn others_serve(site: &Site, pods: &[String], seen: &Observation) -> bool {
+pub(super) fn others_serve(site: &ClusterSite, pods: &[String], seen: &Observation) -> bool {
     let others = site.only(|server| !pods.contains(&server.pod));
     View::new(seen).answering(&others.shards).owned().len() == SLOTS
 }
@@ -58,7 +58,7 @@ pub(super) fn others_serve(site: &Site, pods: &[String], seen: &Observation) -> 
 ///
 /// The data is discarded only while the promoted masters own every slot. Until then, it may be the
 /// last copy of a shard.
-pub(super) fn servers_reset(site: &Site, pods: &[String], seen: &Observation) -> Assessment {
+pub(super) fn servers_reset(site: &ClusterSite, pods: &[String], seen: &Observation) -> Assessment {
     let listed = site.only(|server| pods.contains(&server.pod));
     let orders: Vec<_> = listed
         .members(seen)

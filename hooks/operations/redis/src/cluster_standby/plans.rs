@@ -13,7 +13,7 @@ use super::following::{USED, standby_following};
 use super::joining::{is_left_over, others_serve};
 use super::promotion::{describe, masters_restarted, newest_copy};
 use super::saving::baselines;
-use super::site::{BACK_OFF_SECONDS, RespondingServer, Site};
+use super::site::{BACK_OFF_SECONDS, ClusterSite, RespondingServer};
 use super::step::{SiteStep, StepGoal};
 use crate::desired::Desired;
 use crate::layout;
@@ -39,7 +39,7 @@ pub(super) enum SiteOperationKind {
 pub(super) struct SiteOperation {
     pub plan: SiteOperationKind,
     pub desired: Desired,
-    pub site: Site,
+    pub site: ClusterSite,
     pub phase: Phase,
 }
 
@@ -65,7 +65,7 @@ fn refuse<T>(
     Err(PlanningObstacle::Refused(Problem::new(object, why, remedy)))
 }
 
-fn recorded(site: &Site, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
+fn recorded(site: &ClusterSite, entries: super::command::ConfigMapEntries, why: &str) -> SiteStep {
     StepGoal::StateRecorded {
         entries,
         why: why.to_owned(),
@@ -83,7 +83,7 @@ fn attempt(seen: &Observation) -> u64 {
 impl SiteOperation {
     /// Returns the site's shards and servers. In the pre-upgrade phase, these are the existing
     /// servers instead of the desired ones.
-    fn standing(&self, seen: &Observation) -> Result<Site, PendingReason> {
+    fn standing(&self, seen: &Observation) -> Result<ClusterSite, PendingReason> {
         let mut site = self.site.clone();
         if self.phase == Phase::Before {
             let shards = self
@@ -113,7 +113,7 @@ impl SiteOperation {
 
     /// Returns the shards and servers for the steps of a promotion or demotion. Fails if the same
     /// upgrade also adds or removes servers.
-    fn unscaled(&self, seen: &Observation) -> Result<Site, PlanningObstacle> {
+    fn unscaled(&self, seen: &Observation) -> Result<ClusterSite, PlanningObstacle> {
         if self.standing(seen)?.shards != self.site.shards {
             return refuse(
                 "shards",
@@ -254,7 +254,7 @@ impl SiteOperation {
     /// have a complete copy that is as new, or the user has set `discardLocalData`.
     fn check_scale_in(
         &self,
-        standing: &Site,
+        standing: &ClusterSite,
         record: &Record,
         seen: &Observation,
     ) -> Result<(), PlanningObstacle> {
@@ -398,7 +398,7 @@ impl SiteOperation {
 
 /// The steps that form a Redis Cluster from the standby servers that hold `copy`, the dataset
 /// chosen for the promotion.
-fn form(site: &Site, copy: &Dataset) -> Vec<SiteStep> {
+fn form(site: &ClusterSite, copy: &Dataset) -> Vec<SiteStep> {
     let masters = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     let known: Option<Vec<Slots>> = copy
         .holders
@@ -480,7 +480,11 @@ impl Operation for SiteOperation {
                 ask_stateful_sets(&self.site.cluster),
                 ask_config_map(&self.desired.after_config_map()),
             ]);
-            queries.extend(self.standing(seen).iter().flat_map(Site::first_queries));
+            queries.extend(
+                self.standing(seen)
+                    .iter()
+                    .flat_map(ClusterSite::first_queries),
+            );
         }
         seen.unasked(queries)
     }

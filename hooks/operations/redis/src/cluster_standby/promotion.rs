@@ -11,7 +11,9 @@ use midships_model::redis::cluster_standby::{
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
-use super::site::{Assessment, BACK_OFF_SECONDS, RespondingServer, Site, failure, now, wait_up_to};
+use super::site::{
+    Assessment, BACK_OFF_SECONDS, ClusterSite, RespondingServer, failure, now, wait_up_to,
+};
 use crate::query::Observation;
 use crate::steps::condition::PendingReason;
 use crate::view::{ServerClusterView, View};
@@ -40,7 +42,7 @@ fn holder(one: RespondingServer, slots: String) -> ShardServer {
 /// For each shard, finds the server that has replicated furthest in `chain`, one continuous write
 /// log of the primary. If `offsets` is given, the server must be at exactly that offset.
 fn of_chain(
-    site: &Site,
+    site: &ClusterSite,
     record: &Record,
     chain: &str,
     offsets: &[u64],
@@ -92,7 +94,7 @@ fn has_data(one: RespondingServer, chain: &str, holder: &ShardServer) -> bool {
 
 /// The other servers of a pod's shard.
 fn peers<'a>(
-    site: &'a Site,
+    site: &'a ClusterSite,
     pod: &'a str,
     seen: &'a Observation,
 ) -> impl Iterator<Item = RespondingServer<'a>> {
@@ -103,7 +105,11 @@ fn peers<'a>(
 
 /// Returns the newest replicated dataset that is complete: each shard has a responding server with
 /// its part of the data.
-pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
+pub(super) fn newest_copy(
+    site: &ClusterSite,
+    record: &Record,
+    seen: &Observation,
+) -> Option<Dataset> {
     let mut copy = Dataset::default();
     let chains: BTreeSet<_> = site
         .members(seen)
@@ -149,7 +155,7 @@ pub(super) fn newest_copy(site: &Site, record: &Record, seen: &Observation) -> O
 /// A shard without that chain uses a server with keys of unknown origin, as after a reinstall on
 /// retained volumes. It uses an empty server only if the user has accepted the loss with
 /// `discardLostSlots`.
-fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Dataset> {
+fn partial_copy(site: &ClusterSite, record: &Record, seen: &Observation) -> Option<Dataset> {
     let mut copy = Dataset::default();
     let streams = site.members(seen).filter_map(RespondingServer::stream);
     let found = match streams.map(|it| it.chain).max() {
@@ -188,7 +194,7 @@ fn partial_copy(site: &Site, record: &Record, seen: &Observation) -> Option<Data
 
 /// Waits until this site has announced its promotion to the other site through the bucket. Unless
 /// the promotion is forced, the state of the other site may be checked only after that.
-pub(super) fn promotion_announced(site: &Site, id: u64, seen: &Observation) -> Assessment {
+pub(super) fn promotion_announced(site: &ClusterSite, id: u64, seen: &Observation) -> Assessment {
     let record = site.record(seen)?;
     if record.intent != Some(id) {
         return Ok(site.write(
@@ -214,7 +220,11 @@ pub(super) fn promotion_announced(site: &Site, id: u64, seen: &Observation) -> A
     }))
 }
 
-pub(super) fn announcement_withdrawn(site: &Site, id: u64, seen: &Observation) -> Assessment {
+pub(super) fn announcement_withdrawn(
+    site: &ClusterSite,
+    id: u64,
+    seen: &Observation,
+) -> Assessment {
     Ok(if site.record(seen)?.intent == Some(id) {
         site.write(remove(&[INTENT]), "withdrawing the announcement")
     } else {
@@ -226,7 +236,7 @@ pub(super) fn announcement_withdrawn(site: &Site, id: u64, seen: &Observation) -
 /// `skips_feeder` to bypass the replicating process (the feeder) after a demotion that the other
 /// site cannot have seen.
 pub(super) fn copy_chosen(
-    site: &Site,
+    site: &ClusterSite,
     id: u64,
     skips_feeder: bool,
     seen: &Observation,
@@ -284,7 +294,7 @@ pub(super) fn copy_chosen(
 }
 
 fn choose(
-    site: &Site,
+    site: &ClusterSite,
     id: u64,
     record: &Record,
     stopped: &StopResponse,
@@ -356,7 +366,7 @@ pub(super) fn describe(copy: &Dataset) -> String {
     }
 }
 
-pub(super) fn copy_released(site: &Site, id: u64, seen: &Observation) -> Assessment {
+pub(super) fn copy_released(site: &ClusterSite, id: u64, seen: &Observation) -> Assessment {
     let is_asked = site.record(seen)?.stop.is_some_and(|it| it.id == id);
     Ok(if is_asked {
         site.write(remove(&[STOP, PROMOTION]), "letting the feeder continue")
@@ -383,7 +393,7 @@ fn promote(one: RespondingServer) -> Option<SiteCommand> {
 
 /// When a partial demotion is reversed, takes the servers that are still cluster nodes out of the
 /// old cluster. This must finish before any server of the new cluster starts.
-fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Assessment {
+fn old_cluster_dissolved(site: &ClusterSite, copy: &Dataset, seen: &Observation) -> Assessment {
     let holders = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     if !copy.chain.is_empty() || !holders.members(seen).any(RespondingServer::is_standby) {
         return Ok(Verdict::Done);
@@ -420,7 +430,7 @@ fn old_cluster_dissolved(site: &Site, copy: &Dataset, seen: &Observation) -> Ass
 
 /// Restarts the server that was chosen for each shard as a cluster master. If that server is lost,
 /// another server of its shard replaces it.
-pub(super) fn masters_restarted(site: &Site, seen: &Observation) -> Assessment {
+pub(super) fn masters_restarted(site: &ClusterSite, seen: &Observation) -> Assessment {
     let Some(mut copy) = site.record(seen)?.promotion else {
         return Ok(wait("the promotion is not recorded"));
     };

@@ -9,7 +9,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
 use super::command::SiteCommand;
-use super::site::{RespondingServer, Site};
+use super::site::{ClusterSite, RespondingServer};
 use crate::query::Observation;
 
 /// The number of RDB saves that a server had started when the demotion was planned. Only later
@@ -50,7 +50,7 @@ fn no_room(one: RespondingServer) -> Problem {
 /// Makes each server write an RDB file. If `is_required`, each must save successfully twice,
 /// because a save needs disk space beside the previous file. Otherwise each tries once.
 pub(super) fn data_saved(
-    site: &Site,
+    site: &ClusterSite,
     before: &SaveBaselines,
     is_required: bool,
     seen: &Observation,

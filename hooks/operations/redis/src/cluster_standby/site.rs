@@ -45,7 +45,7 @@ pub fn configuration(desired: &Desired, replication: &ClusterReplication) -> Str
 /// A Redis Cluster release as one site of a primary-standby pair: its shards, its desired role and
 /// the values that a role change needs.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Site {
+pub struct ClusterSite {
     pub(super) cluster: String,
     pub(super) role: Role,
     pub(super) shards: Vec<Shard>,
@@ -144,7 +144,7 @@ impl RespondingServer<'_> {
     }
 }
 
-impl Site {
+impl ClusterSite {
     pub(super) fn of(desired: &Desired, replication: &ClusterReplication) -> Self {
         Self {
             cluster: desired.full_name.clone(),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command::{ConfigMapEntries, SiteCommand};
 use super::saving::{self, SaveBaselines};
-use super::site::{Assessment, BACK_OFF_SECONDS, Site};
+use super::site::{Assessment, BACK_OFF_SECONDS, ClusterSite};
 use super::{demotion, following, joining, promotion};
 use crate::query::{Answer, Observation, Query};
 use crate::shard_slots::ShardSlots;
@@ -32,7 +32,7 @@ pub enum SiteStep {
 /// A step of a role change: a goal, and the site that must reach it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct RoleChangeStep {
-    site: Site,
+    site: ClusterSite,
     #[serde(flatten)]
     goal: StepGoal,
 }
@@ -81,7 +81,7 @@ pub(super) enum StepGoal {
 }
 
 impl StepGoal {
-    pub(super) fn at(self, site: &Site) -> SiteStep {
+    pub(super) fn at(self, site: &ClusterSite) -> SiteStep {
         SiteStep::Own(RoleChangeStep {
             site: site.clone(),
             goal: self,

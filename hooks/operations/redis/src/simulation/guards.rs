@@ -7,7 +7,7 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Memory, Operation, PlanningOutcome, Unanswered, Verdict};
 use midships_model::fields::{AccessMode, Storage, StorageMode};
 
-use super::platform::{Platform, Topology, Values};
+use super::platform::{SimulatedKubernetes, Topology, Values};
 use crate::check_access::CHECK_ACCESS;
 use crate::check_data::CHECK_DATA;
 use crate::query::Observation;
@@ -20,7 +20,7 @@ use crate::vocabulary::{Answer, Query};
 type Response = Result<Answer, Unanswered>;
 
 fn observe(
-    mut platform: Platform,
+    mut platform: SimulatedKubernetes,
     queries: impl Fn(&Observation) -> Vec<Query>,
     edit: impl Fn(&Query, &mut Response),
 ) -> Observation {
@@ -39,7 +39,7 @@ fn refused_field(
     operation: &impl Operation<Step = RedisStep>,
     edit: impl Fn(&Query, &mut Response),
 ) -> Option<String> {
-    let platform = Platform::running(Values::of(mode));
+    let platform = SimulatedKubernetes::running(Values::of(mode));
     match operation.plan(&observe(platform, |seen| operation.observe(seen), edit)) {
         PlanningOutcome::Refused(problem) => Some(problem.object),
         _ => None,
@@ -253,7 +253,11 @@ fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
                 )));
             }
         };
-        let seen = observe(Platform::running(values), |seen| fleet.queries(seen), edit);
+        let seen = observe(
+            SimulatedKubernetes::running(values),
+            |seen| fleet.queries(seen),
+            edit,
+        );
         let verdict = fleet.assess(&seen).unwrap();
         assert_eq!(
             matches!(verdict, Verdict::Act { .. }),

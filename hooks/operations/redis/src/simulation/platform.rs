@@ -92,13 +92,13 @@ impl Values {
             shown: self.shown,
             volume_mebibytes: Some(self.volume),
             patience_seconds: 15,
-            requirements: Requirements {
+            requirements: ServerRequirements {
                 databases: Some(self.databases),
                 memory_mebibytes: Some(self.limit),
                 storage: Some(storage),
                 templates: [("server".to_owned(), self.template.to_string())].into(),
                 discards_lost_slots: self.discards,
-                ..Requirements::default()
+                ..ServerRequirements::default()
             },
             ..wanted
         }
@@ -107,7 +107,7 @@ impl Values {
 
 /// A release on Kubernetes.
 #[derive(Clone, Debug)]
-pub(super) struct Platform {
+pub(super) struct SimulatedKubernetes {
     pub(super) cluster: Cluster,
     /// The values that Helm applied last.
     pub(super) applied: Values,
@@ -138,7 +138,7 @@ fn declined(why: &str) -> Unanswered {
     }
 }
 
-impl Platform {
+impl SimulatedKubernetes {
     /// A release that has been running, with keys, a user and a library.
     pub(super) fn running(values: Values) -> Self {
         let cluster = Cluster::standing(&values.desired());
@@ -559,7 +559,7 @@ fn reset(one: &mut SimulatedServer) {
     one.migrations.clear();
 }
 
-impl Simulation for Platform {
+impl Simulation for SimulatedKubernetes {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;

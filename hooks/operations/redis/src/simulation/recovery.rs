@@ -11,7 +11,7 @@ use midships_engine::runner::{self, PlanningTime};
 use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 
-use super::platform::{Platform, Topology, UNSCHEDULABLE, Values};
+use super::platform::{SimulatedKubernetes, Topology, UNSCHEDULABLE, Values};
 use super::*;
 use crate::steps::RedisStep;
 use crate::{departure, release};
@@ -25,7 +25,7 @@ const PATIENT: usize = usize::MAX - 1;
 /// A simulated Helm client that installs, upgrades and rolls back one release, and runs its hook
 /// Jobs.
 struct Helm {
-    ground: SharedStateHandle<Platform>,
+    ground: SharedStateHandle<SimulatedKubernetes>,
     deployed: Values,
     log: Vec<String>,
 }
@@ -40,7 +40,7 @@ impl Drop for Helm {
 }
 
 impl Helm {
-    fn on(platform: Platform) -> Self {
+    fn on(platform: SimulatedKubernetes) -> Self {
         Self {
             deployed: platform.applied,
             ground: Arc::new(Mutex::new(SharedState::new(platform))),
@@ -49,18 +49,18 @@ impl Helm {
     }
 
     fn running(values: Values) -> Self {
-        Self::on(Platform::running(values))
+        Self::on(SimulatedKubernetes::running(values))
     }
 
     fn failed_install(values: Values) -> Self {
-        let mut helm = Self::on(Platform::empty(values));
+        let mut helm = Self::on(SimulatedKubernetes::empty(values));
         helm.ground().simulation.apply(values, 0);
         helm.hook(&values.desired(), Phase::After, TIMEOUT)
             .unwrap_err();
         helm
     }
 
-    fn ground(&self) -> MutexGuard<'_, SharedState<Platform>> {
+    fn ground(&self) -> MutexGuard<'_, SharedState<SimulatedKubernetes>> {
         locked(&self.ground)
     }
 
@@ -345,7 +345,7 @@ fn an_install_succeeds_whatever_state_its_job_finds_the_pods_in() {
                 replicas: 2,
                 ..Values::of(mode)
             };
-            let mut platform = Platform::empty(values);
+            let mut platform = SimulatedKubernetes::empty(values);
             platform.delays = Some(fastrand::Rng::with_seed(seed));
             platform.apply(values, 0);
             let mut helm = Helm::on(platform);
@@ -470,7 +470,7 @@ fn a_shard_with_data_is_not_removed_while_it_is_down() {
 
 #[test]
 fn a_volume_of_another_cluster_is_not_merged_in() {
-    let mut platform = Platform::running(masters_only(3));
+    let mut platform = SimulatedKubernetes::running(masters_only(3));
     platform
         .cluster
         .change("shop-redis-cluster-shard-1-0", |one| {

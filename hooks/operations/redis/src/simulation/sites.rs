@@ -23,7 +23,7 @@ use crate::vocabulary::{Answer, Command, Query};
 const REMOTE: &str = "remote:6379";
 
 #[derive(Clone, Debug)]
-struct Member {
+struct SimulatedSiteServer {
     /// The host that it replicates from.
     master: Option<String>,
     is_standby: bool,
@@ -38,10 +38,10 @@ struct Member {
 }
 
 #[derive(Clone, Debug)]
-struct Sites {
+struct TwoSiteSimulation {
     now: Moment,
     applied: Role,
-    members: BTreeMap<String, Member>,
+    members: BTreeMap<String, SimulatedSiteServer>,
     monitoring: BTreeSet<String>,
     /// Whether replication has stalled, so that standby servers receive no writes.
     is_stalled: bool,
@@ -64,10 +64,10 @@ fn local(index: usize) -> String {
     watched(2).shards[0].servers[index].address.clone()
 }
 
-impl Sites {
+impl TwoSiteSimulation {
     /// A local site in a role, and a remote standby that replicates from it.
     fn new(applied: Role) -> Self {
-        let member = |master: Option<&str>, is_standby| Member {
+        let member = |master: Option<&str>, is_standby| SimulatedSiteServer {
             master: master.map(|address| address.replace(":6379", "")),
             is_standby,
             is_fenced: false,
@@ -98,7 +98,7 @@ impl Sites {
         }
     }
 
-    fn with(mut self, address: &str, edit: impl Fn(&mut Member)) -> Self {
+    fn with(mut self, address: &str, edit: impl Fn(&mut SimulatedSiteServer)) -> Self {
         edit(self.members.get_mut(address).unwrap());
         self
     }
@@ -152,7 +152,7 @@ impl Sites {
     }
 }
 
-impl Simulation for Sites {
+impl Simulation for TwoSiteSimulation {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -286,9 +286,9 @@ fn wanted(role: Role, is_confirmed: bool) -> Desired {
 
 #[test]
 fn both_halves_of_a_switchover_survive_crashes_without_loss() {
-    let lagging = Sites::new(Standby).with(&local(0), |one| one.offset = 90);
+    let lagging = TwoSiteSimulation::new(Standby).with(&local(0), |one| one.offset = 90);
     for (name, start, role, writable) in [
-        ("demote", Sites::new(Primary), Standby, vec![]),
+        ("demote", TwoSiteSimulation::new(Primary), Standby, vec![]),
         ("promote", lagging, Primary, vec![local(1)]),
     ] {
         let (outcome, end) = start
@@ -318,8 +318,8 @@ fn both_halves_of_a_switchover_survive_crashes_without_loss() {
 #[test]
 fn an_unsafe_promotion_is_refused_even_if_the_role_was_only_omitted() {
     for role in [Primary, Role::None] {
-        let refuses = |edit: fn(&mut Member), text| {
-            Sites::new(Standby)
+        let refuses = |edit: fn(&mut SimulatedSiteServer), text| {
+            TwoSiteSimulation::new(Standby)
                 .with(REMOTE, edit)
                 .assert_refuses(&wanted(role, false), text);
         };
@@ -331,7 +331,7 @@ fn an_unsafe_promotion_is_refused_even_if_the_role_was_only_omitted() {
 
 #[test]
 fn a_lost_primary_needs_a_confirmation_that_a_rollback_does_not_give() {
-    let mut sites = Sites::new(Standby);
+    let mut sites = TwoSiteSimulation::new(Standby);
     sites.members.remove(REMOTE);
     sites.assert_refuses(&wanted(Primary, false), "cannot be reached");
     let (unchanged, _) = sites
@@ -365,8 +365,8 @@ fn a_lost_primary_needs_a_confirmation_that_a_rollback_does_not_give() {
 
 #[test]
 fn diverged_data_is_replaced_only_when_confirmed() {
-    let sites =
-        Sites::new(Primary).with(REMOTE, |one| (one.master, one.history) = (None, "second"));
+    let sites = TwoSiteSimulation::new(Primary)
+        .with(REMOTE, |one| (one.master, one.history) = (None, "second"));
     sites.assert_refuses(&wanted(Standby, false), "replication.discardLocalData");
     assert_eq!(
         sites
@@ -379,17 +379,17 @@ fn diverged_data_is_replaced_only_when_confirmed() {
 
 #[test]
 fn a_confirmation_that_was_used_does_not_cover_another_primary() {
-    let mut sites =
-        Sites::new(Primary).with(REMOTE, |one| (one.master, one.history) = (None, "second"));
+    let mut sites = TwoSiteSimulation::new(Primary)
+        .with(REMOTE, |one| (one.master, one.history) = (None, "second"));
     sites.agent.is_confirmation_used = true;
     sites.assert_refuses(&wanted(Standby, true), "in a second upgrade");
 }
 
 #[test]
 fn writes_resume_when_the_standby_does_not_catch_up() {
-    let sites = Sites {
+    let sites = TwoSiteSimulation {
         is_stalled: true,
-        ..Sites::new(Primary)
+        ..TwoSiteSimulation::new(Primary)
     };
     let (outcome, end) = sites.run(wanted(Standby, false), OperationTrigger::After);
     assert!(outcome.to_string().contains("bytes behind"), "{outcome}");
@@ -398,7 +398,7 @@ fn writes_resume_when_the_standby_does_not_catch_up() {
 
 #[test]
 fn a_switchover_to_a_standby_that_would_evict_keys_is_refused() {
-    let sites = |bytes| Sites::new(Primary).with(REMOTE, |one| one.max_memory = bytes);
+    let sites = |bytes| TwoSiteSimulation::new(Primary).with(REMOTE, |one| one.max_memory = bytes);
     sites(1_999_999).assert_refuses(&wanted(Standby, false), "maxmemory");
     let (outcome, end) = sites(2_000_000).run(wanted(Standby, false), OperationTrigger::After);
     assert!(end.writable().is_empty(), "{outcome}");
@@ -406,14 +406,14 @@ fn a_switchover_to_a_standby_that_would_evict_keys_is_refused() {
 
 #[test]
 fn a_switchover_to_a_standby_that_rejected_commands_is_refused() {
-    Sites::new(Primary)
+    TwoSiteSimulation::new(Primary)
         .with(REMOTE, |one| one.rejected = 1)
         .assert_refuses(&wanted(Standby, false), "tuning.disabledCommands");
 }
 
 #[test]
 fn neither_a_restart_nor_a_rollback_destroys_the_last_copy() {
-    let sites = Sites::new(Standby).with(&local(0), |one| one.link = "down");
+    let sites = TwoSiteSimulation::new(Standby).with(&local(0), |one| one.link = "down");
     let mut restart = wanted(Standby, false);
     restart.requirements.templates = [("server".to_owned(), "new".to_owned())].into();
     assert!(

@@ -4,7 +4,7 @@ use midships_engine::remedy::Remedy::Rollback;
 use midships_engine::step::{Memory, Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 
-use super::site::{Member, Site, fence, is_monitoring};
+use super::site::{Member, ReplicationSite, fence, is_monitoring};
 use super::status::ReplicationStatus;
 use crate::fitting::{self, MEBIBYTE};
 use crate::formats::ReleaseLine;
@@ -21,7 +21,10 @@ const CATCH_UP: i64 = 30_000;
 /// it.
 const FINAL_OFFSET: &str = "final offset";
 
-pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
+pub(super) fn assess(
+    site: &ReplicationSite,
+    seen: &Observation,
+) -> Result<Verdict<Command>, Problem> {
     let (view, primary, members) = (View::new(seen), site.primary(), site.members(seen));
     let mut changing = members.clone();
     changing.retain(|(_, one)| !one.is_standby() || one.upstream().as_ref() != Some(&primary));
@@ -126,7 +129,7 @@ fn wait_fenced(why: String, offset: i64, seen: &Observation) -> Result<Verdict<C
 
 /// Waits for the sync with a live primary. A standby that has data can still be upgraded while its primary is down or demoted.
 fn synced(
-    site: &Site,
+    site: &ReplicationSite,
     members: &[Member<'_>],
     seen: &Observation,
 ) -> Result<Verdict<Command>, Problem> {
@@ -166,7 +169,7 @@ fn synced(
 
 /// Checks that this release can replicate from `peer`, the server at the other site.
 fn check_peer(
-    site: &Site,
+    site: &ReplicationSite,
     peer: ReplicationStatus<'_>,
     members: &[Member<'_>],
 ) -> Result<(), Problem> {
@@ -225,7 +228,7 @@ fn check_peer(
 /// Checks that this release has enough memory for the other site's data. A replica ignores
 /// `maxmemory`, so a smaller standby would evict keys or reject writes only after its promotion.
 fn check_capacity(
-    site: &Site,
+    site: &ReplicationSite,
     peer: ReplicationStatus<'_>,
     master: ReplicationStatus<'_>,
 ) -> Result<(), Problem> {
@@ -252,7 +255,7 @@ fn check_capacity(
 
 /// Refuses to replace data that the new primary does not have.
 fn check_overwrite(
-    site: &Site,
+    site: &ReplicationSite,
     peer: ReplicationStatus<'_>,
     changing: &[Member<'_>],
     seen: &Observation,

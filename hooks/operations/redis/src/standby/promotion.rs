@@ -3,13 +3,16 @@
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::site::{Site, is_monitoring};
+use super::site::{ReplicationSite, is_monitoring};
 use super::status::ReplicationStatus;
 use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::Command;
 
-pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
+pub(super) fn assess(
+    site: &ReplicationSite,
+    seen: &Observation,
+) -> Result<Verdict<Command>, Problem> {
     let (view, members) = (View::new(seen), site.members(seen));
     let master = members.iter().find(|(_, one)| one.is_master());
     let standbys = || members.iter().filter(|(_, one)| one.is_standby());
@@ -120,7 +123,7 @@ fn verify(status: ReplicationStatus<'_>, seen: &Observation) -> Result<(), Strin
 
 /// Re-enables the writes that an aborted switchover has blocked, and waits until the Sentinels have
 /// found the master, which they do by themselves.
-fn finish(site: &Site, has_master: bool, seen: &Observation) -> Verdict<Command> {
+fn finish(site: &ReplicationSite, has_master: bool, seen: &Observation) -> Verdict<Command> {
     let view = View::new(seen);
     let commands = site.unfence(seen);
     if !commands.is_empty() {

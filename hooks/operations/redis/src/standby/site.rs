@@ -22,7 +22,7 @@ const SENTINEL: &str = "sentinel";
 
 /// A release with its desired replication role.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Site {
+pub struct ReplicationSite {
     pub(crate) replication: Replication,
     pub(super) cluster: String,
     pub(super) servers: Vec<Server>,
@@ -38,7 +38,7 @@ pub struct Site {
 /// A local server that responded.
 pub(super) type Member<'a> = (&'a Server, ReplicationStatus<'a>);
 
-impl Site {
+impl ReplicationSite {
     pub(crate) fn of(desired: &Desired) -> Self {
         let required = &desired.requirements;
         Self {

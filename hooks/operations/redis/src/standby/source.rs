@@ -5,7 +5,7 @@ use midships_client_redis::Request;
 use midships_client_redis::role::{MAX_LAG, MIN_REPLICAS};
 use midships_engine::step::Problem;
 
-use super::site::Site;
+use super::site::ReplicationSite;
 use super::status::ReplicationStatus;
 use crate::fitting::number;
 use crate::query::Observation;
@@ -19,7 +19,7 @@ pub const CUTOVER_FENCE: u64 = 900_000;
 /// Lists the addresses of the external Redis deployment: the one that the standby replicates from,
 /// that server's master and replicas, and theirs in turn. The first address may be a Service that
 /// leads to any server, so two hops are needed to be sure of finding the master.
-fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
+fn discovered(site: &ReplicationSite, seen: &Observation) -> Vec<String> {
     let mut found: Vec<_> = site
         .members(seen)
         .iter()
@@ -37,7 +37,7 @@ fn discovered(site: &Site, seen: &Observation) -> Vec<String> {
 }
 
 /// The queries that discover the servers of the external Redis deployment that is being taken over.
-pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
+pub(crate) fn queries(site: &ReplicationSite, seen: &Observation) -> Vec<Query> {
     discovered(site, seen)
         .iter()
         .map(|address| ReplicationStatus::query(address))
@@ -47,7 +47,7 @@ pub(crate) fn queries(site: &Site, seen: &Observation) -> Vec<Query> {
 /// Finds the master of the external Redis deployment, preferably at the address that its own
 /// replicas use.
 pub(super) fn master<'a>(
-    site: &Site,
+    site: &ReplicationSite,
     seen: &'a Observation,
 ) -> Result<(String, ReplicationStatus<'a>), Problem> {
     let mut why = "no master was found".to_owned();

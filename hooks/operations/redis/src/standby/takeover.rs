@@ -4,7 +4,7 @@ use midships_engine::step::Problem;
 use midships_model::redis::takeover::SourceWrites;
 use serde::{Deserialize, Serialize};
 
-use super::site::{Member, Site};
+use super::site::{Member, ReplicationSite};
 use super::source;
 use super::status::ReplicationStatus;
 use crate::fitting::{self, MEBIBYTE};
@@ -19,7 +19,7 @@ pub const CONFIG_FILE: &str = "/run/redis/redis.conf";
 /// not manage.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Takeover {
-    pub(crate) site: Site,
+    pub(crate) site: ReplicationSite,
     /// The address of the external master that is being replaced.
     pub(crate) master: String,
     /// The master's replication ID, which a restart or failover changes.
@@ -31,7 +31,7 @@ pub struct Takeover {
 impl Takeover {
     /// Runs every check that is possible while the source accepts writes.
     pub(crate) fn plan(
-        site: &Site,
+        site: &ReplicationSite,
         writes: SourceWrites,
         seen: &Observation,
     ) -> Result<Self, Problem> {

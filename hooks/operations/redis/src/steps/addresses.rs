@@ -12,7 +12,7 @@ use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, Condition};
 use super::serving::serving;
-use crate::announcement::Announcement;
+use crate::announcement::AnnouncedAddress;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::view::{View, ask_configuration, ask_health};
@@ -79,13 +79,13 @@ impl<'a> AnnounceSettings<'a> {
         self.0.contains_key(NAME)
     }
 
-    pub(crate) fn announcement(self) -> Announcement {
+    pub(crate) fn announcement(self) -> AnnouncedAddress {
         let ports = PORTS.iter().filter_map(|name| {
             let port = self.text(name).parse().ok();
             let port = port.filter(|port: &u32| *port != 0)?;
             Some(((*name).to_owned(), port))
         });
-        Announcement {
+        AnnouncedAddress {
             ports: ports.collect(),
             name: self.text(NAME).to_owned(),
             by_name: self.text(KIND) == NAMES,
@@ -94,7 +94,7 @@ impl<'a> AnnounceSettings<'a> {
 
     /// The settings that announce `wanted`, or `None` if the server does not report the IP address
     /// that it needs.
-    pub(crate) fn settings(self, wanted: &Announcement) -> Option<BTreeMap<String, String>> {
+    pub(crate) fn settings(self, wanted: &AnnouncedAddress) -> Option<BTreeMap<String, String>> {
         let address = if wanted.ports.is_empty() {
             self.text(OF_POD)
         } else {
@@ -142,14 +142,14 @@ pub(crate) fn redirect_by_ip<'a>(
 }
 
 /// Changes the announced address of one server.
-pub(crate) struct AddressAnnounced<'a> {
+pub(crate) struct AnnounceAddressStep<'a> {
     pub shards: &'a [Shard],
     pub server: &'a Server,
-    pub before: &'a Announcement,
-    pub after: &'a Announcement,
+    pub before: &'a AnnouncedAddress,
+    pub after: &'a AnnouncedAddress,
 }
 
-impl Condition for AddressAnnounced<'_> {
+impl Condition for AnnounceAddressStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -171,10 +171,10 @@ impl Condition for AddressAnnounced<'_> {
     }
 }
 
-impl AddressAnnounced<'_> {
+impl AnnounceAddressStep<'_> {
     /// Configures the server to announce `wanted`, and waits until all others are connected to it
     /// there.
-    fn announce(&self, wanted: &Announcement, seen: &Observation) -> Assessment {
+    fn announce(&self, wanted: &AnnouncedAddress, seen: &Observation) -> Assessment {
         let (server, view) = (self.server, View::new(seen));
         let landscape = &view.landscape(self.shards)?;
         let announced = AnnounceSettings::by(server, view)?;

@@ -17,12 +17,12 @@ use crate::view::{ClusterTopology, View, another, ask_nodes, ask_replication, de
 use crate::vocabulary::{Command, Query};
 
 /// Copies ACL users and functions to new servers.
-pub(crate) struct DefinitionsCopied<'a> {
+pub(crate) struct CopyUsersAndFunctionsStep<'a> {
     pub shards: &'a [Shard],
     pub is_cluster: bool,
 }
 
-impl Condition for DefinitionsCopied<'_> {
+impl Condition for CopyUsersAndFunctionsStep<'_> {
     fn queries(&self, seen: &Observation) -> Vec<Query> {
         queries(self.shards, self.is_cluster, View::new(seen))
     }

@@ -21,12 +21,12 @@ const GOSSIP: i64 = 15_000;
 const FULL_MESH: usize = 16;
 
 /// Assigns the unassigned slots.
-pub(crate) struct SlotsAssigned<'a> {
+pub(crate) struct AssignSlotsStep<'a> {
     pub shards: &'a [Shard],
     pub slots: &'a [ShardSlots],
 }
 
-impl Condition for SlotsAssigned<'_> {
+impl Condition for AssignSlotsStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -61,9 +61,9 @@ impl Condition for SlotsAssigned<'_> {
 }
 
 /// Introduces the servers to each other.
-pub(crate) struct NodesMet<'a>(pub &'a [Shard]);
+pub(crate) struct ClusterMeetStep<'a>(pub &'a [Shard]);
 
-impl Condition for NodesMet<'_> {
+impl Condition for ClusterMeetStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }
@@ -147,9 +147,9 @@ fn meet(server: &Server, other: &Node) -> Command {
 }
 
 /// Attaches the replicas to their masters.
-pub(crate) struct ReplicasAttached<'a>(pub &'a [Shard]);
+pub(crate) struct AttachReplicasStep<'a>(pub &'a [Shard]);
 
-impl Condition for ReplicasAttached<'_> {
+impl Condition for AttachReplicasStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }
@@ -228,12 +228,12 @@ pub(crate) fn attached(
 
 /// Makes the remaining servers forget the removed ones. The removed servers still know the cluster,
 /// so they redirect clients until their pods are deleted, but their gossip is ignored.
-pub(crate) struct NodesForgotten<'a> {
+pub(crate) struct ClusterForgetStep<'a> {
     pub staying: &'a [Shard],
     pub leaving: &'a [Shard],
 }
 
-impl Condition for NodesForgotten<'_> {
+impl Condition for ClusterForgetStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.staying
     }
@@ -332,9 +332,9 @@ fn copies(role: &Role, master: &NodeId) -> bool {
 }
 
 /// Waits until the cluster is healthy.
-pub(crate) struct ClusterServing<'a>(pub &'a [Shard]);
+pub(crate) struct AwaitHealthyClusterStep<'a>(pub &'a [Shard]);
 
-impl Condition for ClusterServing<'_> {
+impl Condition for AwaitHealthyClusterStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }

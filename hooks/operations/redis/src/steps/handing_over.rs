@@ -15,12 +15,12 @@ use crate::vocabulary::{Command, Query};
 const LEAVES: &str = "leaves";
 
 /// Switches over from the masters that are being removed.
-pub(crate) struct MastersSwitchedOver<'a> {
+pub(crate) struct ScaleInSwitchoverStep<'a> {
     pub shards: &'a [Shard],
     pub staying: &'a [Shard],
 }
 
-impl Condition for MastersSwitchedOver<'_> {
+impl Condition for ScaleInSwitchoverStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }

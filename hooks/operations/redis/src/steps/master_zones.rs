@@ -17,12 +17,12 @@ use crate::vocabulary::{Answer, Command, Query};
 type ZoneSwitchover<'a> = (&'a str, &'a str);
 
 /// Spreads the masters across zones.
-pub(crate) struct MastersSpread<'a> {
+pub(crate) struct SpreadMastersStep<'a> {
     pub cluster: &'a str,
     pub shards: &'a [Shard],
 }
 
-impl Condition for MastersSpread<'_> {
+impl Condition for SpreadMastersStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }

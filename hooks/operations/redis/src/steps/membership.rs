@@ -14,12 +14,12 @@ use crate::view::{ClusterTopology, ServerClusterView, View, ask_replication};
 use crate::vocabulary::{Command, Query};
 
 /// Repairs the membership of a cluster.
-pub(crate) struct MembersRepaired<'a> {
+pub(crate) struct RepairMembershipStep<'a> {
     pub shards: &'a [Shard],
     pub discards_lost_slots: bool,
 }
 
-impl Condition for MembersRepaired<'_> {
+impl Condition for RepairMembershipStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }

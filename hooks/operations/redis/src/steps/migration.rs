@@ -34,13 +34,13 @@ pub(crate) enum SlotGoal<'a> {
 }
 
 /// Migrates slots between shards.
-pub(crate) struct Migration<'a> {
+pub(crate) struct MigrateSlotsStep<'a> {
     pub shards: &'a [Shard],
     pub flushing: Option<FsyncPolicies>,
     pub goal: SlotGoal<'a>,
 }
 
-impl Condition for Migration<'_> {
+impl Condition for MigrateSlotsStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -105,7 +105,7 @@ impl Condition for Migration<'_> {
     }
 }
 
-impl Migration<'_> {
+impl MigrateSlotsStep<'_> {
     fn evaluate(&self, undoing: bool, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
         let commands = moving::reopened(&view.answering(self.shards));

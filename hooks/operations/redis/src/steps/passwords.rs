@@ -134,12 +134,12 @@ impl RotationTargets {
 }
 
 /// Makes running servers and Sentinels accept exactly the passwords in the Secret.
-pub(crate) struct PasswordsRotated<'a> {
+pub(crate) struct RotatePasswordsStep<'a> {
     pub everybody: &'a RotationTargets,
     pub shown: ProvidedPasswords,
 }
 
-impl Condition for PasswordsRotated<'_> {
+impl Condition for RotatePasswordsStep<'_> {
     /// The time limit allows for the kubelet, because HAProxy sees a new password only after the
     /// kubelet has updated the mounted Secret.
     fn limits(&self) -> Limits {

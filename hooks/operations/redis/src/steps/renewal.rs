@@ -16,13 +16,13 @@ use crate::view::{View, ask_replication, ask_sentinels};
 use crate::vocabulary::{Command, Query};
 
 /// Restarts one server that is not in a cluster.
-pub(crate) struct ServerRestarted<'a> {
+pub(crate) struct RestartServerStep<'a> {
     pub servers: &'a [Server],
     pub watch: Option<&'a Watch>,
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for ServerRestarted<'_> {
+impl Condition for RestartServerStep<'_> {
     fn limits(&self) -> Limits {
         self.renewal.limits()
     }
@@ -52,13 +52,13 @@ impl Condition for ServerRestarted<'_> {
 }
 
 /// Restarts one Sentinel.
-pub(crate) struct SentinelRestarted<'a> {
+pub(crate) struct RestartSentinelStep<'a> {
     pub watch: &'a Watch,
     pub replicas: usize,
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for SentinelRestarted<'_> {
+impl Condition for RestartSentinelStep<'_> {
     fn limits(&self) -> Limits {
         self.renewal.limits()
     }

@@ -114,12 +114,12 @@ pub(crate) fn is_outdated(
 }
 
 /// Restarts one server of a cluster.
-pub(crate) struct NodeRestarted<'a> {
+pub(crate) struct RestartClusterNodeStep<'a> {
     pub shards: &'a [Shard],
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for NodeRestarted<'_> {
+impl Condition for RestartClusterNodeStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }

@@ -4,13 +4,13 @@ use midships_engine::step::Limits;
 
 use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::query::Observation;
-use crate::standby::{self, Site};
+use crate::standby::{self, ReplicationSite};
 use crate::vocabulary::{Command, Query};
 
 /// Changes the replication role of a site.
-pub(crate) struct RoleChanged<'a>(pub &'a Site);
+pub(crate) struct ChangeSiteRoleStep<'a>(pub &'a ReplicationSite);
 
-impl Condition for RoleChanged<'_> {
+impl Condition for ChangeSiteRoleStep<'_> {
     fn limits(&self) -> Limits {
         limits(HANDING_OVER_SECONDS)
     }

@@ -60,12 +60,12 @@ pub(crate) fn unknown(pod: &str, setting: &str) -> Problem {
 }
 
 /// Applies settings to running servers.
-pub(crate) struct ServersConfigured<'a> {
+pub(crate) struct ConfigureServersStep<'a> {
     pub servers: &'a [Server],
     pub settings: &'a BTreeMap<String, String>,
 }
 
-impl Condition for ServersConfigured<'_> {
+impl Condition for ConfigureServersStep<'_> {
     /// The default limits are enough. More retries would not help, because a server that rejects a
     /// setting will reject it again.
     fn limits(&self) -> Limits {

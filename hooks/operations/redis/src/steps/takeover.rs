@@ -41,9 +41,9 @@ fn await_record(takeover: &Takeover, seen: &Observation) -> Verdict<Command> {
 
 /// The step that blocks writes on the external master, and waits until the standby has all of its
 /// data.
-pub(crate) struct SourceFenced<'a>(pub &'a Takeover);
+pub(crate) struct BlockSourceWritesStep<'a>(pub &'a Takeover);
 
-impl Condition for SourceFenced<'_> {
+impl Condition for BlockSourceWritesStep<'_> {
     fn limits(&self) -> Limits {
         urgent_limits()
     }
@@ -117,9 +117,9 @@ impl Condition for SourceFenced<'_> {
 }
 
 /// The step that promotes one server of the standby to master.
-pub(crate) struct StandbyPromoted<'a>(pub &'a Takeover);
+pub(crate) struct PromoteStandbyStep<'a>(pub &'a Takeover);
 
-impl Condition for StandbyPromoted<'_> {
+impl Condition for PromoteStandbyStep<'_> {
     fn limits(&self) -> Limits {
         urgent_limits()
     }

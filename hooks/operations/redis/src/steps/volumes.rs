@@ -10,12 +10,12 @@ use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
-pub(crate) struct ClaimsGrown<'a> {
+pub(crate) struct ExpandPvcsStep<'a> {
     pub cluster: &'a str,
     pub claims: &'a [GrownClaim],
 }
 
-impl Condition for ClaimsGrown<'_> {
+impl Condition for ExpandPvcsStep<'_> {
     fn limits(&self) -> Limits {
         limits(KUBELET_SECONDS)
     }
@@ -34,13 +34,13 @@ impl Condition for ClaimsGrown<'_> {
 }
 
 /// Deletes a StatefulSet with another volume size, orphaning its pods.
-pub(crate) struct PodsOrphaned<'a> {
+pub(crate) struct OrphanPodsStep<'a> {
     pub cluster: &'a str,
     pub stateful_set: &'a str,
     pub mebibytes: u64,
 }
 
-impl Condition for PodsOrphaned<'_> {
+impl Condition for OrphanPodsStep<'_> {
     fn queries(&self, _: &Observation) -> Vec<Query> {
         Vec::from([ask_pods, ask_claims, ask_stateful_sets].map(|ask| ask(self.cluster)))
     }

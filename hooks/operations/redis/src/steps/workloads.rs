@@ -87,12 +87,12 @@ impl StatefulSetChange {
 }
 
 /// The step that applies a [`StatefulSetChange`] to a release's StatefulSets.
-pub(crate) struct WorkloadsAdjusted<'a> {
+pub(crate) struct ChangeStatefulSetsStep<'a> {
     pub cluster: &'a str,
     pub adjustment: &'a StatefulSetChange,
 }
 
-impl Condition for WorkloadsAdjusted<'_> {
+impl Condition for ChangeStatefulSetsStep<'_> {
     fn limits(&self) -> Limits {
         repair_limits()
     }

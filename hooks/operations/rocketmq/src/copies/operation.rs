@@ -123,10 +123,10 @@ impl CopyOperation {
             desired.brokers.iter().map(plan).collect()
         };
         match self.task {
-            CopyTask::SeedNewReplicas => seeds(seed::SeedScope::New),
-            CopyTask::SeedReplicas => seeds(seed::SeedScope::Partial),
-            CopyTask::RepairReplicas => seeds(seed::SeedScope::Inconsistent),
-            CopyTask::AlignReplicas => seeds(seed::SeedScope::Successors),
+            CopyTask::SeedNewReplicas => seeds(seed::ReplicaCopyScope::New),
+            CopyTask::SeedReplicas => seeds(seed::ReplicaCopyScope::Partial),
+            CopyTask::RepairReplicas => seeds(seed::ReplicaCopyScope::Inconsistent),
+            CopyTask::AlignReplicas => seeds(seed::ReplicaCopyScope::Successors),
             CopyTask::MergeReplicas => restorable(desired)
                 .map(|master| {
                     seed::mergeable_replicas(master, desired, facts)?

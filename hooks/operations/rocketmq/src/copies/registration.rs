@@ -8,14 +8,14 @@ use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::discard::{self, Risk};
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, CopyView, Log, MissingInput, Volume};
+use super::vocabulary::{Assessment, Command, CommitLogExtent, CopyView, MissingInput, Volume};
 use crate::desired::Broker;
 
 /// The observed state of a broker that is running, or that its start script keeps stopped.
 struct ObservedBroker<'a> {
     broker: &'a Broker,
     volume: &'a Volume,
-    log: Log,
+    log: CommitLogExtent,
     is_master: bool,
     /// Whether this broker is the statically configured master of a group in which no broker has
     /// registered with the controllers yet.

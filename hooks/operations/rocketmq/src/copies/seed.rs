@@ -11,7 +11,8 @@ use midships_operations_workloads::verdict::act;
 
 use super::comparison::{Comparison, Mismatch};
 use super::vocabulary::{
-    Assessment, Command, CopyView, Log, MissingInput, Query, Seed, Volume, available,
+    Assessment, Command, CommitLogExtent, CopyView, MissingInput, Query, ReplicaFileCopy, Volume,
+    available,
 };
 use crate::desired::{Broker, Desired};
 use crate::restore_masters::replicas;
@@ -23,7 +24,7 @@ pub const CHECKPOINT: &str = "checkpoint";
 /// Which replicas get a copy of their master's files. Each variant includes the replicas of the
 /// variants before it.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
-pub(super) enum SeedScope {
+pub(super) enum ReplicaCopyScope {
     /// New replicas that joined a group which already had messages.
     New,
     /// Replicas that lack older messages.
@@ -41,7 +42,7 @@ fn file_offset(part: &str) -> Option<u64> {
 /// The differences between the replica and its master. `None` if the files come from another
 /// replica, or if the replica's start scripts are too old to repair differences.
 fn comparison<'a>(
-    seed: &Seed,
+    seed: &ReplicaFileCopy,
     facts: CopyView<'a>,
 ) -> Result<Option<&'a Comparison>, MissingInput> {
     if !seed.is_from_master() || !facts.volume(&seed.replica)?.can_align {
@@ -55,8 +56,8 @@ fn comparison<'a>(
 }
 
 /// Whether a replica needs store files from the donor, which is its master or another replica.
-fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
-    let Seed { replica, donor, .. } = seed;
+fn needs_copy(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<bool, MissingInput> {
+    let ReplicaFileCopy { replica, donor, .. } = seed;
     let (log, volume) = (facts.log(replica)?, facts.volume(replica)?);
     if log.retained_start > facts.log(donor)?.start || volume.has_stale_queues {
         return Ok(true);
@@ -86,8 +87,8 @@ fn needs_copy(seed: &Seed, facts: CopyView<'_>) -> Result<bool, MissingInput> {
 /// Checks that copying the donor's files to the replica would lose nothing: the donor's consume
 /// queues must describe the replica's messages. A donor that is itself a replica may have a shorter
 /// log, because its log no longer grows.
-fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
-    let Seed { replica, donor, .. } = seed;
+fn conflict(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
+    let ReplicaFileCopy { replica, donor, .. } = seed;
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
     let held = LogRange::new(
         0,
@@ -115,7 +116,7 @@ fn conflict(seed: &Seed, facts: CopyView<'_>) -> Result<Option<Problem>, Missing
     }))
 }
 
-fn copy(seed: Box<Seed>, facts: CopyView<'_>) -> Assessment {
+fn copy(seed: Box<ReplicaFileCopy>, facts: CopyView<'_>) -> Assessment {
     let (replica, donor) = (&seed.replica, &seed.donor);
     let parts = facts.paths(Query::Parts(donor.clone()))?;
     let staged = facts.paths(Query::Staged(seed.clone()))?;
@@ -190,7 +191,7 @@ pub(super) fn assess(
         let why = format!("it has not replicated the last {} bytes", log_end - log.end);
         return Err(MissingInput::pending(replica, why));
     }
-    let seed = Box::new(Seed {
+    let seed = Box::new(ReplicaFileCopy {
         replica: replica.clone(),
         donor: donor.clone(),
         start: log.start,
@@ -238,7 +239,7 @@ pub(super) fn assess(
     Ok(Verdict::Done)
 }
 
-fn is_unsettled(volume: &Volume, log: Log) -> bool {
+fn is_unsettled(volume: &Volume, log: CommitLogExtent) -> bool {
     // The `is_new` flag and a log start above 0 suggest that the replica lacks older messages. Use
     // them only with start scripts that cannot repair differences (`can_align`): a replica from the
     // first install keeps the flag, and its log start also moves when its first file expires, which
@@ -277,7 +278,7 @@ pub(super) fn master_of<'a>(
 pub(super) fn due(
     replica: &Broker,
     master: &Broker,
-    scope: SeedScope,
+    scope: ReplicaCopyScope,
     facts: CopyView<'_>,
 ) -> Result<Option<u64>, MissingInput> {
     let (Some(log), Some(source)) = (
@@ -290,11 +291,11 @@ pub(super) fn due(
     if (1..source.start).contains(&log.end) {
         return Ok(None);
     }
-    if scope >= SeedScope::Inconsistent {
+    if scope >= ReplicaCopyScope::Inconsistent {
         let found = facts.comparison(replica, master)?;
         // If the replica and its master each have data that the other lacks, only a person can
         // choose between them. Until then, the `doctor` command reports them.
-        let is_successor = scope == SeedScope::Successors;
+        let is_successor = scope == ReplicaCopyScope::Successors;
         if let Some(text) = found
             .repairable(is_successor)
             .filter(|_| is_successor || found.describe(Mismatch::Surplus).is_none())
@@ -311,7 +312,7 @@ pub(super) fn due(
     if source.end == 0 {
         return Ok(None);
     }
-    let is_only_new = scope == SeedScope::New;
+    let is_only_new = scope == ReplicaCopyScope::New;
     let lacks_messages = log.end == 0 || log.retained_start > source.start;
     let volume = match facts.volume(replica) {
         Err(MissingInput::Pending(_)) if is_only_new || !lacks_messages => return Ok(None),
@@ -335,7 +336,7 @@ pub(super) fn mergeable_replicas<'a>(
     if replicas(master, desired).count() < 2 || available(facts.log(master))?.is_some() {
         return Ok(None);
     }
-    let mut logs: Vec<(&Broker, Log)> = Vec::new();
+    let mut logs: Vec<(&Broker, CommitLogExtent)> = Vec::new();
     for replica in replicas(master, desired) {
         logs.extend(available(facts.log(replica))?.map(|log| (replica, log)));
     }

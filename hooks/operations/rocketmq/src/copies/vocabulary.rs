@@ -14,7 +14,7 @@ use crate::desired::Broker;
 /// A broker's commit log.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
-pub struct Log {
+pub struct CommitLogExtent {
     /// The offset of its first file.
     pub start: u64,
     /// The start of the log for comparisons with other brokers: equal to `start`, or 0 if all
@@ -26,7 +26,10 @@ pub struct Log {
     pub boot: u64,
 }
 
-impl Log {
+/// The former name of [`CommitLogExtent`].
+pub use self::CommitLogExtent as Log;
+
+impl CommitLogExtent {
     pub(super) fn extent(&self) -> LogRange {
         LogRange::new(self.retained_start, self.end)
     }
@@ -68,7 +71,7 @@ pub struct Volume {
     pub epoch: u64,
     /// The extent of the broker's commit log when it was stopped, if the start script is keeping it
     /// from starting.
-    pub held: Option<Log>,
+    pub held: Option<CommitLogExtent>,
     /// Whether the broker has a fixed master or replica role, and has not been converted to
     /// controller mode.
     pub has_fixed_role: bool,
@@ -93,7 +96,7 @@ pub struct Pod {
 /// Identifies one copy of store files to a replica from another broker of its group (the donor).
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
-pub struct Seed {
+pub struct ReplicaFileCopy {
     /// The broker that receives the files.
     pub replica: Broker,
     /// The broker that supplies the files: the replica's master or, while that is lost, another
@@ -106,7 +109,10 @@ pub struct Seed {
     pub epoch: u64,
 }
 
-impl Seed {
+/// The former name of [`ReplicaFileCopy`].
+pub use self::ReplicaFileCopy as Seed;
+
+impl ReplicaFileCopy {
     /// Whether the donor is the master, whose metadata is authoritative.
     #[must_use]
     pub fn is_from_master(&self) -> bool {
@@ -128,11 +134,11 @@ pub enum Query {
     Pod(Broker),
     /// Whether the commit logs of two brokers have the same content at the newest offsets that both
     /// hold.
-    Lineage(Box<[(Broker, Log); 2]>),
+    Lineage(Box<[(Broker, CommitLogExtent); 2]>),
     /// The commit log files, index files and topic directories of a store.
     Parts(Broker),
     /// The files and directories that have been completely copied to a replica's staging directory.
-    Staged(Box<Seed>),
+    Staged(Box<ReplicaFileCopy>),
     /// The directories of the queues that have ever had a message.
     Queues(Broker),
     /// The leading controller's record of a group.
@@ -150,7 +156,7 @@ pub enum Query {
 #[non_exhaustive]
 pub enum CopyQueryAnswer {
     /// The extent of the commit log.
-    Log(Log),
+    Log(CommitLogExtent),
     /// Whether the broker acts as a master.
     IsMaster(bool),
     /// The state of the volume.
@@ -180,16 +186,16 @@ pub use self::CopyQueryAnswer as Answer;
 #[non_exhaustive]
 pub enum Command {
     /// Stages parts of the donor's store on the replica's volume.
-    Copy(Box<Seed>, Vec<String>),
+    Copy(Box<ReplicaFileCopy>, Vec<String>),
     /// Marks the files staged on a replica as complete and ready to merge, if they include the
     /// checkpoint.
-    Seal(Box<Seed>),
+    Seal(Box<ReplicaFileCopy>),
     /// Restarts a replica's container, if the files staged on its volume are complete.
     Restart(Broker),
     /// Restarts a replica without the given consume queues of deleted topics. The number is the
     /// start time that the replica had when it was observed; nothing happens if it has restarted
     /// since.
-    Prune(Box<Seed>, u64, BTreeSet<String>),
+    Prune(Box<ReplicaFileCopy>, u64, BTreeSet<String>),
     /// Removes a replica's staged files and the marker file that flags it as new.
     Settle(Broker),
     /// Stops a broker and keeps it from starting. The number is the start time that the broker had
@@ -273,7 +279,7 @@ macro_rules! read {
 }
 
 impl<'a> CopyView<'a> {
-    pub fn log(self, broker: &Broker) -> Result<Log, MissingInput> {
+    pub fn log(self, broker: &Broker) -> Result<CommitLogExtent, MissingInput> {
         read!(self, Query::Log(broker.clone()), Log).copied()
     }
 
@@ -315,7 +321,7 @@ impl<'a> CopyView<'a> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
-    pub fn lineage(self, logs: [(&Broker, Log); 2]) -> Result<Lineage, MissingInput> {
+    pub fn lineage(self, logs: [(&Broker, CommitLogExtent); 2]) -> Result<Lineage, MissingInput> {
         let logs = logs.map(|(broker, log)| (broker.clone(), log));
         read!(self, Query::Lineage(Box::new(logs)), Lineage).copied()
     }

@@ -13,12 +13,12 @@ use crate::vocabulary::Answer;
 const POD: &str = "shop-rocketmq-broker-0-master-0";
 
 /// What is left at the only master, with all that is asked for it.
-fn told(cluster: Cluster) -> Lag {
+fn told(cluster: Cluster) -> MasterBacklog {
     told_with(cluster, |_| {})
 }
 
 /// The same, after `edit` has changed each reply.
-fn told_with(mut cluster: Cluster, edit: impl Fn(&mut Reply)) -> Lag {
+fn told_with(mut cluster: Cluster, edit: impl Fn(&mut Reply)) -> MasterBacklog {
     let Desired { brokers, .. } = desired(1, 1, 0, true);
     let now = cluster.now();
     let mut seen = Responses::new(now, Memory::new());
@@ -44,7 +44,7 @@ fn standing(release: &str) -> Cluster {
         .with_consumer(POD, "audit", "payments", 9)
 }
 
-fn words(lag: &Lag) -> Vec<String> {
+fn words(lag: &MasterBacklog) -> Vec<String> {
     lag.remainders.iter().map(ToString::to_string).collect()
 }
 

@@ -7,7 +7,7 @@ use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{PlanningOutcome, Problem};
 
 use crate::desired::{Broker, Desired};
-use crate::health::Health;
+use crate::health::ReleaseHealth;
 use crate::restore_masters::replicas;
 use crate::steps::RocketmqStep;
 use crate::survey::nothing;
@@ -15,7 +15,7 @@ use crate::view::{View, ask_inventory, ask_log_end};
 use crate::vocabulary::Query;
 
 pub(crate) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
-    let health = Health::of(&desired.full_name, view);
+    let health = ReleaseHealth::of(&desired.full_name, view);
     let lost = desired
         .masters()
         .filter(|master| health.lost_volume(master, desired));
@@ -31,7 +31,7 @@ pub(crate) fn only_copy<'a>(
     desired: &'a Desired,
     view: View<'_>,
 ) -> Option<&'a Broker> {
-    let is_lost = Health::of(&desired.full_name, view).lost_volume(master, desired)
+    let is_lost = ReleaseHealth::of(&desired.full_name, view).lost_volume(master, desired)
         && view.log_end(&master.address) == Ok(0);
     if !is_lost || desired.is_elected() || desired.drain.discard_unread {
         return None;

@@ -18,7 +18,7 @@ use midships_operations_workloads::discard::{self, Lineage, LogRange};
 use self::steps::RestoreStep;
 use self::vocabulary::{Observation, Query, RestoreView, SourceReplica, UnreadyMaster};
 use crate::desired::{Broker, Desired, Phase};
-use crate::health::Health;
+use crate::health::ReleaseHealth;
 use crate::survey;
 
 /// Rebuilds the masters of a release that have lost their volumes, from their replicas.
@@ -44,7 +44,7 @@ pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<UnreadyM
     };
     let unready = |master: &Broker| UnreadyMaster {
         pod: master.pod.clone(),
-        has_new_volume: Health::from(inventory).lost_volume(master, desired),
+        has_new_volume: ReleaseHealth::from(inventory).lost_volume(master, desired),
     };
     restorable(desired)
         .filter(|master| !is_ready(master) && inventory.workload(master.stateful_set()).is_some())

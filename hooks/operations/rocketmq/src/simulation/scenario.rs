@@ -10,7 +10,7 @@ use midships_model::rocketmq::{
 };
 
 use crate::creation::{CreateOnlySettings, DesiredStorage};
-use crate::desired::{Broker, DeclaredMetadata, Desired, Drain};
+use crate::desired::{Broker, DeclaredMetadata, Desired, DrainSettings};
 
 /// A release `shop`, whose clients refresh their routes every 5 seconds.
 #[must_use]
@@ -78,7 +78,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
         source_group: format!("{full_name}-broker-0"),
         ordered_topics: OrderedTopics::Leave,
         kept_volumes: KeptVolumes::Refuse,
-        drain: Drain {
+        drain: DrainSettings {
             seconds: 300,
             discard_dead_letters: false,
             discard_unread: false,

@@ -88,13 +88,13 @@ const REMOVES_OFFSETS: ProductVersion = ProductVersion(393);
 const KNOWS_CLUSTERS: ProductVersion = ProductVersion(401);
 
 #[derive(Clone, Debug, Default)]
-struct Server {
+struct SimulatedNameServer {
     routes: BTreeMap<String, BTreeMap<String, QueueRange>>,
     values: BTreeMap<String, BTreeMap<String, String>>,
 }
 
 #[derive(Clone, Debug)]
-struct Master {
+struct SimulatedMaster {
     identity: Broker,
     metadata: Metadata,
     ends: BTreeMap<String, BTreeMap<u32, i64>>,
@@ -125,11 +125,11 @@ struct Consumer {
 
 /// The simulated brokers, name servers and clients of a topic transfer.
 #[derive(Clone, Debug)]
-pub struct Topics {
+pub struct TopicTransferSimulation {
     now: Moment,
     version: ProductVersion,
-    servers: BTreeMap<String, Server>,
-    masters: Vec<Master>,
+    servers: BTreeMap<String, SimulatedNameServer>,
+    masters: Vec<SimulatedMaster>,
     producer: CachedRoutes,
     sent: usize,
     /// Whether the producer is sending.
@@ -140,6 +140,9 @@ pub struct Topics {
     breach: Option<String>,
 }
 
+/// The former name of [`TopicTransferSimulation`].
+pub use self::TopicTransferSimulation as Topics;
+
 fn range(topic: &TopicConfiguration) -> QueueRange {
     QueueRange {
         read_queues: topic.read_queues,
@@ -149,7 +152,7 @@ fn range(topic: &TopicConfiguration) -> QueueRange {
     }
 }
 
-impl Topics {
+impl TopicTransferSimulation {
     /// Creates two name servers, and masters with only system topics. `masters` has the name and
     /// cluster of each.
     #[must_use]
@@ -162,7 +165,7 @@ impl Topics {
                 name: (*name).to_owned(),
                 id: Some(0),
             };
-            Master {
+            SimulatedMaster {
                 metadata: Metadata::of_new(&identity, version),
                 identity,
                 ends: BTreeMap::new(),
@@ -172,7 +175,7 @@ impl Topics {
                 copies: None,
             }
         };
-        let server = |name: &str| (format!("{name}:9876"), Server::default());
+        let server = |name: &str| (format!("{name}:9876"), SimulatedNameServer::default());
         Self {
             now: BEGINNING - 60 * SECOND,
             version,
@@ -187,7 +190,7 @@ impl Topics {
         }
     }
 
-    fn at(&mut self, name: &str) -> Option<&mut Master> {
+    fn at(&mut self, name: &str) -> Option<&mut SimulatedMaster> {
         self.masters
             .iter_mut()
             .find(|master| master.identity.name == name)
@@ -779,7 +782,7 @@ fn connections(consumer: &Consumer) -> ConsumerConnections {
     }
 }
 
-impl Master {
+impl SimulatedMaster {
     fn replica(&self) -> Option<String> {
         let address = format!("replica-of-{}", self.identity.address);
         self.copies.as_ref().map(|_| address)
@@ -854,7 +857,7 @@ impl Master {
     }
 }
 
-impl Simulation for Topics {
+impl Simulation for TopicTransferSimulation {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -867,7 +870,7 @@ impl Simulation for Topics {
                 why: "nobody of this world runs on Kubernetes".to_owned(),
             });
         };
-        let at = |master: &Master| master.identity.address == *address;
+        let at = |master: &SimulatedMaster| master.identity.address == *address;
         let reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
         } else if let Some((topic, _)) = query.as_queue_end() {

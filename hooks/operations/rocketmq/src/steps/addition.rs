@@ -127,12 +127,12 @@ impl CopyStage {
 }
 
 /// Performs one step of copying topics and subscription groups to new broker groups.
-pub(crate) struct GroupsAdded<'a> {
+pub(crate) struct ScaleOutCopyStep<'a> {
     pub addition: &'a ScaleOutCopy,
     pub part: &'a AdditionPart,
 }
 
-impl Condition for GroupsAdded<'_> {
+impl Condition for ScaleOutCopyStep<'_> {
     /// The timeout is long because there may be thousands of topics, each of which is written to a
     /// broker's disk and registered with the name servers.
     fn seconds(&self) -> u64 {

@@ -48,13 +48,13 @@ pub enum RestartReason {
 }
 
 /// Restarts a broker, or only switches over from it if it is being removed.
-pub(crate) struct BrokerRestarted<'a> {
+pub(crate) struct RestartBrokerStep<'a> {
     pub scene: &'a PlanContext,
     pub pod: &'a str,
     pub reason: RestartReason,
 }
 
-impl Condition for BrokerRestarted<'_> {
+impl Condition for RestartBrokerStep<'_> {
     /// The timeout covers the broker's drain, stop and start, plus 10 minutes of waiting for other
     /// brokers.
     fn seconds(&self) -> u64 {

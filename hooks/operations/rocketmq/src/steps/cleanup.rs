@@ -104,12 +104,12 @@ fn change(
 }
 
 /// Performs the cleanups of a release.
-pub(crate) struct CleanupsApplied<'a> {
+pub(crate) struct CleanupStep<'a> {
     pub cluster: &'a str,
     pub cleanups: &'a [Cleanup],
 }
 
-impl Condition for CleanupsApplied<'_> {
+impl Condition for CleanupStep<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         let leftovers = self.cleanups.iter().filter_map(|cleanup| match cleanup {
             Cleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),

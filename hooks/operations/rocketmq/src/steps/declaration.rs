@@ -19,7 +19,7 @@ use super::transfer::CLAIMS;
 use super::verdicts::acting;
 use crate::desired::{Broker, DeclaredMetadata, without_one_master};
 use crate::metadata;
-use crate::order::OrderEntry;
+use crate::order::OrderedTopicQueueList;
 use crate::query::Observation;
 use crate::scene::PlanContext;
 use crate::view::{View, settings_query};
@@ -27,7 +27,7 @@ use crate::vocabulary::{Command, Query, tell};
 
 /// Declared topics and consumer groups, and the brokers that get them.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Declaration {
+pub struct TopicAndGroupDeclarations {
     pub(crate) scene: PlanContext,
     pub(crate) declared: DeclaredMetadata,
     /// Whether the queue list of an ordered topic may change.
@@ -42,7 +42,7 @@ struct ObservedMaster<'a> {
     groups: &'a BTreeMap<String, SubscriptionGroup>,
 }
 
-impl Condition for Declaration {
+impl Condition for TopicAndGroupDeclarations {
     /// The timeout allows for thousands of topics. Failures are limited, because a broker that
     /// rejects a topic will reject it again.
     fn limits(&self) -> Limits {
@@ -76,7 +76,7 @@ impl Condition for Declaration {
     }
 }
 
-impl Declaration {
+impl TopicAndGroupDeclarations {
     /// The next commands; none once everything is as declared.
     pub(crate) fn commands(&self, view: View<'_>) -> Result<Vec<Command>, Unanswered> {
         let scene = self.scene.as_seen(view);
@@ -97,7 +97,7 @@ impl Declaration {
                 continue;
             }
             let entry = self.longest_value(ORDER_CONFIGURATION, topic, view)?;
-            let layout = self.layout(topic, entry.map(OrderEntry::parse), &masters);
+            let layout = self.layout(topic, entry.map(OrderedTopicQueueList::parse), &masters);
             for (master, requests) in masters.iter().zip(&mut requests) {
                 if let Some(queues) = layout.queues(&master.broker.name) {
                     requests.extend(master.topic_requests(topic, queues, &masters, view)?);
@@ -124,12 +124,12 @@ impl Declaration {
     pub(crate) fn remapped(
         &self,
         view: View<'_>,
-    ) -> Result<Option<(&Topic, OrderEntry)>, Unanswered> {
+    ) -> Result<Option<(&Topic, OrderedTopicQueueList)>, Unanswered> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
         for topic in &self.declared.topics {
             let entry = self.longest_value(ORDER_CONFIGURATION, topic, view)?;
-            let layout = self.layout(topic, entry.map(OrderEntry::parse), &masters);
+            let layout = self.layout(topic, entry.map(OrderedTopicQueueList::parse), &masters);
             let mut own = masters
                 .iter()
                 .filter_map(|master| layout.queues(&master.broker.name));
@@ -165,11 +165,11 @@ impl Declaration {
     fn layout(
         &self,
         topic: &Topic,
-        entry: Option<OrderEntry>,
+        entry: Option<OrderedTopicQueueList>,
         masters: &[ObservedMaster<'_>],
-    ) -> OrderEntry {
+    ) -> OrderedTopicQueueList {
         let mut is_ordered = entry.is_some() || topic.is_ordered();
-        let mut current = OrderEntry::default();
+        let mut current = OrderedTopicQueueList::default();
         for master in masters {
             if let Some(found) = master
                 .topics
@@ -195,7 +195,7 @@ impl Declaration {
     fn order_commands(
         &self,
         topic: &Topic,
-        layout: &OrderEntry,
+        layout: &OrderedTopicQueueList,
         view: View<'_>,
     ) -> Result<Vec<Command>, Unanswered> {
         let mut commands = Vec::new();
@@ -203,7 +203,7 @@ impl Declaration {
             let held = view
                 .key_values(server, ORDER_CONFIGURATION)?
                 .get(&topic.name);
-            if held.is_none_or(|held| OrderEntry::parse(held) != *layout) {
+            if held.is_none_or(|held| OrderedTopicQueueList::parse(held) != *layout) {
                 commands.push(key_values::put_command(
                     server,
                     ORDER_CONFIGURATION,

@@ -78,14 +78,14 @@ pub(crate) fn disagreement(
 }
 
 /// Copies the key-value configuration between name servers.
-pub(crate) struct KeyValuesCopied<'a> {
+pub(crate) struct CopyKeyValuesStep<'a> {
     pub namespaces: &'a [String],
     pub sources: &'a [String],
     pub targets: &'a [String],
     pub foreign_targets: &'a [String],
 }
 
-impl Condition for KeyValuesCopied<'_> {
+impl Condition for CopyKeyValuesStep<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         let servers = [self.sources, self.targets, self.foreign_targets];
         servers
@@ -113,7 +113,7 @@ impl Condition for KeyValuesCopied<'_> {
     }
 }
 
-impl KeyValuesCopied<'_> {
+impl CopyKeyValuesStep<'_> {
     /// The commands that reconcile one namespace on the targets, or the verdict if a server does
     /// not respond or disagrees.
     fn missing(

@@ -23,12 +23,12 @@ pub struct BrokerNameServers {
 }
 
 /// Sets the name server list of running brokers.
-pub(crate) struct NameServerListSet<'a> {
+pub(crate) struct SetNameServerListStep<'a> {
     pub list: &'a str,
     pub brokers: &'a [BrokerNameServers],
 }
 
-impl Condition for NameServerListSet<'_> {
+impl Condition for SetNameServerListStep<'_> {
     fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
         let brokers = self.brokers.iter().map(|told| &told.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());
@@ -48,7 +48,7 @@ impl Condition for NameServerListSet<'_> {
     }
 }
 
-impl NameServerListSet<'_> {
+impl SetNameServerListStep<'_> {
     fn evaluate(&self, undoing: bool, view: View<'_>) -> Verdict<Command> {
         let mut commands = Vec::new();
         let mut silent = Vec::new();
@@ -73,13 +73,13 @@ impl NameServerListSet<'_> {
 }
 
 /// Waits until every broker has had time to reload its list.
-pub(crate) struct NameServerListReloaded<'a> {
+pub(crate) struct AwaitNameServerListReloadStep<'a> {
     pub list: &'a str,
     pub brokers: &'a [Broker],
     pub seconds: u64,
 }
 
-impl Condition for NameServerListReloaded<'_> {
+impl Condition for AwaitNameServerListReloadStep<'_> {
     fn seconds(&self) -> u64 {
         self.seconds + 120
     }

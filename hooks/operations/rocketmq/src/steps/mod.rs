@@ -53,7 +53,9 @@ pub use broker_restart::RestartReason;
 /// The former name of [`RestartReason`].
 pub use broker_restart::RestartReason as Reason;
 pub use cleanup::Cleanup;
-pub use declaration::Declaration;
+pub use declaration::TopicAndGroupDeclarations;
+/// The former name of [`TopicAndGroupDeclarations`].
+pub use declaration::TopicAndGroupDeclarations as Declaration;
 pub use forgetting::DeletedBrokers;
 /// The former name of [`DeletedBrokers`].
 pub use forgetting::DeletedBrokers as Gone;
@@ -87,19 +89,19 @@ steps! {
             /// The newly used name servers that this release does not own.
             foreign_targets: Vec<String>,
         } as "key_values_copied"
-            => &key_values::KeyValuesCopied { namespaces, sources, targets, foreign_targets },
+            => &key_values::CopyKeyValuesStep { namespaces, sources, targets, foreign_targets },
         /// Every broker that can reload its name server list is set to the new one.
         BrokersTold {
             /// The list, joined by `;`.
             list: String,
             /// The brokers, each with its previous list.
             brokers: Vec<BrokerNameServers>,
-        } as "brokers_told" => &lists::NameServerListSet { list, brokers },
+        } as "brokers_told" => &lists::SetNameServerListStep { list, brokers },
         /// Every name server lists every broker under its address, and every topic of every master.
         BrokersRegistered {
             /// The context that the plan's steps share.
             scene: PlanContext,
-        } as "brokers_registered" => &registration::BrokersRegistered(scene),
+        } as "brokers_registered" => &registration::AwaitBrokerRegistrationStep(scene),
         /// Every broker has had time to reload its list, so that it no longer registers with a
         /// removed name server.
         BrokersReleased {
@@ -109,7 +111,7 @@ steps! {
             brokers: Vec<Broker>,
             /// The longest interval between reloads, plus a margin, in seconds.
             seconds: u64,
-        } as "brokers_released" => &lists::NameServerListReloaded { list, brokers, seconds: *seconds },
+        } as "brokers_released" => &lists::AwaitNameServerListReloadStep { list, brokers, seconds: *seconds },
         /// A broker has restarted and is up to date. It has caught up, accepts messages, and is in
         /// the clients' routes.
         BrokerRestarted {
@@ -120,7 +122,7 @@ steps! {
             /// The reason for the restart.
             reason: RestartReason,
         } as format!("broker_restarted/{pod}")
-            => &broker_restart::BrokerRestarted { scene, pod, reason: *reason },
+            => &broker_restart::RestartBrokerStep { scene, pod, reason: *reason },
         /// A broker being removed from a remaining group is no longer its master. Producers switch
         /// to other groups before the switchover.
         MasterHandedOver {
@@ -129,7 +131,7 @@ steps! {
             /// The broker's pod.
             pod: String,
         } as format!("master_handed_over/{pod}")
-            => &broker_restart::BrokerRestarted { scene, pod, reason: RestartReason::Leaves },
+            => &broker_restart::RestartBrokerStep { scene, pod, reason: RestartReason::Leaves },
         /// The controllers have no record of brokers whose volumes are gone.
         BrokersForgotten {
             /// The brokers to unregister.
@@ -139,52 +141,52 @@ steps! {
         SettingsApplied {
             /// The brokers with their values.
             brokers: Vec<BrokerSettingsChange>,
-        } as "settings_applied" => &settings::SettingsApplied(brokers),
+        } as "settings_applied" => &settings::ApplyBrokerSettingsStep(brokers),
         /// A name server's pod is on the current revision, and lists the same brokers and topics as
         /// the others.
         NameServerRestarted {
             /// The name server and its context.
             renewal: NameServerRestart,
         } as format!("name_server_restarted/{}", renewal.pod)
-            => &name_server_restart::NameServerRestarted(renewal),
+            => &name_server_restart::RestartNameServerStep(renewal),
         /// One part of the copy to new broker groups is complete.
         GroupsAdded {
             /// The source and the new groups.
             addition: ScaleOutCopy,
             /// The part of the copy to the new broker groups that this step performs.
             part: AdditionPart,
-        } as part.name() => &addition::GroupsAdded { addition, part },
+        } as part.name() => &addition::ScaleOutCopyStep { addition, part },
         /// One part of the preparation for a scale-in is complete.
         GroupsRemoved {
             /// The groups being removed.
             removal: BrokerRemoval,
             /// The part of the removal that this step performs.
             part: RemovalPart,
-        } as part.name() => &removal::GroupsRemoved { removal, part: *part },
+        } as part.name() => &removal::BrokerRemovalStep { removal, part: *part },
         /// One part of a topic transfer is complete.
         TopicTransferred {
             /// The topic, its source and its target.
             transfer: Box<Transfer>,
             /// The part of the transfer that this step performs.
             part: TransferPart,
-        } as part.name() => &transfer::TopicTransferred { transfer, part: *part },
+        } as part.name() => &transfer::TopicTransferStep { transfer, part: *part },
         /// The masters of a cancelled scale-in are writable again.
         MastersOpened {
             /// The masters that the scale-in had marked for removal.
             masters: Vec<Broker>,
-        } as "masters_opened" => &reopening::MastersOpened(masters),
+        } as "masters_opened" => &reopening::CancelScaleInStep(masters),
         /// A pod that did not serve is on the current revision, or has started to serve.
         PodRenewed {
             /// The pod to replace.
             silent: UnresponsivePod,
-        } as format!("pod_renewed/{}", silent.pod) => &pod_renewal::PodRenewed(silent),
+        } as format!("pod_renewed/{}", silent.pod) => &pod_renewal::RecreatePodStep(silent),
         /// PVCs have been expanded to the desired size.
         ClaimsGrown {
             /// The cluster: the release's full name.
             cluster: String,
             /// The PVCs with their new sizes.
             claims: Vec<GrownClaim>,
-        } as "claims_grown" => &volumes::ClaimsGrown { cluster, claims },
+        } as "claims_grown" => &volumes::ExpandPvcsStep { cluster, claims },
         /// A StatefulSet with the old volume size is deleted, orphaning its pods, so that Helm can
         /// recreate it.
         RoomMade {
@@ -195,36 +197,36 @@ steps! {
             /// The size that its PVCs must have reached, in mebibytes.
             mebibytes: u64,
         } as format!("room_made/{stateful_set}")
-            => &volumes::PodsOrphaned { cluster, stateful_set, mebibytes: *mebibytes },
+            => &volumes::OrphanPodsStep { cluster, stateful_set, mebibytes: *mebibytes },
         /// The pods of a StatefulSet are pinned to the nodes that hold their HostPath data.
         PodsPinned {
             /// The release's full name.
             cluster: String,
             /// The StatefulSet and how it is pinned.
             policy: Policy,
-        } as format!("pods_pinned/{}", policy.set) => &placement::PodsPinned { cluster, policy },
+        } as format!("pods_pinned/{}", policy.set) => &placement::PinPodsToNodesStep { cluster, policy },
         /// StatefulSets and PVCs that a failed revision left are cleaned up.
         CleanedUp {
             /// The release's full name.
             cluster: String,
             /// The deletions and annotations to apply.
             cleanups: Vec<Cleanup>,
-        } as "cleaned_up" => &cleanup::CleanupsApplied { cluster, cleanups },
+        } as "cleaned_up" => &cleanup::CleanupStep { cluster, cleanups },
         /// A master that was left read-only accepts writes.
         BrokerReopened {
             /// The read-only master.
             broker: Broker,
-        } as format!("broker_reopened/{}", broker.pod) => &reopening::BrokerReopened(broker),
+        } as format!("broker_reopened/{}", broker.pod) => &reopening::MakeMasterWritableStep(broker),
         /// Every broker group has the declared topics and consumer groups.
         TopicsDeclared {
             /// The declarations, and the brokers that they apply to.
-            declaration: Box<Declaration>,
+            declaration: Box<TopicAndGroupDeclarations>,
         } as "topics_declared" => declaration.as_ref(),
         /// Name servers include the order configuration in topic routes.
         OrderServed {
             /// The addresses of the name servers to configure.
             name_servers: Vec<String>,
-        } as "order_served" => &order_serving::OrderConfigurationEnabled(name_servers),
+        } as "order_served" => &order_serving::EnableOrderedTopicRoutesStep(name_servers),
     }
 }
 

@@ -7,8 +7,8 @@ use midships_operations_workloads::restart::{self, Stage};
 use midships_operations_workloads::verdict::{remembering, wait};
 
 use super::condition::{Assessment, Condition};
-use super::key_values::{self, KeyValuesCopied};
-use super::placement::PodsPinned;
+use super::key_values::{self, CopyKeyValuesStep};
+use super::placement::PinPodsToNodesStep;
 use super::verdicts::{evicting, since, wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
@@ -21,9 +21,9 @@ use crate::vocabulary::Query;
 const TOPICS_TOLD_SECONDS: u64 = 70;
 
 /// Restarts one name server.
-pub(crate) struct NameServerRestarted<'a>(pub &'a NameServerRestart);
+pub(crate) struct RestartNameServerStep<'a>(pub &'a NameServerRestart);
 
-impl Condition for NameServerRestarted<'_> {
+impl Condition for RestartNameServerStep<'_> {
     /// The timeout covers the stop and the start, plus 10 minutes of waiting for other name
     /// servers.
     fn seconds(&self) -> u64 {
@@ -51,7 +51,7 @@ impl Condition for NameServerRestarted<'_> {
         let (renewal, view) = (self.0, View::new(seen));
         let cluster = &renewal.cluster;
         if let Some(policy) = &pinning(renewal, view) {
-            match (PodsPinned { cluster, policy }).assess(seen)? {
+            match (PinPodsToNodesStep { cluster, policy }).assess(seen)? {
                 Verdict::Done => {}
                 unfinished => return Ok(unfinished),
             }
@@ -68,7 +68,7 @@ impl Condition for NameServerRestarted<'_> {
             // Before the restart, copy this name server's key-value configuration to the others,
             // which may have lost theirs in their own restarts.
             if renewal.ephemeral && pod.ready {
-                let copy = KeyValuesCopied {
+                let copy = CopyKeyValuesStep {
                     namespaces: &renewal.key_value_namespaces,
                     sources: std::slice::from_ref(&renewal.address),
                     targets: &[],
@@ -115,7 +115,7 @@ impl Condition for NameServerRestarted<'_> {
             }
         }
         if renewal.ephemeral && !renewal.others.is_empty() {
-            let copy = KeyValuesCopied {
+            let copy = CopyKeyValuesStep {
                 namespaces: &renewal.key_value_namespaces,
                 sources: &renewal.others,
                 targets: std::slice::from_ref(&renewal.address),

@@ -15,9 +15,9 @@ use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
 /// Enables `orderMessageEnable` on the name servers at these addresses.
-pub(crate) struct OrderConfigurationEnabled<'a>(pub &'a [String]);
+pub(crate) struct EnableOrderedTopicRoutesStep<'a>(pub &'a [String]);
 
-impl Condition for OrderConfigurationEnabled<'_> {
+impl Condition for EnableOrderedTopicRoutesStep<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         queries(self.0)
     }

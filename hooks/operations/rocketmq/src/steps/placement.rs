@@ -10,12 +10,12 @@ use crate::view::{View, ask_inventory};
 use crate::vocabulary::{Command, Query};
 
 /// Pins the pods of one StatefulSet.
-pub(crate) struct PodsPinned<'a> {
+pub(crate) struct PinPodsToNodesStep<'a> {
     pub cluster: &'a str,
     pub policy: &'a Policy,
 }
 
-impl Condition for PodsPinned<'_> {
+impl Condition for PinPodsToNodesStep<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         vec![ask_inventory(self.cluster)]
     }

@@ -14,9 +14,9 @@ use crate::vocabulary::{Command, Query};
 
 /// Replaces a pod that did not serve when the plan was made. If it serves by now, it is left to the
 /// rolling restart, which moves clients away first.
-pub(crate) struct PodRenewed<'a>(pub &'a UnresponsivePod);
+pub(crate) struct RecreatePodStep<'a>(pub &'a UnresponsivePod);
 
-impl Condition for PodRenewed<'_> {
+impl Condition for RecreatePodStep<'_> {
     /// The timeout includes the pod's termination grace period.
     fn seconds(&self) -> u64 {
         300

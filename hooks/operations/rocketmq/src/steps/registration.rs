@@ -71,9 +71,9 @@ pub(crate) fn missing(scene: &PlanContext, view: View<'_>) -> (Vec<String>, usiz
 }
 
 /// Waits until the brokers have registered.
-pub(crate) struct BrokersRegistered<'a>(pub &'a PlanContext);
+pub(crate) struct AwaitBrokerRegistrationStep<'a>(pub &'a PlanContext);
 
-impl Condition for BrokersRegistered<'_> {
+impl Condition for AwaitBrokerRegistrationStep<'_> {
     /// The timeout allows for the slowest case, RocketMQ 4.9.4 to 5.3.0: a broker reloads its name
     /// server list every 120 s, and then registers within 30 s.
     fn seconds(&self) -> u64 {

@@ -14,7 +14,7 @@ use super::key_values::{order_queries, put_command};
 use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{acting, since};
 use crate::desired::Broker;
-use crate::lag::{self, Lag, UndeliveredMessages};
+use crate::lag::{self, MasterBacklog, UndeliveredMessages};
 use crate::losses::ScaleInSafeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
 use crate::query::Observation;
@@ -108,12 +108,12 @@ impl RemovalPart {
 }
 
 /// Performs one part of a removal.
-pub(crate) struct GroupsRemoved<'a> {
+pub(crate) struct BrokerRemovalStep<'a> {
     pub removal: &'a BrokerRemoval,
     pub part: RemovalPart,
 }
 
-impl Condition for GroupsRemoved<'_> {
+impl Condition for BrokerRemovalStep<'_> {
     fn limits(&self) -> Limits {
         let mut limits = limits(self.part.seconds(self.removal), self.undoable());
         if self.part == RemovalPart::GroupsDrained {
@@ -434,7 +434,7 @@ fn describe_backlog(
     first: i64,
     total: i64,
     seconds: u64,
-    found: &[Lag],
+    found: &[MasterBacklog],
 ) -> String {
     let mut groups: BTreeMap<&str, i64> = BTreeMap::new();
     for remainder in left {

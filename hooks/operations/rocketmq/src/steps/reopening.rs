@@ -20,9 +20,9 @@ const GRACE_SECONDS: u64 = 10;
 const REMOVAL_GRACE_SECONDS: u64 = 300;
 
 /// Makes a master writable after a grace period.
-pub(crate) struct BrokerReopened<'a>(pub &'a Broker);
+pub(crate) struct MakeMasterWritableStep<'a>(pub &'a Broker);
 
-impl Condition for BrokerReopened<'_> {
+impl Condition for MakeMasterWritableStep<'_> {
     fn seconds(&self) -> u64 {
         3 * REMOVAL_GRACE_SECONDS
     }
@@ -80,9 +80,9 @@ fn evaluate(broker: &Broker, seen: &Observation) -> Assessment {
 }
 
 /// Makes masters writable after a cancelled scale-in.
-pub(crate) struct MastersOpened<'a>(pub &'a [Broker]);
+pub(crate) struct CancelScaleInStep<'a>(pub &'a [Broker]);
 
-impl Condition for MastersOpened<'_> {
+impl Condition for CancelScaleInStep<'_> {
     fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
         removal::marked_queries(self.0)
     }

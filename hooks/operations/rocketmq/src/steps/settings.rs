@@ -25,9 +25,9 @@ pub struct BrokerSettingsChange {
 }
 
 /// Applies settings to running brokers.
-pub(crate) struct SettingsApplied<'a>(pub &'a [BrokerSettingsChange]);
+pub(crate) struct ApplyBrokerSettingsStep<'a>(pub &'a [BrokerSettingsChange]);
 
-impl Condition for SettingsApplied<'_> {
+impl Condition for ApplyBrokerSettingsStep<'_> {
     fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
         let brokers = self.0.iter().map(|set| &set.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());

@@ -13,12 +13,12 @@ use crate::view::{View, ask_claims};
 use crate::vocabulary::{Command, Query};
 
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
-pub(crate) struct ClaimsGrown<'a> {
+pub(crate) struct ExpandPvcsStep<'a> {
     pub cluster: &'a str,
     pub claims: &'a [GrownClaim],
 }
 
-impl Condition for ClaimsGrown<'_> {
+impl Condition for ExpandPvcsStep<'_> {
     /// The timeout allows for a cloud volume, which takes minutes to grow, whereas a file system
     /// takes seconds.
     fn seconds(&self) -> u64 {
@@ -39,13 +39,13 @@ impl Condition for ClaimsGrown<'_> {
 }
 
 /// Deletes a StatefulSet with another volume size, orphaning its pods.
-pub(crate) struct PodsOrphaned<'a> {
+pub(crate) struct OrphanPodsStep<'a> {
     pub cluster: &'a str,
     pub stateful_set: &'a str,
     pub mebibytes: u64,
 }
 
-impl Condition for PodsOrphaned<'_> {
+impl Condition for OrphanPodsStep<'_> {
     fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
         let mut wanted = health::queries(self.cluster, view);
         wanted.push(ask_claims(self.cluster));

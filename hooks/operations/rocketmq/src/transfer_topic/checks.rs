@@ -15,7 +15,7 @@ use super::TransferTopic;
 use super::discovery::DiscoveredServers;
 use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
 use crate::desired::Broker;
-use crate::lag::{self, BROADCASTING, Lag};
+use crate::lag::{self, BROADCASTING, MasterBacklog};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
 use crate::steps::key_values;
 use crate::steps::transfer::{
@@ -385,7 +385,7 @@ impl TransferTopic {
                 found.extend(own.map(|remainder| ("messages.delayed", remainder)));
             }
             if policy.half == Pending::Refuse {
-                let mut own = Lag::default();
+                let mut own = MasterBacklog::default();
                 lag::internal(master, view, &mut own)?;
                 let open = own.remainders.into_iter();
                 found.extend(open.map(|remainder| ("messages.half", remainder)));

@@ -13,15 +13,15 @@ use serde_json::json;
 
 use super::{TransferRequest, TransferTopic};
 use crate::simulation::scenario::version;
-use crate::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, file, values, wish};
+use crate::simulation::topics::{OTHER_TOPIC, TOPIC, TopicTransferSimulation, file, values, wish};
 use crate::steps::RocketmqStep;
 use crate::steps::transfer::CLAIMS;
 use crate::vocabulary::Query;
 
 const MASTERS: [(&str, &str); 3] = [("new-0", "new"), ("old-0", "old"), ("old-1", "old")];
 
-fn standing() -> Topics {
-    Topics::of(&MASTERS, version("5.5.0"))
+fn standing() -> TopicTransferSimulation {
+    TopicTransferSimulation::of(&MASTERS, version("5.5.0"))
         .with_topic("old-0", TopicConfiguration::plain(TOPIC, 4))
         .with_topic("old-1", TopicConfiguration::plain(TOPIC, 4))
         .with_group("old-1", "billing", 3)
@@ -39,13 +39,17 @@ fn a_group_that_differs_between_the_brokers_of_the_source_is_refused() {
 }
 
 /// What is planned, with every question answered.
-fn planned(world: Topics, values: Values, takes_back: bool) -> PlanningOutcome<RocketmqStep> {
+fn planned(
+    world: TopicTransferSimulation,
+    values: Values,
+    takes_back: bool,
+) -> PlanningOutcome<RocketmqStep> {
     planned_without(world, values, takes_back, "")
 }
 
 /// Plans a transfer while the server at the address `silent` does not respond.
 fn planned_without(
-    world: Topics,
+    world: TopicTransferSimulation,
     values: Values,
     takes_back: bool,
     silent: &str,
@@ -71,7 +75,7 @@ fn planned_without(
 }
 
 /// The problem with which a transfer is refused, in one line.
-fn refusal(world: Topics, values: Values) -> String {
+fn refusal(world: TopicTransferSimulation, values: Values) -> String {
     match planned(world, values, false) {
         PlanningOutcome::Refused(problem)
         | PlanningOutcome::Wait {
@@ -81,7 +85,7 @@ fn refusal(world: Topics, values: Values) -> String {
     }
 }
 
-fn is_refused(world: Topics, values: Values, parts: &[&str]) {
+fn is_refused(world: TopicTransferSimulation, values: Values, parts: &[&str]) {
     let told = refusal(world, values);
     for part in parts {
         assert!(told.contains(part), "{told} lacks `{part}`");
@@ -192,7 +196,7 @@ fn a_target_that_is_too_old_for_an_attribute_is_refused() {
     topic
         .other
         .insert("attributes".to_owned(), json!({"message.type": "DELAY"}));
-    let old = Topics::of(&MASTERS, version("4.9.7")).with_topic("old-0", topic);
+    let old = TopicTransferSimulation::of(&MASTERS, version("4.9.7")).with_topic("old-0", topic);
     is_refused(
         old,
         values(),
@@ -273,7 +277,7 @@ fn a_topic_that_somebody_else_moves_is_refused_and_an_own_claim_is_gone_on_with(
 
 #[test]
 fn a_topic_that_was_moved_needs_nothing() {
-    let moved = Topics::of(&MASTERS, version("5.5.0"))
+    let moved = TopicTransferSimulation::of(&MASTERS, version("5.5.0"))
         .with_topic("new-0", TopicConfiguration::plain(TOPIC, 4))
         .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 4));
     let planning = planned(moved, values(), false);
@@ -319,7 +323,7 @@ fn clients_miss_nothing_while_a_topic_goes() {
 #[test]
 fn replicas_lose_the_deleted_topics_too_and_old_ones_do_not_block_a_transfer() {
     for (release, accepts) in [("4.9.7", false), ("5.1.4", true), ("5.5.0", true)] {
-        let start = Topics::of(&MASTERS[..2], version(release))
+        let start = TopicTransferSimulation::of(&MASTERS[..2], version(release))
             .with_topic("old-0", TopicConfiguration::plain(TOPIC, 4))
             .with_consumer("old-0", "billing", &[TOPIC], 0)
             .with_replicas()
@@ -383,7 +387,7 @@ fn only_the_removal_cannot_be_taken_back() {
 
 #[test]
 fn a_list_is_checked_first_and_resumes_at_the_interrupted_topic() {
-    let start = Topics::of(&MASTERS[..2], version("5.5.0"))
+    let start = TopicTransferSimulation::of(&MASTERS[..2], version("5.5.0"))
         .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
         .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 1))
         .with_consumer("old-0", "shared", &[TOPIC, OTHER_TOPIC], 0)

@@ -5,7 +5,9 @@ use super::trying::{try_out, try_out_acting};
 use midships_client_rocketmq::TopicConfiguration;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Ordered, Values};
 use midships_operations_rocketmq::simulation::scenario::version;
-use midships_operations_rocketmq::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, values, wish};
+use midships_operations_rocketmq::simulation::topics::{
+    OTHER_TOPIC, TOPIC, TopicTransferSimulation, values, wish,
+};
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
 use serde_json::json;
 
@@ -26,13 +28,13 @@ fn operation(values: Values) -> TransferTopic {
 }
 
 /// A topic with three groups: one that is away at first, and one that consumes another topic as well.
-fn standing(release: &str, masters: &[(&str, &str)]) -> Topics {
+fn standing(release: &str, masters: &[(&str, &str)]) -> TopicTransferSimulation {
     let mut topic = TopicConfiguration::plain(TOPIC, 2);
     if release.starts_with('5') {
         let attributes = json!({"message.type": "DELAY"});
         topic.other.insert("attributes".to_owned(), attributes);
     }
-    Topics::of(masters, version(release))
+    TopicTransferSimulation::of(masters, version(release))
         .with_topic("old-0", topic)
         .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 1))
         .with_consumer("old-0", "billing", &[TOPIC], 0)
@@ -52,10 +54,11 @@ fn a_topic_goes_to_another_cluster() {
 
 #[test]
 fn name_servers_of_old_versions_forget_a_topic_of_all_clusters() {
-    let start = Topics::of(&[("new-0", "new"), ("old-0", "old")], version("4.5.0"))
-        .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
-        .with_consumer("old-0", "billing", &[TOPIC], 0)
-        .at_work();
+    let start =
+        TopicTransferSimulation::of(&[("new-0", "new"), ("old-0", "old")], version("4.5.0"))
+            .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
+            .with_consumer("old-0", "billing", &[TOPIC], 0)
+            .at_work();
     try_out("transfer-4.5.0", start, &operation(values()), STEPS);
 }
 
@@ -77,10 +80,11 @@ fn a_topic_goes_to_another_group_of_its_cluster() {
 fn the_source_may_keep_a_topic_that_nobody_uses() {
     let mut values = values();
     values.afterwards = Afterwards::KeepReadOnly;
-    let start = Topics::of(&[("new-0", "new"), ("old-0", "old")], version("4.9.7"))
-        .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
-        .with_absent("old-0", "archive", &[TOPIC])
-        .idle();
+    let start =
+        TopicTransferSimulation::of(&[("new-0", "new"), ("old-0", "old")], version("4.9.7"))
+            .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
+            .with_absent("old-0", "archive", &[TOPIC])
+            .idle();
     let steps: Vec<&'static str> = STEPS
         .iter()
         .copied()

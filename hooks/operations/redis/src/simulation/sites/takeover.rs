@@ -7,10 +7,10 @@ use super::*;
 const REPLICA: &str = "remote-replica:6379";
 
 /// A standby of a remote master that has a replica of its own.
-fn start() -> Sites {
-    let mut sites =
-        Sites::new(Standby).with(REMOTE, |one| (one.master, one.is_standby) = (None, false));
-    let replica = Member {
+fn start() -> TwoSiteSimulation {
+    let mut sites = TwoSiteSimulation::new(Standby)
+        .with(REMOTE, |one| (one.master, one.is_standby) = (None, false));
+    let replica = SimulatedSiteServer {
         master: Some("remote".to_owned()),
         ..sites.members[REMOTE].clone()
     };
@@ -25,7 +25,7 @@ fn cutover(writes: SourceWrites) -> Desired {
     desired
 }
 
-fn fenced(sites: &Sites) -> [bool; 2] {
+fn fenced(sites: &TwoSiteSimulation) -> [bool; 2] {
     [REMOTE, REPLICA].map(|address| sites.members[address].is_fenced)
 }
 
@@ -88,7 +88,7 @@ fn an_unsafe_takeover_is_refused_before_the_source_changes() {
 fn the_source_accepts_writes_again_if_the_copy_differs() {
     for (sites, text) in [
         (
-            Sites {
+            TwoSiteSimulation {
                 is_stalled: true,
                 ..start()
             },

@@ -9,7 +9,7 @@ use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, Simulat
 use midships_engine::step::Operation;
 use sha2::{Digest, Sha256};
 
-use super::platform::{Platform, Shortage};
+use super::platform::{ResourceShortage, SimulatedKubernetes};
 use crate::simulation::{BrokerState, scenario};
 use crate::steps::RocketmqStep;
 use crate::view::OPEN;
@@ -31,7 +31,7 @@ pub(super) fn master(group: u32) -> String {
 }
 
 pub(super) struct Helm {
-    pub(super) ground: SharedStateHandle<Platform>,
+    pub(super) ground: SharedStateHandle<SimulatedKubernetes>,
     /// The last successful revision.
     pub(super) deployed: Option<Desired>,
     /// The number of interactions with the simulated cluster, such as queries and commands, after
@@ -41,8 +41,10 @@ pub(super) struct Helm {
 }
 
 impl Helm {
-    pub(super) fn new(shortage: Shortage) -> Self {
-        let ground = Arc::new(Mutex::new(SharedState::new(Platform::empty(shortage))));
+    pub(super) fn new(shortage: ResourceShortage) -> Self {
+        let ground = Arc::new(Mutex::new(SharedState::new(SimulatedKubernetes::empty(
+            shortage,
+        ))));
         Self {
             ground,
             deployed: None,
@@ -52,7 +54,7 @@ impl Helm {
     }
 
     /// An installed release with a topic, a producer and a consumer.
-    pub(super) fn serving(shortage: Shortage, values: &Desired) -> Self {
+    pub(super) fn serving(shortage: ResourceShortage, values: &Desired) -> Self {
         let mut helm = Self::new(shortage);
         helm.upgrade(values).unwrap();
         for master in values.masters() {
@@ -69,14 +71,14 @@ impl Helm {
     }
 
     /// Changes the platform between two Helm commands, and lets some time pass.
-    pub(super) fn meanwhile<T>(&self, action: impl FnOnce(&mut Platform) -> T) -> T {
+    pub(super) fn meanwhile<T>(&self, action: impl FnOnce(&mut SimulatedKubernetes) -> T) -> T {
         let mut ground = locked(&self.ground);
         let result = action(&mut ground.simulation);
         ground.pass(12_000);
         result
     }
 
-    pub(super) fn platform(&self) -> Platform {
+    pub(super) fn platform(&self) -> SimulatedKubernetes {
         locked(&self.ground).simulation.clone()
     }
 

@@ -16,7 +16,7 @@ use crate::{Answer, Command, Desired, Query};
 /// The resource that the simulated Kubernetes cluster runs out of, which keeps a third broker
 /// group, a second replica or a third name server from starting.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Shortage {
+pub(super) enum ResourceShortage {
     /// The pod is never created; its PVC is bound.
     Quota,
     /// The pod is Pending; its PVC is bound.
@@ -26,9 +26,9 @@ pub(super) enum Shortage {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Platform {
+pub(super) struct SimulatedKubernetes {
     pub(super) cluster: Cluster,
-    shortage: Shortage,
+    shortage: ResourceShortage,
     /// The creation time and StorageClass of each broker StatefulSet. Only the default class exists
     /// in the simulation, so the PVCs of a named class never bind.
     sets: BTreeMap<String, (Moment, Option<String>)>,
@@ -59,9 +59,9 @@ fn is_broken(template: Option<&str>, pod: &str) -> bool {
         || (template == Some("crashing-masters") && pod.contains("-master-"))
 }
 
-impl Platform {
+impl SimulatedKubernetes {
     /// A namespace without the release.
-    pub(super) fn empty(shortage: Shortage) -> Self {
+    pub(super) fn empty(shortage: ResourceShortage) -> Self {
         Self {
             cluster: Cluster::standing(
                 &scenario::desired(0, 0, 0, true),
@@ -108,7 +108,7 @@ impl Platform {
                 .or_insert((now, class.clone()));
             assert_eq!(set.1, *class, "volumeClaimTemplates are immutable");
             let is_blank = class.is_some()
-                || (self.shortage == Shortage::Storage && exceeds_capacity(&broker.pod));
+                || (self.shortage == ResourceShortage::Storage && exceeds_capacity(&broker.pod));
             let volume = Volume {
                 created: now,
                 is_blank,
@@ -254,7 +254,7 @@ impl Platform {
             workload.set.uid = format!("{}/{}", workload.set.name, workload.created);
         }
         found.members.retain(|member| {
-            self.shortage != Shortage::Quota || !exceeds_capacity(&member.pod.name)
+            self.shortage != ResourceShortage::Quota || !exceeds_capacity(&member.pod.name)
         });
         for member in &mut found.members {
             (member.created, member.was_ready) = self
@@ -280,7 +280,7 @@ impl Platform {
     }
 }
 
-impl Simulation for Platform {
+impl Simulation for SimulatedKubernetes {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;

@@ -6,7 +6,7 @@ use midships_model::rocketmq::KeptVolumes;
 use sha2::{Digest, Sha256};
 
 use super::helm::{Helm, master, values};
-use super::platform::Shortage;
+use super::platform::ResourceShortage;
 use crate::Desired;
 use crate::simulation::BrokerState;
 use crate::simulation::scenario::{with_name_server_template, with_setting, with_template};
@@ -95,7 +95,11 @@ fn good_values(helm: &Helm, name_servers: u32) -> Desired {
 
 fn play(seed: u64) {
     let mut dice = SeededRandom { seed, throws: 0 };
-    let shortage = dice.pick(&[Shortage::Quota, Shortage::Nodes, Shortage::Storage]);
+    let shortage = dice.pick(&[
+        ResourceShortage::Quota,
+        ResourceShortage::Nodes,
+        ResourceShortage::Storage,
+    ]);
     let first = values(2, dice.pick(&[1, 2]), dice.pick(&[0, 1]));
     let is_installed = dice.pick(&[true, true, true, false]);
     println!(

@@ -12,21 +12,21 @@ use midships_engine::world::CommandFault;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Values};
 
 use crate::simulation::scenario::version;
-use crate::simulation::topics::{TOPIC, Topics, values, wish};
+use crate::simulation::topics::{TOPIC, TopicTransferSimulation, values, wish};
 use crate::transfer_topic::TransferTopic;
 use crate::{Answer, Command, Query};
 
 /// A simulated topic transfer in which the target brokers do not respond for some time.
 #[derive(Clone)]
-struct Outage {
-    topics: Topics,
+struct TargetOutageSimulation {
+    topics: TopicTransferSimulation,
     /// When the target is down, in seconds since the start of the simulation.
     down: Range<u64>,
     /// The second at which the source topic was deleted.
     deleted: Option<u64>,
 }
 
-impl Simulation for Outage {
+impl Simulation for TargetOutageSimulation {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -62,13 +62,17 @@ impl Simulation for Outage {
     }
 }
 
-fn source() -> Topics {
-    Topics::of(&[("new-0", "new"), ("old-0", "old")], version("5.5.0"))
+fn source() -> TopicTransferSimulation {
+    TopicTransferSimulation::of(&[("new-0", "new"), ("old-0", "old")], version("5.5.0"))
         .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
 }
 
-fn transfer(topics: Topics, values: Values, down: Range<u64>) -> (Outcome, Outage) {
-    let ground = Arc::new(Mutex::new(SharedState::new(Outage {
+fn transfer(
+    topics: TopicTransferSimulation,
+    values: Values,
+    down: Range<u64>,
+) -> (Outcome, TargetOutageSimulation) {
+    let ground = Arc::new(Mutex::new(SharedState::new(TargetOutageSimulation {
         topics,
         down,
         deleted: None,

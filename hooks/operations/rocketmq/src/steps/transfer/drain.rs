@@ -21,7 +21,7 @@ use super::departure::is_used_elsewhere;
 use super::plan::{Transfer, UnreadMessagePolicy};
 use super::topics::{ask_each, retried_by_pop};
 use crate::desired::Broker;
-use crate::lag::{self, BROADCASTING, Lag, UndeliveredMessages};
+use crate::lag::{self, BROADCASTING, MasterBacklog, UndeliveredMessages};
 use crate::metadata::{is_system_group, retry_topic};
 use crate::query::Observation;
 use crate::steps::condition::Assessment;
@@ -243,7 +243,7 @@ fn kept_by_the_broker(
     left: &mut Backlog,
 ) -> Result<(), Unanswered> {
     let [_, revived] = lag::internal_groups(master);
-    let mut own = Lag::default();
+    let mut own = MasterBacklog::default();
     lag::internal(master, view, &mut own)?;
     if transfer.messages.half != Pending::Discard {
         left.remainders.extend(own.remainders);

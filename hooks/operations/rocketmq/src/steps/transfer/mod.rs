@@ -55,12 +55,12 @@ pub(crate) use self::departure::{MAKES_GROUPS_SETTING, makes_groups};
 pub(crate) use self::topics::replicas;
 
 /// Performs one part of a transfer.
-pub(crate) struct TopicTransferred<'a> {
+pub(crate) struct TopicTransferStep<'a> {
     pub transfer: &'a Transfer,
     pub part: TransferPart,
 }
 
-impl Condition for TopicTransferred<'_> {
+impl Condition for TopicTransferStep<'_> {
     fn limits(&self) -> Limits {
         self.part.limits(self.transfer)
     }

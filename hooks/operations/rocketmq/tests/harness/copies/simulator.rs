@@ -10,7 +10,9 @@ use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::CHECKPOINT;
 use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use midships_operations_rocketmq::copies::queue_ends::Position;
-use midships_operations_rocketmq::copies::vocabulary::{Answer, Command, Log, Pod, Query, Volume};
+use midships_operations_rocketmq::copies::vocabulary::{
+    Answer, Command, CommitLogExtent, Pod, Query, Volume,
+};
 use midships_operations_workloads::discard::Lineage;
 
 pub const FILE: u64 = 4;
@@ -51,8 +53,8 @@ impl Server {
         server
     }
 
-    pub fn report(&self) -> Log {
-        let mut log = Log::default();
+    pub fn report(&self) -> CommitLogExtent {
+        let mut log = CommitLogExtent::default();
         log.start = self.log.keys().next().copied().unwrap_or(0);
         log.end = self.log.keys().last().map_or(0, |last| last + 1);
         (log.retained_start, log.boot) = (log.start, self.boot.unwrap_or(0));
