@@ -123,7 +123,7 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
     fields.collect()
 }
 
-/// Whether the values allow new PVCs in the `storage` group of a field.
+/// Whether `replaceVolumes`, which allows replacing PVCs, is true in the `storage` group that contains the field at `path`.
 fn replaces_volumes(path: &str, values: &Value) -> bool {
     path.rsplit_once('.').is_some_and(|(group, _)| {
         at(values, &format!("{group}.replaceVolumes")) == Some(&Value::Bool(true))
@@ -183,7 +183,8 @@ pub(crate) const RESTARTS: (&str, &str) = (
     "逐个重启受影响的 Pod，其客户端连接会断开。",
 );
 
-/// The effect of changing a field, for forms, which do not know the other values: in English and in Chinese.
+/// Describes the effect of changing a field, in English and in Chinese. It uses only the field's schema, because forms do not know the
+/// other values.
 #[must_use]
 pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
     match schema["x-restarts"].as_str().unwrap_or_default() {

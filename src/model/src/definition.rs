@@ -1,4 +1,4 @@
-//! The questions that shared code asks about a chart. Each chart answers them in its own `definition.rs`.
+//! The chart-specific information that shared code needs. Each chart supplies it in its own `definition.rs`.
 
 use serde_json::{Value, json};
 
@@ -17,15 +17,16 @@ use crate::rules::Rule;
 use crate::view::ReleaseValues;
 use crate::zones::Quorum;
 
-/// What a chart has in addition to its values struct. No field has a default, so a new question must be answered by every chart.
+/// A chart's fields, rules and server details that its values struct does not declare. This struct has no defaults, so every chart must set
+/// a newly added field.
 pub(crate) struct ChartDefinition {
     /// The chart's name.
     pub name: &'static str,
-    /// The manifest fields, by the path of the group that they extend.
+    /// The manifest fields (values declared outside the values struct), by the path of the group that they extend.
     pub extensions: fn() -> Extensions,
-    /// The rules that read manifest fields.
+    /// The validation rules that read the fields in `extensions`, and therefore take the values as JSON.
     pub rules: fn() -> Vec<Rule<Value>>,
-    /// The answers that only a chart with servers has.
+    /// The details of the chart's Redis, RabbitMQ or RocketMQ servers; `None` if it runs none.
     pub servers: Option<Servers>,
 }
 
@@ -37,11 +38,11 @@ pub(crate) struct Servers {
     pub catalog: &'static Catalog,
     /// The members that elect leaders by majority, if any do.
     pub quorum: Option<Quorum>,
-    /// Adds the risks of an upgrade that depend on manifest fields, given the old and the new values.
+    /// Adds the risks of an upgrade that depend on fields outside the values struct, given the old and the new values.
     pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut Assessment),
     /// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
     pub restart_refusal: fn(ReleaseValues<'_>) -> Option<&'static str>,
-    /// The answers that all charts of the product share.
+    /// The facts about the product, which are the same for all of its charts.
     pub product: &'static ProductFacts,
 }
 
@@ -58,7 +59,8 @@ pub struct ProductFacts {
     pub probes_changed_in: &'static [u32],
     /// Whether a running server has all its data in memory, and can write its files again.
     pub is_in_memory: bool,
-    /// Whether the server's configuration needs other words for booleans than `true` and `false`.
+    /// Whether the server's configuration file spells booleans differently from `true` and `false`, as `redis.conf` does with `yes` and
+    /// `no`.
     pub translates_booleans: bool,
     /// Whether there are queue leaders, which the `rebalance` action spreads across the servers.
     pub has_queue_leaders: bool,
@@ -97,7 +99,7 @@ impl ChartDefinition {
     }
 }
 
-/// The manifest fields with which every chart with servers begins.
+/// The manifest fields (values declared outside the values struct) that all charts with servers share. Each chart appends its own.
 pub(crate) fn server_extensions() -> Extensions {
     Extensions::default()
         .add::<Root>(&[""])

@@ -44,7 +44,7 @@ pub(crate) fn of(chart: &str) -> Option<&'static ChartDefinition> {
     definitions.find(|definition| definition.name == chart)
 }
 
-/// The servers of a built-in chart, if it has any.
+/// The server details in a built-in chart's definition; `None` if the chart runs no servers.
 pub(crate) fn servers(chart: &str) -> Option<&'static Servers> {
     of(chart)?.servers.as_ref()
 }
@@ -66,7 +66,7 @@ pub fn restart_refusal(chart: &str, values: &Value) -> Option<&'static str> {
 }
 
 impl Forecast {
-    /// The parameters of a product or a chart, by its name. Any other name gets a window of three hours and a horizon of a day.
+    /// The forecast time ranges for a product or a chart, by its name. Any other name gets a window of three hours and a horizon of a day.
     #[must_use]
     pub fn of(name: &str) -> Self {
         let other = Self {
@@ -119,13 +119,14 @@ pub fn strip(values: &Value) -> Value {
     without(values.clone(), |_, _| true)
 }
 
-/// Removes the manifest fields that equal their default from complete values.
+/// Takes values that include the defaults, and removes each manifest field (one that the values struct lacks) that equals its default.
 #[must_use]
 pub fn strip_defaults(values: Value) -> Value {
     without(values, |value, default| value == default)
 }
 
-/// Removes manifest fields without being told the chart, which the released functions do not take.
+/// Removes the manifest fields for which `matches` holds, given the value and the default. The chart is inferred from the values, because
+/// the public functions [`strip`] and [`strip_defaults`] take no chart name.
 fn without(mut values: Value, matches: fn(&Value, &Value) -> bool) -> Value {
     if let Some(definition) = recognize(&values) {
         (definition.extensions)().remove(&mut values, matches);
@@ -133,7 +134,8 @@ fn without(mut values: Value, matches: fn(&Value, &Value) -> bool) -> Value {
     values
 }
 
-/// The chart whose values struct fits best: each top-level field that the values have counts for it, and each missing one against it.
+/// Infers the chart from its values. A chart scores 1 for each of its top-level fields that the values have, and -1 for each that they
+/// lack. The highest score wins.
 fn recognize(values: &Value) -> Option<&'static ChartDefinition> {
     let best = DEFINITIONS.iter().max_by_key(|(_, defaults)| {
         let defaults = defaults();

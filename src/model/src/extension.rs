@@ -48,7 +48,7 @@ impl Extension {
     }
 }
 
-/// Marks a field or group as `x-manifest`. A field without `x-mutability` takes effect like the field `source`.
+/// Marks a field or group as `x-manifest`. A field without `x-mutability` copies that key and `x-restarts` from the schema `source`.
 fn mark(schema: &mut Value, source: &Value) {
     schema["x-manifest"] = json!(true);
     if let Some(Value::Object(properties)) = schema.get_mut("properties") {
@@ -91,7 +91,7 @@ impl Extensions {
         self
     }
 
-    /// Extends the `pod` groups at these paths with the fields that all of them have.
+    /// Adds the security settings and the other fields that every `pod` group has to the `pod` groups at these paths.
     pub(crate) fn pods(self, groups: &[&str]) -> Self {
         self.add::<Security>(groups).add::<PodAdditions>(groups)
     }
@@ -115,7 +115,8 @@ impl Extensions {
 
     /// Removes the fields for which `matches` holds, given the value and the default.
     pub(crate) fn remove(&self, values: &mut Value, matches: fn(&Value, &Value) -> bool) {
-        // An added group can be extended in turn. It equals its own default only after those later fields are gone.
+        // Iterate in reverse: a later extension can add fields to a group that an earlier extension added, and that group equals its
+        // default only after those fields are removed.
         for extension in self.0.iter().rev() {
             if let Some(group) = extension.group_in(values) {
                 let defaults = (extension.defaults)();

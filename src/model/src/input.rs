@@ -1,7 +1,7 @@
 //! Reads a hook ConfigMap of any released chart version.
 //!
-//! No other module knows its keys, or that the values are stored in two of them. `desired.json` has the fields of the chart's values
-//! struct, and `manifest.json` those that extend it, because an older hook image rejects unknown keys in `desired.json`.
+//! Only this module knows the ConfigMap's keys, and that the values are split between two keys. `desired.json` has the fields of the
+//! chart's values struct. `manifest.json` has the fields added later, because an older hook image rejects unknown keys in `desired.json`.
 
 pub(crate) mod manifest_values;
 mod rendering;

@@ -1,4 +1,5 @@
-//! The released paths of the manifest fields, which extend a chart's values struct. Each is declared beside the group that it extends.
+//! Public re-exports for the manifest fields: the values that a chart has in addition to its values struct. Each field is declared beside
+//! the group that it extends.
 
 pub use crate::definitions::{strip, strip_defaults};
 pub use crate::fields::certificates::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, with_issued_secret};

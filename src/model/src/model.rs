@@ -42,7 +42,8 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
     }
 }
 
-/// The field that overrides object names, if any, and the release as `RELEASE/FULLNAME`.
+/// If `fullnameOverride` or `nameOverride` is set, returns that field's name and a release named `RELEASE/FULLNAME`, from which the rules
+/// derive the overridden object names.
 fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static str, Release)> {
     let values = ReleaseValues::of(values);
     let (field, prefix) = match (values.fullname_override(), values.name_override()) {
@@ -136,7 +137,8 @@ impl Model {
                 .naming()
                 .is(Naming::Roles)
             {
-                // The values struct lacks `brokers.naming`. With `Roles`, brokers are named as without controllers, so check those names.
+                // The `names-fit` rule cannot read `brokers.naming`, which the values struct lacks. With `Roles`, brokers have the same
+                // names as without controllers, so run that rule again with controllers disabled.
                 let mut fixed = values.clone();
                 fixed["controllers"]["enabled"] = false.into();
                 let names = (self.check)(&fixed, release, description)?.into_iter();

@@ -2,7 +2,7 @@
 
 /// The prefix of a release's object names: the release name if it contains the chart name, otherwise `RELEASE-CHART`.
 ///
-/// A release with overridden names is written `RELEASE/FULLNAME`.
+/// If `release` has the form `RELEASE/FULLNAME`, which denotes a release with overridden names, the prefix is `FULLNAME`.
 #[must_use]
 pub fn full_name(chart: &str, release: &str) -> String {
     if let Some((_, full_name)) = release.split_once('/') {
@@ -14,7 +14,7 @@ pub fn full_name(chart: &str, release: &str) -> String {
     }
 }
 
-/// How to refer to a release so that [`full_name`] gives its actual name prefix.
+/// Returns the release name, or `RELEASE/FULLNAME` if the `actual` name prefix is not the default, so that [`full_name`] returns `actual`.
 #[must_use]
 pub fn release_reference(chart: &str, release: &str, actual: &str) -> String {
     if full_name(chart, release) == actual {

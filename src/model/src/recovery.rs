@@ -1,8 +1,8 @@
 //! The fields that error messages and guides tell an operator to set in order to recover a release
 //! or to continue an upgrade.
 //!
-//! They give consent, start a recovery or allow it more time. Fields that size a release or enable a feature are excluded, even if a
-//! message suggests one, because the platform team decides those.
+//! These fields confirm a risky action, start a recovery or allow it more time. Fields that size a release or enable a feature are
+//! excluded, even if a message suggests changing them, because the platform team decides those.
 
 use serde_json::{Value, json};
 

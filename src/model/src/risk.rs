@@ -46,7 +46,7 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Runs a chart's own assessment, then that of the fields that charts share.
+    /// Builds an assessment of `changes`: runs the chart's own `assess`, then adds the risks of the fields that all charts share.
     pub(crate) fn of(changes: Vec<Change>, assess: impl FnOnce(&mut Self)) -> Self {
         let mut assessment = Self {
             changes,
@@ -62,7 +62,7 @@ impl Assessment {
         assessment
     }
 
-    /// The paths of the changes that restart pods, except those within a group.
+    /// The paths of the changed fields that restart pods, except for the fields within `group`.
     pub(crate) fn restarts_outside(&self, group: &str) -> Vec<String> {
         let restarts = self
             .changes
@@ -76,12 +76,12 @@ impl Assessment {
         self.replace(paths, &Effect::Refused, reason);
     }
 
-    /// Marks changes that restart pods with these values, although they usually do not.
+    /// Marks the changes at `paths` as restarting pods, for fields that need a restart only in certain configurations.
     pub(crate) fn mark_restart(&mut self, paths: &[&str]) {
         self.replace(paths, &Effect::Restart, crate::change::RESTARTS);
     }
 
-    /// Marks changes that restart nothing with these values, although they can with others.
+    /// Marks the changes at `paths` as needing no restart, for fields that restart pods only in other configurations.
     pub(crate) fn mark_online(&mut self, paths: &[&str]) {
         self.replace(paths, &Effect::Online, words("online"));
     }
@@ -132,7 +132,7 @@ impl Assessment {
     }
 }
 
-/// The risk of a field that means the same in every chart.
+/// The risk of a change to a field that has the same meaning in every chart, such as disabling an endpoint.
 fn shared_risk(change: &Change) -> Option<(RiskKind, Text<'static>)> {
     let Change { path, old, new, .. } = change;
     let (group, name) = path.rsplit_once('.').unwrap_or(("", path));

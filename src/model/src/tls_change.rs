@@ -35,7 +35,8 @@ pub(crate) fn obstacle_between(
             "replication、takeover 或 nameServers 另一端的服务器仍在运行，更改后将无法连接。请先解除关联，例如设置 replication.role: None。",
         ));
     }
-    // The hook makes elected masters read-only before a stop, and needs their current TLS settings to connect.
+    // With controllers, the release must already be stopped: the hook makes the elected masters read-only before a stop, and needs their
+    // current TLS settings to connect.
     (new.controllers().enabled() && !old.stopped()).then_some((
         "With controllers, stop the release first, and change TLS in the next upgrade.",
         "使用 Controller 时，请先停止 Release，再在下一次升级中更改 TLS。",
@@ -51,7 +52,7 @@ pub(crate) fn assess(
     assessment: &mut Assessment,
 ) {
     if old.stopped() || new.stopped() {
-        // The hook does not see the other fields, which only describe the issued certificate.
+        // Only these `tls` fields can be refused. The others only describe the issued certificate, and the hook does not see them.
         let paths = ["secretName", "enforced", "verifyClients", "interNode"];
         if let Some(reason) = obstacle_between(old, new) {
             assessment.refuse(&paths.map(|name| format!("tls.{name}")), reason);

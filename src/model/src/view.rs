@@ -1,7 +1,7 @@
 //! A typed view of the values of a release of any chart and version.
 //!
-//! `doctor`, the actions and the stages meet releases that are older or newer than they are, whose values need not fit a chart's values
-//! struct. The view reads one field at a time and never fails. A field that is absent, or has another type, reads as follows:
+//! `doctor`, user actions and hook Jobs also handle releases of older or newer chart versions, whose values need not fit this version's
+//! values structs. The view reads one field at a time and never fails. A field that is absent, or has another type, reads as follows:
 //!
 //! | Type | Reads as |
 //! | --- | --- |
@@ -25,7 +25,7 @@ use crate::redis::role::Role;
 use crate::rocketmq::brokers::{Naming, Timing};
 use crate::rocketmq::name_servers::NameServerSource;
 
-/// A type in which the view returns a field.
+/// A Rust type that the view can convert a field's JSON value to.
 pub(crate) trait Read<'a> {
     /// Reads a field's value, which is null if the field is absent.
     fn read(value: &'a Value) -> Self;
@@ -69,7 +69,8 @@ impl<T: Copy + PartialEq> Choice<T> {
     }
 }
 
-/// Implements [`Read`] for fields that hold one value. `$parsed` is the type that must accept every declared value.
+/// Implements [`Read`] for fields that hold a single value. A test checks that `$parsed` can deserialize every value that the charts
+/// declare for the field.
 macro_rules! leaves {
     ($(impl[$($parameter:ident)?] $type:ty as $parsed:ty: |$value:ident| $read:expr;)+) => {$(
         impl<'a $(, $parameter: Deserialize<'a>)?> Read<'a> for $type {
@@ -125,7 +126,7 @@ fn key(method: &str) -> String {
     key
 }
 
-/// Declares groups, each with one method per field.
+/// Declares a view struct for each group of values, with one accessor method per field.
 macro_rules! groups {
     ($($(#[$doc:meta])+ $group:ident { $($field:ident: $type:ty),+ $(,)? })+) => {$(
         $(#[$doc])+
@@ -141,7 +142,7 @@ macro_rules! groups {
                 }
             )+
 
-            /// The whole group in the struct that declares it, or `None` if it does not fit.
+            /// Deserializes the whole group into `T`, the struct that declares it. Returns `None` if the values do not fit.
             #[must_use]
             pub fn parse<T: Deserialize<'a>>(self) -> Option<T> {
                 Read::read(self.0)
@@ -174,14 +175,14 @@ groups! {
     }
     /// `accessControl` of RocketMQ.
     AccessControl { secret_name: &'a str }
-    /// `alerts`.
+    /// The `alerts` values.
     Alerts { thresholds: Thresholds<'a> }
     /// `authentication` of Redis and RabbitMQ.
     Authentication {
         source: Choice<PasswordSource>, secret_name: &'a str, secret_key: Option<&'a str>, username: Option<&'a str>, users: Vec<User<'a>>,
         users_secret_name: &'a str,
     }
-    /// `backup`.
+    /// The `backup` values.
     Backup { enabled: bool, schedule: &'a str, destination: Option<Location>, encryption: Encryption<'a> }
     /// `brokers` of RocketMQ.
     Brokers {
@@ -195,7 +196,7 @@ groups! {
     Encryption { identity_secret_name: &'a str, recipients: Vec<&'a str> }
     /// `haproxy` of Redis.
     Haproxy { enabled: bool, service: Service<'a> }
-    /// `hook`.
+    /// The `hook` values, which configure the hook Jobs.
     Hook { image: Image<'a> }
     /// An `image` group.
     Image { tag: &'a str }
@@ -210,7 +211,7 @@ groups! {
     }
     /// `nameServers.release` of RocketMQ.
     OtherRelease { name: &'a str, namespace: &'a str }
-    /// `outside`.
+    /// The `outside` values, which configure external access.
     Outside { r#type: Choice<ServiceType>, load_balancers: bool, node_ports: bool }
     /// `persistence` of Redis and RabbitMQ. Only Redis has a mode.
     Persistence { mode: Choice<PersistenceMode>, storage: Storage<'a> }
@@ -238,7 +239,7 @@ groups! {
         mode: Choice<StorageMode>, access_mode: Option<&'a str>, class_name: Option<&'a str>, lost_nodes: Vec<Option<&'a str>>,
         on_scale_in: Choice<Retention>, size: Option<&'a str>,
     }
-    /// A group of which only the switch is read.
+    /// A group of which only `enabled` is read, such as `takeover` or `zones`.
     Switch { enabled: bool }
     /// `alerts.thresholds`.
     Thresholds {
@@ -246,7 +247,7 @@ groups! {
         consumer_delay_seconds: Option<u64>, consumer_lag_messages: Option<u64>, file_descriptors_percent: Option<u64>,
         flush_behind_megabytes: Option<u64>, memory_percent: Option<u64>, replication_lag_seconds: Option<u64>, volume_percent: Option<u64>,
     }
-    /// `tls`.
+    /// The `tls` values.
     Tls { secret_name: Option<&'a str>, issuer_ref: Issuer<'a> }
     /// `topology` of RabbitMQ.
     Topology { federation_upstreams: Vec<Upstream<'a>>, shovels: Vec<Shovel<'a>>, users: Vec<Account<'a>> }
@@ -279,7 +280,7 @@ impl<'a> ReleaseValues<'a> {
         !self.tls_secret().is_empty()
     }
 
-    /// `version` in a family's own type, or `None` if it is absent or unknown.
+    /// Parses `version` into the product's own version type. Returns `None` if it is absent or unknown.
     #[must_use]
     pub fn known_version<T: Deserialize<'a>>(self) -> Option<T> {
         Read::read(&self.0["version"])

@@ -41,7 +41,7 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// The number of members in complete values.
+    /// The number of voting members, read from `values`, which must include the defaults.
     #[must_use]
     pub fn size(self, values: &Value) -> Option<usize> {
         usize::try_from(at(values, self.field)?.as_u64()?).ok()

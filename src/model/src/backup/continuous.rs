@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The default schedule of every family's drill.
+/// The default cron schedule of the restore drill, a Job that tests whether a backup can be restored.
 pub(crate) const DRILL_SCHEDULE: &str = "0 4 * * 0";
 
 /// Fields of `backup` in the Redis charts.
@@ -57,13 +57,13 @@ fn default_interval() -> u32 {
 }
 
 impl Continuous {
-    /// The recorder's upload interval in seconds (`intervalSeconds`).
+    /// The interval in seconds at which the continuous backup uploads new writes (`intervalSeconds`).
     #[must_use]
     pub fn interval_seconds(&self) -> u32 {
         self.interval_seconds
     }
 
-    /// Whether the recorder must never overwrite an object, as a bucket with versioning or a lock requires (`writeOnce`).
+    /// Whether the continuous backup must never overwrite an object, as a bucket with versioning or a lock requires (`writeOnce`).
     #[must_use]
     pub fn is_write_once(&self) -> bool {
         self.write_once

@@ -73,7 +73,8 @@ pub const KIND_PATTERN: &str = "^[A-Z][A-Za-z0-9]*$";
 /// A DNS name in a certificate, or an IPv4 address.
 pub const CERTIFICATE_NAME_PATTERN: &str = r"^(\*\.)?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$";
 
-/// Sets `tls.secretName` if an issuer implies it, as the templates do. The name is a placeholder, because the release is not known here.
+/// Sets an empty `tls.secretName` if `tls.issuerRef` names a cert-manager issuer, as the templates do. The name is a placeholder, because
+/// the release is not known here.
 #[must_use]
 pub fn with_issued_secret(mut values: Value) -> Value {
     let tls = &values["tls"];

@@ -26,7 +26,8 @@ pub struct Claims {
 }
 
 impl Claims {
-    /// Reads the fields of a section, such as `persistence`, from the changed values by dotted path.
+    /// Reads the PVC settings under `SECTION.storage`, for a section such as `persistence`. `changed` holds the values that differ from
+    /// their defaults, by dotted path.
     #[must_use]
     pub fn of(changed: &Map<String, Value>, section: &str) -> Self {
         let field = |name: &str| changed.get(&format!("{section}.storage.{name}"));

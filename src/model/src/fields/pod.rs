@@ -80,7 +80,8 @@ pub(crate) struct Liveness {
     liveness_probe: PassThroughObject,
 }
 
-/// Handlers are not settable, because rolling restarts rely on what the probes check.
+/// The schema of a probe's timing and thresholds. Users cannot set the handler, such as `exec`, because rolling restarts rely on what the
+/// probes check.
 fn probe_schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({
         "type": "object",
@@ -89,7 +90,7 @@ fn probe_schema(_: &mut SchemaGenerator) -> Schema {
     })
 }
 
-/// Kubernetes allows only one success threshold for a liveness probe.
+/// The schema of a liveness probe, whose `successThreshold` Kubernetes requires to be 1.
 fn liveness_schema(generator: &mut SchemaGenerator) -> Schema {
     let mut schema = probe_schema(generator);
     let threshold = json!({ "type": ["integer", "null"], "minimum": 1, "maximum": 1 });

@@ -6,7 +6,8 @@ macro_rules! number {
     };
 }
 
-// `512` and `512m` are valid quantities, but as a size they are always a misspelling of `512Mi`.
+// The regular expression for a size. It rejects `512` and `512m`, which are valid quantities, but as a size are always a misspelling of
+// `512Mi`.
 macro_rules! bytes {
     () => {
         concat!(
@@ -25,7 +26,7 @@ pub const BYTES_PATTERN: &str = concat!("^", bytes!(), "$");
 pub const BYTES_OR_ZERO_PATTERN: &str = concat!("^(0([KMG]i|[kMG])?|", bytes!(), ")$");
 /// An amount of CPU, or the empty string. `250M` is refused as a misspelling of `250m`.
 pub const CPU_PATTERN: &str = concat!("^(", number!(), "([numk]|[eE][+-]?0?[0-9])?)?$");
-/// An amount of any other resource.
+/// Matches the quantity of a container resource other than CPU and memory.
 pub const QUANTITY_PATTERN: &str = concat!(
     "^",
     number!(),

@@ -43,7 +43,8 @@ pub(crate) fn nothing(schema: &mut Schema) {
     mark(schema, "x-mutability", |_| "online");
 }
 
-/// Sets a key on every field that restarts pods, to a value chosen by its top-level group.
+/// Sets the schema key `key` on every field whose change restarts pods. `value_of` returns the value, given the name of the field's
+/// top-level group.
 fn mark(schema: &mut Schema, key: &str, value_of: fn(&str) -> &'static str) {
     if let Some(Value::Object(groups)) = schema.get_mut("properties") {
         for (name, group) in groups {

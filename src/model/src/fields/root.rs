@@ -1,4 +1,4 @@
-//! The top-level fields that extend every chart.
+//! Top-level values that every chart has in addition to those of its values struct.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! The top-level fields that extend the charts with servers: client access, disruption budgets, stops and log files.
+//! Top-level values that the charts with servers have in addition to their values struct: client access, disruption budgets, stopping the
+//! release, and log files.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -46,11 +46,12 @@ pub struct ManifestValues {
 }
 
 impl ManifestValues {
-    /// Applies the changed values, by dotted path, to the defaults. Other paths belong to the templates or to a newer chart.
+    /// Applies `changed`, the non-default values by dotted path, to the defaults. Unknown paths are ignored: only the templates read them,
+    /// or they come from a newer chart.
     pub(crate) fn read(changed: &Map<String, Value>) -> serde_json::Result<Self> {
         let mut values = json!(Self::default());
         for (path, value) in changed {
-            // With Helm's `--skip-schema-validation`, a value can have any type.
+            // Ignore a value of the wrong JSON type, which Helm's `--skip-schema-validation` lets through.
             if let Some(field) = values.pointer_mut(&format!("/{}", path.replace('.', "/")))
                 && discriminant(field) == discriminant(value)
             {

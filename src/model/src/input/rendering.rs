@@ -43,8 +43,8 @@ pub struct Rendering {
     /// The chart's name in its parent chart, or empty without a parent. Set only if Helm's `lookup`
     /// was unavailable, so that the templates could not check the StatefulSets of other charts.
     pub subchart: Option<String>,
-    /// How the first released charts would render these values differently. Set only if the
-    /// templates cannot tell whether such a chart installed the release.
+    /// How the first released chart versions would render these values differently. Set only if the templates cannot tell whether one of
+    /// those versions installed the release.
     pub legacy: Option<LegacyDifferences>,
     /// The new pod template of each component, for the pre-upgrade Job; empty for the post-upgrade
     /// Job. Absent unless `checkReplacements` is enabled.
@@ -65,12 +65,12 @@ pub struct Rendering {
     pub owners: Option<(String, String)>,
     /// The hook Jobs that Helm would not delete: failed Jobs of hooks that are now disabled, and the Job that created the first password.
     pub disabled_jobs: Vec<String>,
-    /// Whether Helm would leave this Job's objects behind at an uninstall.
+    /// Whether the Job must set owner references on hook objects, which Helm would otherwise leave behind at an uninstall.
     pub owns_hook_objects: bool,
     /// Whether the hook's Role lets the Job create its own operation journal and Lease before a
     /// first install.
     pub has_install_store: bool,
-    /// Whether the release has Deployments, which the Role of the post-upgrade Job then lets it list.
+    /// Whether the release has Deployments. If so, the Role of the post-upgrade Job allows listing them.
     pub has_deployments: bool,
     /// Whether the post-upgrade Job must record its success, for the alert that detects upgrades
     /// that skipped their hooks.
@@ -96,7 +96,7 @@ pub struct LegacyDifferences {
     /// The fields that `global` values have overridden, by JSON pointer, each with its value before
     /// the override.
     pub values: BTreeMap<String, Value>,
-    /// Whether the pods now omit their user IDs, so that `OpenShift` assigns them.
+    /// Whether this rendering omits the pods' user IDs so that `OpenShift` assigns them, unlike the first released charts.
     pub omits_ids: bool,
 }
 
@@ -111,13 +111,13 @@ pub struct Connection {
     pub labels: BTreeMap<String, String>,
     /// The Secret entries whose values are known at render time.
     pub data: BTreeMap<String, String>,
-    /// For each remaining key, the credentials file that supplies its value.
+    /// For each Secret key that is not in `data`, the credentials file that supplies its value.
     pub files: BTreeMap<String, String>,
     /// The scheme of the URI, unless `data` has a URI.
     pub scheme: String,
     /// The path of the URI.
     pub path: String,
-    /// The ConfigMap that owns the Secret until Helm has created the final owner.
+    /// The name of a temporary ConfigMap that owns the Secret until Helm has created its final owner, the ConfigMap with the Secret's name.
     pub early_owner: Option<String>,
 }
 
@@ -136,7 +136,7 @@ impl Rendering {
         rendering.has_guards = text.is_some();
         rendering.manifest = serde_json::from_str(key("manifest.json").as_deref().unwrap_or("{}"))?;
         rendering.values = ManifestValues::read(&rendering.manifest.values)?;
-        // Charts before 0.3.0 have these fields under keys of their own.
+        // Charts before 0.3.0 store these fields under separate ConfigMap keys instead of in `rendering.json`.
         rendering.git_ops |= key("gitops").as_deref() == Some("true");
         rendering.creates_secrets |= key("creates-secrets").as_deref() == Some("true");
         if let (None, Some(text)) = (&rendering.connection, key("connection.json")) {
@@ -166,7 +166,7 @@ impl Rendering {
         self.manifest.values == other.manifest.values
     }
 
-    /// Whether the release may keep the defaults of an older chart. It does not only if the revision records that.
+    /// Whether the release may keep the defaults of an older chart. True unless `manifest.json` sets `legacyDefaults` to false.
     #[doc(hidden)]
     #[must_use]
     pub fn may_keep_legacy_defaults(&self) -> bool {
@@ -206,7 +206,7 @@ impl Rendering {
         items.filter_map(Value::as_str).map(str::to_owned).collect()
     }
 
-    /// A number in `manifest.json`, unless it has its default. Prefer the typed [`Self::values`].
+    /// The number at a dotted path in `manifest.json`; `None` if the field has its default. Prefer the typed [`Self::values`].
     #[must_use]
     pub fn number(&self, field: &str) -> Option<u64> {
         self.manifest.values.get(field)?.as_u64()

@@ -1,4 +1,5 @@
-//! The manifest fields of the console, and their rules.
+//! The console chart's fields that are declared outside its values struct, and their validation
+//! rules.
 
 use super::fleet::FleetRoot;
 use super::{CHART, fleet_rules};

@@ -1,4 +1,4 @@
-//! The fields with the Kubernetes clusters that the console shows.
+//! The `fleet` values, which list the Kubernetes clusters that the console shows.
 
 use schemars::JsonSchema;
 use serde::Serialize;

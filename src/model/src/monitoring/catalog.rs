@@ -140,7 +140,7 @@ pub struct Catalog {
     /// A regular expression for the part of a server pod's name after `FULLNAME-`. The `@servers@`
     /// placeholder in queries selects these pods.
     pub servers: &'static str,
-    /// The placeholder and the regular expression of each other kind of pod.
+    /// For each kind of pod other than the servers: its query placeholder, and a regular expression for its pod names.
     pub other_pods: &'static [(&'static str, &'static str)],
     /// The alerts on the product's own metrics.
     pub alerts: &'static [Alert],

@@ -152,7 +152,8 @@ pub(super) const ALERTS: &[Alert] = &[
         summary: "Values were applied without their hook Jobs",
         description: "No post-upgrade Job has succeeded since the values changed. If they removed servers, those were not drained.",
     },
-    // A CronJob keeps its last failed Job, so a later success must clear the alert. On-demand Jobs end in `now` or a generated suffix.
+    // Ignore a failed Job once its CronJob has succeeded again, because a CronJob keeps its last failed Job. The name pattern also matches
+    // on-demand Jobs, which end in `now` or a generated suffix.
     Alert {
         name: "OperationFailed",
         severity: Warning,

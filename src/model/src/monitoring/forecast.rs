@@ -3,22 +3,23 @@
 //! Usage rises and falls with AOF rewrites and RocketMQ's daily clean-up. It counts as growing only if both its peak and its trough are
 //! higher than one window earlier.
 
-/// Below this usage, in percent, nothing is predicted. An AOF at most doubles before it is rewritten.
+/// The volume usage in percent below which no forecast is made. Such a volume has room for an AOF, which at most doubles before it is
+/// rewritten.
 pub const FROM_PERCENT: u64 = 50;
 
 /// The time ranges for forecasting a product's volume usage.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Forecast {
-    /// The time in which the product frees space at least once.
+    /// The length in hours of the windows whose usage is compared. The product frees disk space at least once in each window.
     pub window_hours: u64,
     /// How far ahead a full volume is reported.
     pub horizon_hours: u64,
 }
 
 impl Forecast {
-    /// The Prometheus query for the seconds until writes stop, where that is within the horizon. The chart supplies the space that the
-    /// product keeps free.
+    /// The Prometheus query for the seconds until a volume is too full for writes, if that is within `horizon_hours`. The chart fills in
+    /// the placeholders for the space that the product keeps free.
     pub(super) fn query(self) -> String {
         let (window, horizon) = (self.window_hours, self.horizon_hours);
         let series = |name: &str| format!("kubelet_volume_stats_{name}_bytes{{@serverVolumes@}}");

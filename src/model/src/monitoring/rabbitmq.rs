@@ -95,7 +95,7 @@ const ALERTS: &[Alert] = &[
         description: "No majority of the @serverCount@ nodes responds, so quorum queues and \
                       metadata changes are unavailable.",
     },
-    // Peers that are down are unreachable too, so only those beyond the missing nodes indicate a partition.
+    // Nodes that are down also count as unreachable peers, so fire only if more peers are unreachable than nodes are down.
     Alert {
         name: "NetworkPartition",
         severity: Critical,

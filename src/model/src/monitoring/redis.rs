@@ -240,7 +240,7 @@ const ALERTS: &[Alert] = &[
         description: "{{ $labels.pod }} knows fewer than @serverCount@ nodes or reports the \
                       cluster as failed.",
     },
-    // A cache that may evict any key is expected to be full.
+    // Exclude servers with an `allkeys-*` eviction policy, because a cache that may evict any key is expected to be full.
     Alert {
         name: "MemoryHigh",
         severity: Warning,
@@ -279,7 +279,7 @@ const ALERTS: &[Alert] = &[
         summary: "Redis cannot write to disk",
         description: "The last RDB snapshot, AOF write or AOF rewrite of {{ $labels.pod }} failed.",
     },
-    // With irate, the short burst of errors during a switchover does not outlast the pending period.
+    // Use `irate`, so that the short burst of errors during a switchover does not outlast the alert's `for` duration.
     Alert {
         name: "WritesRejected",
         severity: Critical,

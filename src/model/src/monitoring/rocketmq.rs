@@ -286,7 +286,8 @@ const ALERTS: &[Alert] = &[
         description: "Group {{ $labels.consumer_group }} stopped consuming {{ $labels.topic }}. \
                       Its lag is no longer reported.",
     },
-    // The counter appears with the first dead letter, which increase() alone would miss.
+    // The counter does not exist before the first dead letter, so `increase()` would miss that
+    // message. The `or` clause catches a newly created counter.
     Alert {
         name: "DeadLetters",
         severity: Warning,

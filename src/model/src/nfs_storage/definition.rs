@@ -1,4 +1,4 @@
-//! The manifest fields of `nfs-storage`.
+//! The fields of the `nfs-storage` chart that are declared outside its values struct.
 
 use super::CHART;
 use crate::definition::ChartDefinition;

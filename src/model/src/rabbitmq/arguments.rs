@@ -32,7 +32,8 @@ pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
     ConfigurationValue::by_keys(SECRET_KEY_PATTERN)
 }
 
-/// Forms submit every map value as a string, which RabbitMQ rejects for typed keys, so those are converted.
+/// Deserializes arguments, and converts strings to integers or booleans for the keys that need those types. Forms submit every map value as
+/// a string, which RabbitMQ would reject.
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<PassThroughObject, D::Error> {

@@ -1,4 +1,5 @@
-//! The manifest fields of `rabbitmq`, their rules, and its answers to shared code.
+//! The definition of the `rabbitmq` chart: the fields outside its values struct, their rules, and
+//! the server details that shared code needs.
 
 use serde_json::Value;
 

@@ -445,7 +445,7 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// The arguments, including those that the other fields stand for.
+    /// The queue's `arguments`, plus the `x-` arguments derived from its type, delivery limit and dead-letter fields.
     #[must_use]
     pub fn all_arguments(&self) -> PassThroughObject {
         let mut arguments = self.arguments.clone();
@@ -768,7 +768,7 @@ pub struct DefinitionsFile {
 }
 
 impl DefinitionsFile {
-    /// Whether the values name a file.
+    /// Whether a Secret or a ConfigMap with a definitions file is configured.
     #[must_use]
     pub fn is_set(&self) -> bool {
         !(self.secret_name.is_empty() && self.config_map_name.is_empty())

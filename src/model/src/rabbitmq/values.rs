@@ -183,7 +183,7 @@ pub struct Values {
     pub hook: Hook,
 }
 
-/// Of the hook settings, only the image is part of the server pods, where it runs the agent.
+/// Marks the `hook` fields as needing no restart, except for `hook.image`: the server pods run their agent container from that image.
 fn restart_for_image(schema: &mut Schema) {
     let original = schema.pointer("/properties/image").cloned();
     restarts::nothing(schema);

@@ -3,8 +3,8 @@
 use super::features::{HAS_BUNDLED_MODULES, HAS_USERS, VERSION};
 use crate::rules::prelude::*;
 
-/// The commands that are safe to remove. Redis replicates many commands as others, such as `SPOP` as `SREM`, and a replica that lacks
-/// the command would silently diverge. So this lists what is allowed rather than what is not.
+/// The commands that users may disable. This is an allowlist because Redis replicates many commands as different ones, such as `SPOP` as
+/// `SREM`, and a replica that lacks the replicated command would silently diverge.
 const OPTIONAL_COMMANDS: &[&str] = &[
     "DEBUG",
     "EVAL",

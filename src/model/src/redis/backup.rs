@@ -97,7 +97,8 @@ pub(crate) const DRILL_CAN_DECRYPT: Spec = Spec {
 const PAUSE: Int = int("backup.writePauseMilliseconds");
 const JOB_MEMORY: Int = text("hook.resources.limits.memory").mebibytes();
 
-/// A write pause needs `CLIENT PAUSE WRITE`, and an upload buffer for every shard at once.
+/// Allows pausing writes during a backup only if the version has `CLIENT PAUSE WRITE`, and the Job has enough memory for one upload buffer
+/// per shard.
 pub(crate) const WRITE_PAUSE_IS_POSSIBLE: Spec = Spec {
     id: "write-pause-is-possible",
     allowed: "0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard",

@@ -22,7 +22,7 @@ pub const FEEDER_SERVICE: &str = "feeder";
 pub const FEEDER_PORT: u16 = 6390;
 /// The `save` setting of a standby. It keeps an RDB file and no AOF, because only that file stores the replication offset.
 pub const SAVE_POINTS: &str = "300 1";
-/// The smallest fence value. A demotion fences writes by setting `min-replicas-to-write` to this or more; the exact number identifies the
+/// The smallest `min-replicas-to-write` value with which a demotion blocks (fences) writes. The exact value identifies the demotion
 /// attempt.
 pub const FIRST_FENCE: u64 = 1_000_000_000;
 
@@ -149,7 +149,7 @@ impl Status {
 pub enum Cause {
     /// The values or a Secret must be corrected.
     Misconfigured,
-    /// A sync would lose data, and needs a confirmation.
+    /// A sync or a promotion was declined because it could lose data. It needs the user's confirmation.
     Declined,
     /// The primary site's continuous backup has stopped. The standby recovers when it resumes.
     #[serde(other)]
@@ -201,7 +201,7 @@ impl StandbyProblem {
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Stop {
-    /// Identifies the attempt.
+    /// The ID of this promotion attempt.
     pub id: u64,
     /// Whether the user has forced the promotion (`replication.forcePromotion`).
     pub is_forced: bool,
@@ -220,7 +220,7 @@ pub struct StopResponse {
     pub is_final: bool,
     /// Why the standby must not be promoted.
     pub refusal: Option<StandbyProblem>,
-    /// The time at which the shards stop.
+    /// The point in time at which all shards stop replicating, in Unix microseconds.
     pub time: Option<i64>,
     /// The ID of the backup log (chain) that the shards replay. It is empty, as is `offsets`, if
     /// the servers keep their current data.
@@ -244,9 +244,9 @@ pub struct Dataset {
     /// The ID of a backup log (chain). In a promotion, it is the log that the servers replay. In a
     /// demotion, it is this site's own log, if that has all of the data.
     pub chain: String,
-    /// The time of the data, if it is known.
+    /// The point in time that the data represents, in Unix microseconds, if known.
     pub time: Option<i64>,
-    /// Whether all shards are at exactly that time.
+    /// Whether every shard's data is from exactly `time`.
     pub is_exact: bool,
     /// Whether the promoted masters have formed a cluster.
     pub is_serving: bool,

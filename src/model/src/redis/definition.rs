@@ -1,4 +1,5 @@
-//! The manifest fields of `redis`, their rules, and its answers to shared code. The other Redis charts build on them.
+//! The definition of the `redis` chart: the fields outside its values struct, their rules, and the server details that shared code needs.
+//! The other Redis charts build on it.
 
 use serde_json::Value;
 
@@ -76,7 +77,8 @@ pub(crate) fn restart_refusal(
          `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
 }
 
-/// Adds the manifest fields of all Redis charts, given the paths of a chart's `pod` groups.
+/// Appends to `first` the fields that all Redis charts have outside their values struct. `pods` lists the paths of the chart's `pod`
+/// groups.
 pub(crate) fn family_extensions(first: Extensions, pods: &[&str]) -> Extensions {
     first
         .add::<ServerRoot>(&[""])
@@ -93,7 +95,8 @@ pub(crate) fn family_extensions(first: Extensions, pods: &[&str]) -> Extensions 
         .resources(&["server", "metrics"])
 }
 
-/// Adds the rules of all Redis charts to a chart's rules about `extraServices`. `stop` refuses a stop that would lose data.
+/// Appends the rules that all Redis charts share to `rules`, the chart's own rules for `extraServices`. `stop` is the chart's rule that
+/// refuses `stopped: true` if that would lose data.
 pub(crate) fn family_rules(mut rules: Vec<Rule<Value>>, stop: Rule<Value>) -> Vec<Rule<Value>> {
     rules.extend([
         SERVER_ENV_FROM,

@@ -85,7 +85,8 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
     }
 }
 
-/// Whether a tag names a different minor version or floats across minor versions. Tags of a private scheme are never a contradiction.
+/// Whether an image tag names a minor version other than `version`, or floats across minor versions, as `latest` does. Returns false for a
+/// tag that does not follow the official naming scheme.
 pub(super) fn contradicts(tag: &str, version: Version) -> bool {
     let floats = !tag.contains('@');
     let name = tag

@@ -1,7 +1,7 @@
 //! The state of the other site as a Redis Cluster standby reads it, and the rule that allows a promotion without `forcePromotion`.
 //!
-//! A site announces its promotion in its own storage before it reads the other's. Of two sites that try at once, at least one therefore
-//! sees the other.
+//! A site announces its promotion in its own backup storage before it reads the other site's storage. If both sites are promoted at once,
+//! at least one of them therefore sees the other's announcement.
 
 use serde::{Deserialize, Serialize};
 
@@ -45,8 +45,8 @@ impl Presence {
         }
     }
 
-    /// Whether this status is from a standby that does not replay the backup log that this site
-    /// left at its demotion, as stored in `record`.
+    /// Whether the other site, which wrote this status, is a standby that does not replay the backup log that this site left at its
+    /// demotion. `record` has the ID of that log.
     #[must_use]
     pub fn follows_another(&self, record: &Record) -> bool {
         let own = record
@@ -77,12 +77,12 @@ pub enum Following {
     Nothing,
 }
 
-/// Checks that the other site accepts no writes, and has accepted none that this one lacks.
+/// Checks that the other site accepts no writes, and has accepted no writes that this site lacks.
 ///
 /// `is_recording` is whether the other site wrote its newest backup log as a primary.
 ///
 /// # Errors
-/// When either cannot be proven. An empty source proves nothing, because it may be the wrong one.
+/// When either condition cannot be proven. Finding nothing at `replication.source` is no proof, because that location may be wrong.
 pub fn check_promotion(
     record: &Record,
     presence: Option<&Presence>,

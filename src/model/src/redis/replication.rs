@@ -135,8 +135,8 @@ impl Replication {
 pub(crate) const ROLE: Text = text("replication.role");
 const STALE: Text = message!("true with role {}", ROLE);
 
-/// Rejects `forcePromotion` or `discardLocalData` when left set after a role change, because it
-/// would silently confirm the next one.
+/// Rejects `forcePromotion` or `discardLocalData` when left set after a role change, because the flag would silently confirm the next role
+/// change.
 pub(crate) const CONFIRMATIONS_MATCH_ROLE: Spec = Spec {
     id: "confirmation-matches-role",
     allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",

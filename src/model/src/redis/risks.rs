@@ -18,7 +18,8 @@ const PASSWORD: [&str; 3] = [
 ];
 const MEMORY_LIMIT: &str = "server.resources.limits.memory";
 
-/// Assesses the servers. `replicas` is the number of replicas that each master has throughout the upgrade.
+/// Adds the upgrade risks that the servers of all Redis charts share. `replicas` is the number of replicas that each master has throughout
+/// the upgrade.
 pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &mut Assessment) {
     let (before, after) = (old.groups(), new.groups());
     // If the image tag is pinned and unchanged, a lower `version` only corrects the value and is
@@ -249,7 +250,7 @@ pub(crate) fn shared_password(
     }
 }
 
-/// The changes that restart servers. Enabling alerts restarts only Sentinels.
+/// The paths of the changed fields that restart Redis servers. `alerts.enabled` is excluded, because it restarts only Sentinels.
 pub(crate) fn server_restarts(assessment: &Assessment) -> Vec<String> {
     let mut paths = assessment.restarts_outside("sentinels");
     paths.retain(|path| path != "alerts.enabled");

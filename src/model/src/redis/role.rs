@@ -1,4 +1,4 @@
-//! The role of a Redis release among sites.
+//! The role of a Redis release in replication between two sites: primary, standby or none.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -114,7 +114,7 @@ pub const OWNED_VOLUMES: [&str; 7] = [
 
 const DATA: Int = helper("dataMegabytes");
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates compute the same numbers.
 fn helpers(values: &impl Servers, name: &str) -> Option<u64> {
     match name {
         "dataMegabytes" => values.data_megabytes(),

@@ -16,7 +16,7 @@ pub(crate) const HAPROXY_TLS_PORT: Int = int("haproxy.service.tlsNodePort");
 pub(crate) const VOLUME_PERSISTS: Check =
     reject(text("{section}.storage.mode")).when(&[text("{section}.storage.mode").is("EmptyDir")]);
 
-/// Rejects a port that is set and equals one of the others.
+/// Rejects `$port` if it is set and equals one of the `$other` ports.
 macro_rules! port_differs {
     ($port:expr $(, $other:expr)+) => {
         reject($port).when(&[$port.is_set(), any(&[$($port.equals(&$other)),+])])

@@ -1,6 +1,8 @@
-//! Fits the default `maxmemory` of a development server to its volume.
+//! Lowers the default `maxmemory` of a small development server, so that its data fits on its
+//! volume.
 //!
-//! Larger servers are refused instead, because a small volume is more likely a mistake there.
+//! For a larger server, validation refuses a volume that is too small, because that is more likely
+//! a mistake.
 
 use super::persistence::{Persistence, PersistenceMode};
 use crate::fields::StorageMode;
@@ -11,7 +13,8 @@ pub const COPIES_OF_SNAPSHOTS: u64 = 2;
 pub const COPIES_OF_APPEND_ONLY_FILES: u64 = 3;
 /// The largest memory limit of a development server, in MiB.
 pub const MAX_MEMORY: u64 = 1024;
-/// The smallest volume, in MiB. An AOF is not rewritten below 64 MB, however little data it holds.
+/// The smallest volume, in MiB, to which `maxmemory` is fitted. Even a small dataset needs space,
+/// because Redis does not rewrite an AOF below 64 MB.
 pub const MIN_VOLUME: u64 = 256;
 
 /// The most data in MB that the volume of a development server holds. `None` for any other server.

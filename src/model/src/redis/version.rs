@@ -46,7 +46,7 @@ macro_rules! versions {
     };
 }
 
-/// The official image still receives security fixes.
+/// Marks a row of the version table whose official image still receives security fixes.
 const MAINTAINED: bool = true;
 const END_OF_LIFE: bool = false;
 
@@ -71,7 +71,8 @@ versions! {
 }
 
 impl Version {
-    /// The versions of midships 0.1. The length is part of the type, so newer versions are only in [`Self::SUPPORTED`].
+    /// The versions that midships 0.1 supported. Adding one would change this public array's type, so newer versions are only in
+    /// [`Self::SUPPORTED`].
     pub const ALL: [Self; 14] = [
         Self::Redis5_0,
         Self::Redis6_0,
@@ -122,7 +123,7 @@ impl Version {
         !self.is_valkey() && self.number().0 >= 8
     }
 
-    /// The warning for a version that gets no security fixes. It never refuses a release, because the chart default is such a version.
+    /// The warning for a version that gets no security fixes. It is not an error, because the chart's default version gets none either.
     #[must_use]
     pub fn end_of_life_warning(self) -> Option<Finding> {
         (!self.is_maintained()).then(|| Finding {

@@ -1,4 +1,5 @@
-//! The manifest fields of `redis-cluster`, their rules, and its answers to shared code.
+//! The definition of the `redis-cluster` chart: the fields outside its values struct, their rules,
+//! and the server details that shared code needs.
 
 use serde_json::Value;
 

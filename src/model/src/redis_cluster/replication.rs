@@ -1,4 +1,4 @@
-//! The fields of a Redis Cluster standby, which has the site roles of the other Redis charts.
+//! The `replication` values of a Redis Cluster. As in the other Redis charts, a release can be the primary or the standby of two sites.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,8 @@ impl ClusterReplication {
         .effective()
     }
 
-    /// The other site's release as `NAMESPACE/FULLNAME`, given the names of this one.
+    /// The other site's release as `NAMESPACE/FULLNAME`: `primaryRelease` if it is set, and otherwise this release's own namespace and
+    /// name.
     #[must_use]
     pub fn release(&self, namespace: &str, full_name: &str) -> String {
         if self.primary_release.is_empty() {

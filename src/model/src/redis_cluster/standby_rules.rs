@@ -6,7 +6,8 @@ use crate::redis::replication::{CONFIRMATIONS_MATCH_ROLE, ROLE};
 use crate::redis::version::Version;
 use crate::rules::prelude::*;
 
-/// Values with a role, a bucket, more fields of `replication`, and more top-level fields.
+/// Builds example values for a rule's tests from a `replication.role`, extra `replication` fields
+/// and extra top-level fields. The source is a fixed S3 bucket.
 macro_rules! site {
     ($role:literal, $replication:literal, $others:literal) => {
         concat!(
@@ -21,7 +22,7 @@ macro_rules! site {
     };
 }
 
-/// Whether a field of the source equals that of the release's own backup destination.
+/// Whether `$field` has the same value in `replication.source` and in `backup.destination`.
 macro_rules! is_shared {
     ($field:literal) => {
         text(concat!("replication.source.", $field))

@@ -1,4 +1,5 @@
-//! The manifest fields of `redis-sentinel`, their rules, and its answers to shared code.
+//! The definition of the `redis-sentinel` chart: the fields outside its values struct, their rules,
+//! and the server details that shared code needs.
 
 use super::CHART;
 use crate::definition::{ChartDefinition, Servers, server_extensions};

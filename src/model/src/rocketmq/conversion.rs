@@ -8,8 +8,8 @@ use crate::view::ReleaseValues;
 
 const ENABLED: &str = "controllers.enabled";
 const NAMING: &str = "brokers.naming";
-/// The sections that must not change while controllers are being enabled: their operations would need the controllers before they exist, or
-/// the old pods would miss the change.
+/// The values sections that must not change in the upgrade that enables controllers. The operations that apply those changes would need the
+/// controllers before they exist, or the old pods would miss the change.
 const SERVER_SECTIONS: [&str; 6] = [
     "accessControl",
     "brokers",
@@ -41,7 +41,8 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
     conflicting.map(|change| change.path.clone()).collect()
 }
 
-/// Adds the refusals and the downtime. `old` and `new` are complete values.
+/// Adds the refusals and the downtime that result from changing `controllers.enabled` or `brokers.naming`. `old` and `new` must include the
+/// defaults.
 pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
     let is_elected = |values: ReleaseValues<'_>| values.controllers().enabled();
     let is_numbered = |values: ReleaseValues<'_>| {

@@ -1,4 +1,5 @@
-//! The manifest fields of `rocketmq`, their rules, and its answers to shared code.
+//! The definition of the `rocketmq` chart: the fields outside its values struct, their rules, and
+//! the server details that shared code needs.
 
 use serde_json::Value;
 
@@ -38,7 +39,7 @@ const PODS: &[&str] = &[
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
-        // There is no `logFiles`, because RocketMQ always writes them.
+        // This chart has no `logFiles` field, because RocketMQ always writes log files.
         server_extensions()
             .add::<ServerRoot>(&[""])
             .add::<DeclaredUsers>(&["accessControl"])

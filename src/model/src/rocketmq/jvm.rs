@@ -5,7 +5,8 @@ use crate::rules::prelude::*;
 /// One option, or several separated by spaces. Start scripts split at spaces, so a value cannot contain any.
 pub const OPTION_PATTERN: &str = "^-[!-~]+( +-[!-~]+)*$";
 
-/// Options that would bypass the check that heap and direct memory fit the memory limit. The space matches the start of an option.
+/// JVM options that would bypass the check that heap and direct memory fit the memory limit. The leading space makes each match only at the
+/// start of an option.
 const MEMORY_OPTIONS: [&str; 5] = [
     " -Xmx",
     " -Xms",

@@ -17,7 +17,7 @@ const MANAGED: [&str; 7] = [
 ];
 
 impl NameServers {
-    /// Whether the release's own name servers give producers the order configuration.
+    /// Whether the release's own name servers include the configuration of ordered topics in the routes that they return to producers.
     #[must_use]
     pub fn serves_order(&self) -> bool {
         let configured = self.configuration.get(SERVE_ORDER);

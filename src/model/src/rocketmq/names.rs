@@ -114,7 +114,8 @@ impl Names {
         )
     }
 
-    /// The name that the brokers of a group register. No other release has it, even one that shares the name servers.
+    /// The default `brokerName` that the brokers of a group register. It is unique to this release, even if other releases share the name
+    /// servers.
     #[must_use]
     pub fn group_name(&self, group: u32) -> String {
         format!("{}_{}-{group}", self.namespace, self.brokers())

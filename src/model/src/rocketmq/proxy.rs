@@ -87,7 +87,7 @@ impl Proxy {
         two_fifths_unless_set(self.heap_megabytes, &self.resources)
     }
 
-    /// The direct memory in MB of each of the two servers in a proxy: an eighth of the memory limit.
+    /// The direct memory in MB for each of a proxy's two servers, gRPC and remoting: an eighth of the memory limit.
     #[must_use]
     pub fn direct_memory(&self) -> Option<u64> {
         Some(self.resources.limits.memory.mebibytes()? / 8)

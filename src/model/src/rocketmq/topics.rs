@@ -74,7 +74,7 @@ pub struct Topic {
 }
 
 impl Topic {
-    /// Whether the topic needs an order configuration on the name servers.
+    /// Whether the topic is ordered, and therefore needs an entry in the name servers' configuration of ordered topics.
     #[must_use]
     pub fn is_ordered(&self) -> bool {
         self.ordered || self.message_type == Some(MessageType::Fifo)

@@ -23,7 +23,8 @@ macro_rules! with_sides {
     };
 }
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates
+/// compute the same numbers.
 fn helpers(values: &Values, name: &str) -> Option<u64> {
     (name == "estimateSeconds").then(|| values.estimate_seconds().into())
 }

@@ -12,7 +12,7 @@ impl Buffer {
         length: 0,
     };
 
-    /// `prefix` and the comma-separated words, with `last` as the final separator.
+    /// Builds `prefix` followed by a comma-separated list of `words`. `last` replaces the comma before the final word.
     pub(crate) const fn listing(prefix: &str, mut words: &[&str], last: &str) -> Self {
         let (mut buffer, mut separator) = (Self::EMPTY, prefix);
         while let [word, rest @ ..] = words {

@@ -80,7 +80,8 @@ pub(crate) const fn each_keyed(list: &'static str, key: Text, check: &'static Ch
     Check::new(Action::Each(list, Some(key), check))
 }
 
-/// Runs a check for each entry of a map, with `KEY`, `ENTRY_VALUE` and the reported path `{entry}`.
+/// Runs a check for each entry of a map. In the check, `KEY` and `ENTRY_VALUE` refer to the current
+/// entry, and `{entry}` is its path.
 pub(crate) const fn each_entry(map: &'static str, check: &'static Check) -> Check {
     Check::new(Action::EachEntry(map, check))
 }

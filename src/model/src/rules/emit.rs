@@ -4,7 +4,7 @@ use super::buffer::Buffer;
 use super::checks::{Action, Check};
 use super::expression::{Bool, Index, Kind, Node, Operator};
 
-/// A `for` loop over a slice, which a `const fn` cannot have.
+/// Loops over a slice in a `const fn`, where `for` loops are not allowed.
 macro_rules! for_each {
     ($item:ident in $items:expr => $body:expr) => {{
         let mut remaining: &[_] = $items;

@@ -16,7 +16,8 @@ pub(crate) struct Input<'a> {
     pub release: Option<&'a Release>,
     /// The value at a path; null if absent.
     pub field: &'a dyn Fn(&str) -> Value,
-    /// The Rust equivalent of a named template.
+    /// Computes a number by its name, in place of the Helm named template that computes it in the
+    /// chart.
     pub helper: &'a dyn Fn(&str) -> Option<u64>,
 }
 

@@ -1,4 +1,5 @@
-//! The vocabulary for writing rules. The macros in `common` and `pods` expect it to be in scope.
+//! Re-exports the types, functions and macros for writing rules. The macros in `common` and `pods`
+//! expect them to be in scope.
 
 pub(crate) use super::Rule;
 pub(crate) use super::buffer::{Buffer, static_str};

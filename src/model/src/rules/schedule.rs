@@ -23,7 +23,8 @@ macro_rules! descending_template {
 }
 pub(crate) use descending_template;
 
-/// Kubernetes rejects a CronJob with a descending range.
+/// The rule that cron ranges must ascend, because Kubernetes rejects a CronJob with a descending
+/// range.
 pub(crate) const fn ranges_ascend<V: Serialize>() -> Rule<V> {
     Rule {
         id: "schedule-ranges-ascend",

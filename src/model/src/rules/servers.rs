@@ -1,11 +1,12 @@
-//! The parts from which the charts with servers build the rules about their manifest fields. These read complete values as JSON, because
-//! the values structs lack those fields. The macros expect the prelude to be in scope.
+//! Building blocks for the rules that the charts with servers have for fields outside their values structs. These rules therefore read all
+//! values as JSON. The macros expect `rules::prelude` to be in scope.
 
 use serde_json::Value;
 
 use super::prelude::*;
 
-/// The caller passes the release as `RELEASE/FULLNAME`, so no chart name is needed.
+/// The prefix of the release's object names. The chart name is empty, because `Model::check` passes the release as `RELEASE/FULLNAME`,
+/// which already contains the prefix.
 const FULL_NAME: Text = full_name("");
 pub(crate) const PREFIX: Text = message!("{}-", FULL_NAME);
 pub(crate) const ROLE: Text = text("{item}.role");
@@ -102,8 +103,8 @@ pub(crate) const ENV_FROM_HAS_ONE_SOURCE: Spec = Spec {
 };
 pub(crate) const SERVER_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE);
 
-/// Refuses a stop that would lose data. `$volatile` is the condition that a stop loses data, `$related` its fields, and `$example` values
-/// that meet it.
+/// Refuses `stopped: true` if that would lose data. `$volatile` is the condition under which data is lost, `$related` lists the fields that
+/// it reads, and `$example` has example values that meet it.
 macro_rules! stop_keeps_data {
     ($volatile:expr, $related:expr, $example:literal) => {
         json_rule!(Spec {

@@ -73,7 +73,8 @@ pub const fn requests_are_within_limits<V>(
     }
 }
 
-/// [`requests_are_within_limits`] with a check that is derived from the sections. `$field` is as in `rule!`.
+/// Builds the rule [`requests_are_within_limits`] with a check that reads `resources` in each of `$sections`. The optional `$field` is a
+/// function that reads a field by its path, as in `rule!`.
 macro_rules! requests_within_limits {
     ($sections:expr, $examples:expr) => {
         $crate::rules::shared::requests_within_limits!(

@@ -66,7 +66,7 @@ fn violation(path: &str, text: &str) -> Option<Violation> {
     let character = text
         .chars()
         .find(|&one| breaks_yaml(one) || (is_verbatim && one.is_control() && one != '\t'))?;
-    // The same notation as Go's `%+q`, which the chart uses.
+    // Escape the character as Go's `%+q` does, so that the message matches that of the chart's template.
     let escape = match u32::from(character) {
         7 => "a".to_owned(),
         8 => "b".to_owned(),

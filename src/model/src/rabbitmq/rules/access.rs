@@ -9,7 +9,8 @@ use crate::rules::shared::one_if;
 const SETTING: Text = text("{item}.key");
 const IS_PASSWORDLESS: Bool = is_set("{item}.passwordless");
 
-/// Whether a setting lets the internal user log in with its password.
+/// Whether the authentication backend in the `rabbitmq.conf` setting `key` lets a user of
+/// RabbitMQ's internal database log in with a password.
 fn admits_internal_user(values: &Values, key: &str) -> bool {
     let backend = |key: &str| {
         let value = values.tuning.configuration.get(key);

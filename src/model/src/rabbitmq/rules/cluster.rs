@@ -18,7 +18,8 @@ const HAS_WEB_SOCKETS: Bool = json("plugins")
     .encoded()
     .contains(&["_web_mqtt", "_web_stomp"]);
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates
+/// compute the same numbers.
 pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     match name {
         "watermarkMebibytes" => values.watermark_mebibytes(),

@@ -1,4 +1,4 @@
-//! Rules for the declared topology. Helm does not fill in the defaults of list entries, so the rules repeat them.
+//! Rules for the declared topology. Helm does not fill in the defaults of list entries, so the rules apply those defaults themselves.
 
 use serde_json::{Value, json};
 
@@ -76,7 +76,7 @@ pub(super) const QUEUE_TYPE: Text = text("{item}.type").or(&literal("quorum"));
 const USER: Text = text("{item}.user");
 const ADMIN: Text = text("authentication.username");
 
-/// Qualifies a name with the item's virtual host. Neither can contain a line break.
+/// Joins the list item's virtual host and a name into one lookup key. The separator is a line break, which neither can contain.
 macro_rules! in_vhost {
     ($name:expr) => {
         message!("{}\n{}", VHOST, $name)

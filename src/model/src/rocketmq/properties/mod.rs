@@ -7,7 +7,7 @@ use super::Values;
 use crate::rules::shared::{accepted, refused};
 use crate::rules::{Rule, Violation};
 
-/// Tag prefixes of the releases that the lists cover. Later releases can have more properties.
+/// The image tag prefixes of the RocketMQ versions that this module's property lists cover. Later versions can have more properties.
 const COVERED: [&str; 8] = [
     "4.", "5.0.", "5.1.", "5.2.", "5.3.", "5.4.0", "5.5.0", "5.5.1",
 ];
@@ -147,7 +147,7 @@ fn find(
 
 fn parses(kind: &str, text: &str) -> bool {
     match kind {
-        // Java reads every other word, even `yes`, as false.
+        // Accept only `true` and `false`, because Java reads every other word, even `yes`, as false.
         "boolean" => text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false"),
         "int" => text.parse::<i32>().is_ok(),
         "long" => text.parse::<i64>().is_ok(),

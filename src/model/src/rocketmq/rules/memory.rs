@@ -18,7 +18,8 @@ const FOUND: Text = message!(
     LIMIT
 );
 
-/// Reports the first sizing field that is set, or else the memory limit. `$field` is a sizing field other than the heap.
+/// Checks that the heap is large enough, and fits the memory limit together with direct memory and overhead. A violation is reported at the
+/// first field that is set: `heapMegabytes`, the optional size field `$field`, or else the memory limit.
 macro_rules! heap_fits {
     ($direct:expr, $overhead:expr, $found:expr $(, $field:literal)?) => {
         first_of(&[
@@ -161,7 +162,7 @@ pub(super) const CONSOLE_MEMORY_FITS: Spec = Spec {
     ],
 };
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates compute the same numbers.
 pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     let (kind, section) = name.split_once('.')?;
     let (set, resources) = match (kind, section) {

@@ -93,7 +93,8 @@ pub(super) const NODE_PORTS_ARE_NOT_TAKEN: Spec = Spec {
     ],
 };
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates
+/// compute the same numbers.
 pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     (name == "lastNodePort").then(|| values.outside.last_node_port(&values.brokers).into())
 }

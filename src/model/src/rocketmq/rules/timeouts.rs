@@ -70,7 +70,8 @@ pub(super) const DEADLINE_COVERS_ESTIMATE: Spec = common::deadline_covers_estima
     ]
 );
 
-/// The Rust equivalents of the named templates that the rules use.
+/// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates
+/// compute the same numbers.
 pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     match name {
         "drainSeconds" => Some(values.brokers.drain_seconds().into()),
