@@ -1,8 +1,8 @@
 //! Backup, restore and migration for the message brokers, RabbitMQ and RocketMQ.
 //!
 //! - [`rabbitmq::Rabbitmq`] and [`rocketmq::Rocketmq`] export and import *metadata*, such as
-//!   queues, topics and users, without messages. Both implement the `Metadata` trait of
-//!   `midships_backup`.
+//!   queues, topics and users, without messages. Both implement the `MetadataBackupProvider` trait
+//!   of `midships_backup`.
 //! - [`messages`] records RocketMQ's messages continuously, and restores them to a point in time.
 //! - [`migration`] moves definitions and messages from another, live RabbitMQ cluster. It builds on
 //!   the metadata import.

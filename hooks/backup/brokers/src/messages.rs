@@ -1,8 +1,8 @@
 //! The continuous backup of RocketMQ: records each broker group's commit log and tables, and
 //! rebuilds its store as of any time.
 //!
-//! [`record`] runs the recorder. To restore, read a [`Recording`], choose a [`Point`], and verify
-//! it to get a [`Plan`]. The module uses these terms:
+//! [`record`] runs the recorder. To restore, read a [`Recording`], choose a [`RestoreTime`], and
+//! verify it to get a [`Plan`]. The module uses these terms:
 //!
 //! - *Tables*: the state that a broker keeps outside its commit log, such as topics and offsets.
 //! - *Tick*: one iteration of the recorder's polling loop.
@@ -39,9 +39,13 @@ mod watch;
 
 pub use self::group::GroupPlan;
 pub use self::log_copy::{MessageCounts, MessageCounts as Ledger};
-pub use self::plan::{Plan, Point, Recording};
+/// The former name of [`RestoreTime`].
+pub use self::plan::RestoreTime as Point;
+pub use self::plan::{Plan, Recording, RestoreTime};
 pub use self::recorder::record;
 pub use self::survey::{
     BrokerDiscovery as Site, BrokerDiscovery, BrokerStatus as Member, BrokerStatus, Brokers,
 };
-pub use self::tables::Tables;
+pub use self::tables::BrokerStateTables;
+/// The former name of [`BrokerStateTables`].
+pub use self::tables::BrokerStateTables as Tables;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_backup::Result;
-use midships_backup::metadata::{Document, Export, Metadata};
+use midships_backup::metadata::{Document, Export, MetadataBackupProvider};
 use midships_client_rabbitmq::definitions::{Id, remove_internal};
 use midships_client_rabbitmq::export::{self, Export as File, rewrite, without_uris};
 use midships_client_rabbitmq::portability::{self, default_queue_type};
@@ -42,7 +42,7 @@ impl Rabbitmq {
     /// Wraps the release so that a restore also grants the administrator `name` access to the
     /// restored virtual hosts.
     #[must_use]
-    pub fn with_administrator(self, name: String) -> impl Metadata {
+    pub fn with_administrator(self, name: String) -> impl MetadataBackupProvider {
         RabbitmqWithAdministrator(self, name)
     }
 
@@ -109,7 +109,7 @@ impl Rabbitmq {
     }
 }
 
-impl Metadata for Rabbitmq {
+impl MetadataBackupProvider for Rabbitmq {
     fn export(&self) -> Result<Export> {
         let (_, json) = block_on(self.definitions())?;
         let edit = |file: &mut File<'_>| {
@@ -138,7 +138,7 @@ impl Metadata for Rabbitmq {
 
 struct RabbitmqWithAdministrator(Rabbitmq, String);
 
-impl Metadata for RabbitmqWithAdministrator {
+impl MetadataBackupProvider for RabbitmqWithAdministrator {
     fn export(&self) -> Result<Export> {
         self.0.export()
     }

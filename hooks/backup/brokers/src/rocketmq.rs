@@ -8,7 +8,7 @@ pub mod users;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
-use midships_backup::metadata::{Document, Export, Metadata};
+use midships_backup::metadata::{Document, Export, MetadataBackupProvider};
 use midships_client_rocketmq::{Answer, Client, Credentials, ProductVersion, Reply, Request};
 use midships_engine::step::Problem;
 use midships_model::rocketmq::ORDER_CONFIGURATION;
@@ -17,7 +17,7 @@ use midships_operations_rocketmq::{Broker, Desired, metadata};
 use serde_json::json;
 
 use self::accounts::AccountStore;
-use self::snapshot::{BrokerGroup, FORMAT, Snapshot};
+use self::snapshot::{BrokerGroupMetadata, FORMAT, MetadataSnapshot};
 use crate::{block_on, document};
 
 /// Access to the servers of a RocketMQ release, for exporting and importing its metadata.
@@ -45,7 +45,7 @@ impl Rocketmq {
 
     /// Reads the metadata of every broker group from its master, and fails if a master is down. A
     /// replica may be stale, and a partial backup must not replace a complete one.
-    async fn groups(&self) -> Result<(Vec<Master<'_>>, Vec<BrokerGroup>)> {
+    async fn groups(&self) -> Result<(Vec<Master<'_>>, Vec<BrokerGroupMetadata>)> {
         let mut groups = Vec::new();
         for members in self
             .desired
@@ -57,7 +57,7 @@ impl Rocketmq {
         Ok(groups.into_iter().unzip())
     }
 
-    async fn group<'a>(&self, members: &'a [Broker]) -> Result<(Master<'a>, BrokerGroup)> {
+    async fn group<'a>(&self, members: &'a [Broker]) -> Result<(Master<'a>, BrokerGroupMetadata)> {
         let mut problem = unavailable(&members[0].name, "the group has no master");
         for broker in members {
             match self
@@ -93,7 +93,11 @@ impl Rocketmq {
         Err(problem)
     }
 
-    async fn read(&self, broker: &Broker, settings: &BrokerSettings<'_>) -> Result<BrokerGroup> {
+    async fn read(
+        &self,
+        broker: &Broker,
+        settings: &BrokerSettings<'_>,
+    ) -> Result<BrokerGroupMetadata> {
         let topics = self
             .call(&broker.address, &Request::TopicConfigurations)
             .await?;
@@ -111,7 +115,7 @@ impl Rocketmq {
         groups
             .groups
             .retain(|name, _| !metadata::is_system_group(name));
-        Ok(BrokerGroup {
+        Ok(BrokerGroupMetadata {
             name: broker.name.clone(),
             version: settings.version,
             topics: topics.topics,
@@ -151,12 +155,12 @@ impl Rocketmq {
         })
     }
 
-    async fn snapshot(&self) -> Result<Snapshot> {
+    async fn snapshot(&self) -> Result<MetadataSnapshot> {
         let (masters, broker_groups) = self.groups().await?;
-        let mut snapshot = Snapshot {
+        let mut snapshot = MetadataSnapshot {
             format: FORMAT,
             broker_groups,
-            ..Snapshot::default()
+            ..MetadataSnapshot::default()
         };
         for namespace in &self.desired.key_value_namespaces {
             let mut values = self.merged_key_values(namespace).await?;
@@ -180,7 +184,7 @@ impl Rocketmq {
         Ok(snapshot)
     }
 
-    fn require_user_store(&self, snapshot: &Snapshot, masters: &[Master]) -> Result<()> {
+    fn require_user_store(&self, snapshot: &MetadataSnapshot, masters: &[Master]) -> Result<()> {
         if snapshot.accounts.count() > 0
             && (self.credentials.is_none() || masters.iter().any(|master| !master.has_accounts))
         {
@@ -195,9 +199,9 @@ impl Rocketmq {
 
     /// Creates the metadata that the brokers lack, and returns the names of the accounts that were
     /// created.
-    async fn restore(&self, snapshot: &Snapshot) -> Result<BTreeSet<String>> {
+    async fn restore(&self, snapshot: &MetadataSnapshot) -> Result<BTreeSet<String>> {
         let (masters, targets) = self.groups().await?;
-        let plan = |targets: &[BrokerGroup]| -> Result<Vec<Vec<Request>>> {
+        let plan = |targets: &[BrokerGroupMetadata]| -> Result<Vec<Vec<Request>>> {
             (0..targets.len())
                 .map(|index| snapshot.missing(targets, index))
                 .collect()
@@ -274,12 +278,12 @@ impl Rocketmq {
     /// # Errors
     /// When the brokers have no user store, or a master does not respond.
     pub fn check_accounts(&self, documents: &[Document]) -> Result<()> {
-        let snapshot = Snapshot::read(document::parse(documents)?)?;
+        let snapshot = MetadataSnapshot::read(document::parse(documents)?)?;
         self.require_user_store(&snapshot, &block_on(self.groups())?.0)
     }
 }
 
-impl Metadata for Rocketmq {
+impl MetadataBackupProvider for Rocketmq {
     fn export(&self) -> Result<Export> {
         let snapshot = block_on(self.snapshot())?;
         let versions = snapshot.broker_groups.iter().map(|group| group.version);
@@ -295,7 +299,7 @@ impl Metadata for Rocketmq {
     }
 
     fn import(&self, documents: &[Document]) -> Result<String> {
-        let snapshot = Snapshot::read(document::parse(documents)?)?;
+        let snapshot = MetadataSnapshot::read(document::parse(documents)?)?;
         let created = block_on(self.restore(&snapshot))?;
         Ok(format!(
             "{} definitions; messages and offsets are not included, and are restored from a continuous backup with --to{}",

@@ -5,8 +5,8 @@ use std::io;
 use crate::decode::Decoder;
 use crate::element::{DecodableType, Element};
 use crate::error::Result;
-use crate::format::Format;
-use crate::input::{CopyingCursor, Input};
+use crate::format::RdbVersion;
+use crate::input::{BufferedInput, CopyingCursor};
 use crate::output::{put_length, put_string};
 use crate::packed::{PackedEntries, PackedFormat};
 use crate::{stream, templates};
@@ -34,7 +34,7 @@ struct DecodedRecord {
 
 pub(crate) fn run(decoder: Decoder, value: &[u8], now: i64) -> Result<Option<ConvertedValue>> {
     let mut source = value;
-    let mut input = Input::with_capacity(&mut source, value.len() + 16);
+    let mut input = BufferedInput::with_capacity(&mut source, value.len() + 16);
     let input = &mut input.cursor(None);
     match DecodableType::of(decoder.kind) {
         None => Err(input.unsupported("the array type".to_owned())),
@@ -129,7 +129,7 @@ fn serialize(
     input: &CopyingCursor,
     shape: DecodableType,
     records: &[DecodedRecord],
-    target: Format,
+    target: RdbVersion,
 ) -> Result<ConvertedValue> {
     let earliest = records.iter().filter_map(|record| record.expiry).min();
     let kind = match shape {

@@ -2,7 +2,7 @@
 
 use crate::element::{DecodableType, Element, Sink};
 use crate::error::Result;
-use crate::format::Format;
+use crate::format::RdbVersion;
 use crate::input::CopyingCursor;
 use crate::packed::{PackedEntries, PackedFormat};
 use crate::stream;
@@ -12,8 +12,8 @@ use crate::templates::{self, HashTemplates};
 /// file's hash templates.
 #[derive(Clone, Copy)]
 pub(crate) struct Decoder<'a> {
-    pub format: Format,
-    pub target: Format,
+    pub format: RdbVersion,
+    pub target: RdbVersion,
     pub templates: &'a HashTemplates,
     pub kind: u8,
 }

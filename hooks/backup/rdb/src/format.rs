@@ -8,9 +8,9 @@ const FIRST_VALKEY: u16 = 80;
 
 /// An RDB version number, as found in a file's header.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Format(pub u16);
+pub struct RdbVersion(pub u16);
 
-impl Format {
+impl RdbVersion {
     pub(crate) const LATEST_REDIS: Self = Self(LAST_REDIS);
 
     pub(crate) fn of_header(header: [u8; 9]) -> Option<Self> {
@@ -67,7 +67,7 @@ impl Format {
     }
 }
 
-impl fmt::Display for Format {
+impl fmt::Display for RdbVersion {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let writers = match self.0 {
             9 => " (Redis 5.0 to 6.2)",

@@ -10,7 +10,7 @@ use crate::payload::{Checksum, new_checksum};
 pub const MAX_STRING: usize = 8 << 20;
 const BUFFER: usize = 128 << 10;
 
-pub(crate) struct Input<'a> {
+pub(crate) struct BufferedInput<'a> {
     source: &'a mut dyn Read,
     buffer: Box<[u8]>,
     position: usize,
@@ -21,7 +21,7 @@ pub(crate) struct Input<'a> {
     compressed: Vec<u8>,
 }
 
-impl<'a> Input<'a> {
+impl<'a> BufferedInput<'a> {
     pub fn new(source: &'a mut dyn Read) -> Self {
         Self::with_capacity(source, BUFFER)
     }
@@ -94,7 +94,7 @@ pub(crate) enum StringEncoding {
 }
 
 pub(crate) struct CopyingCursor<'c, 'a> {
-    input: &'c mut Input<'a>,
+    input: &'c mut BufferedInput<'a>,
     copy: Option<&'c mut dyn Write>,
     /// The position in the buffer up to which bytes were copied.
     copied: usize,

@@ -5,8 +5,8 @@
 //! version. A length in the file never determines the size of an allocation.
 //!
 //! Start with [`Reader`]. [`Reader::next_item`] yields each [`Item`], and [`Reader::value`] copies
-//! a key's serialized value, which [`Payload`] frames for `RESTORE`. [`Format`] determines which
-//! server versions accept it.
+//! a key's serialized value, which [`DumpPayloadWriter`] frames for `RESTORE`. [`RdbVersion`]
+//! determines which server versions accept it.
 
 mod convert;
 mod decode;
@@ -33,10 +33,16 @@ pub use element::DecodableType as Shape;
 pub use element::StreamSkeleton as Skeleton;
 pub use element::{DecodableType, Element, Sink, StreamSkeleton};
 pub use error::Error;
-pub use format::Format;
+pub use format::RdbVersion;
+/// The former name of [`RdbVersion`].
+pub use format::RdbVersion as Format;
 pub use input::MAX_STRING;
-pub use payload::Payload;
+pub use payload::DumpPayloadWriter;
+/// The former name of [`DumpPayloadWriter`].
+pub use payload::DumpPayloadWriter as Payload;
 /// The former name of [`FileMetadata`].
 pub use reader::FileMetadata as Origin;
 pub use reader::{FileMetadata, Item, Key, Reader};
-pub use value::{Value, allocation};
+/// The former name of [`ValueSummary`].
+pub use value::ValueSummary as Value;
+pub use value::{ValueSummary, allocation};

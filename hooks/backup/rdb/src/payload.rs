@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use crc_fast::{CrcAlgorithm, Digest};
 
-use crate::format::Format;
+use crate::format::RdbVersion;
 
 pub(crate) type Checksum = Digest;
 
@@ -13,12 +13,12 @@ pub(crate) fn new_checksum() -> Checksum {
 }
 
 /// Turns the serialized value that is written to it into the argument of `RESTORE`.
-pub struct Payload<'a> {
+pub struct DumpPayloadWriter<'a> {
     output: &'a mut dyn Write,
     checksum: Checksum,
 }
 
-impl<'a> Payload<'a> {
+impl<'a> DumpPayloadWriter<'a> {
     /// The bytes that a payload adds to its value.
     pub const OVERHEAD: u64 = 11;
 
@@ -39,14 +39,14 @@ impl<'a> Payload<'a> {
     ///
     /// # Errors
     /// When the output fails.
-    pub fn finish(mut self, format: Format) -> io::Result<()> {
+    pub fn finish(mut self, format: RdbVersion) -> io::Result<()> {
         self.write_all(&format.0.to_le_bytes())?;
         self.output
             .write_all(&self.checksum.finalize().to_le_bytes())
     }
 }
 
-impl Write for Payload<'_> {
+impl Write for DumpPayloadWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.checksum.update(bytes);
         self.output.write_all(bytes).map(|()| bytes.len())

@@ -6,10 +6,10 @@ use crate::convert::{self, ConvertedValue};
 use crate::decode::Decoder;
 use crate::element::Sink;
 use crate::error::{Error, Result};
-use crate::format::Format;
-use crate::input::{CopyingCursor, Input};
+use crate::format::RdbVersion;
+use crate::input::{BufferedInput, CopyingCursor};
 use crate::templates::HashTemplates;
-use crate::value::{self, Value};
+use crate::value::{self, ValueSummary};
 
 const HASH_TEMPLATE: u8 = 242;
 const KEY_METADATA: u8 = 243;
@@ -93,8 +93,8 @@ impl FileMetadata {
 
 /// Reads one file from start to end.
 pub struct Reader<'a> {
-    input: Input<'a>,
-    format: Format,
+    input: BufferedInput<'a>,
+    format: RdbVersion,
     database: u64,
     name: Vec<u8>,
     /// The RDB type of the current key's value, until that value is consumed.
@@ -110,8 +110,8 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// When the source is not an RDB file.
     pub fn new(source: &'a mut dyn Read) -> Result<Self> {
-        let mut input = Input::new(source);
-        let format = Format::of_header(input.cursor(None).array()?).ok_or(Error::NotRdb)?;
+        let mut input = BufferedInput::new(source);
+        let format = RdbVersion::of_header(input.cursor(None).array()?).ok_or(Error::NotRdb)?;
         Ok(Self {
             input,
             format,
@@ -126,7 +126,7 @@ impl<'a> Reader<'a> {
 
     /// The file's version.
     #[must_use]
-    pub fn format(&self) -> Format {
+    pub fn format(&self) -> RdbVersion {
         self.format
     }
 
@@ -180,7 +180,7 @@ impl<'a> Reader<'a> {
                 SLOT_INFO => input.skip_lengths(3)?,
                 AUXILIARY => self.origin.read_field(&mut input)?,
                 HASH_TEMPLATE if format.has_templates() => self.templates.read(&mut input)?,
-                KEY_METADATA if format.reads(Format(13)) => {
+                KEY_METADATA if format.reads(RdbVersion(13)) => {
                     value::key_metadata(&mut input)?;
                     self.origin.has_key_metadata = true;
                 }
@@ -211,7 +211,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// When the value is damaged or was already read, or `copy` fails.
-    pub fn value<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Result<Value> {
+    pub fn value<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Result<ValueSummary> {
         self.walk(copy, &mut None)
     }
 
@@ -220,7 +220,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// When the value is damaged or was already read.
-    pub fn counted_value(&mut self) -> Result<(Value, Option<u64>)> {
+    pub fn counted_value(&mut self) -> Result<(ValueSummary, Option<u64>)> {
         let mut length = Some(0);
         Ok((self.walk(None, &mut length)?, length))
     }
@@ -229,7 +229,7 @@ impl<'a> Reader<'a> {
         &'c mut self,
         copy: Option<&'c mut dyn Write>,
         length: &mut Option<u64>,
-    ) -> Result<Value> {
+    ) -> Result<ValueSummary> {
         let start = self.input.offset();
         let mut input = self.input.cursor(copy.map(|copy| copy as &mut dyn Write));
         let kind = self
@@ -238,7 +238,7 @@ impl<'a> Reader<'a> {
             .ok_or_else(|| input.invalid("no value follows"))?;
         let value = value::walk(&mut input, self.format, &self.templates, kind, length)?;
         input.flush()?;
-        Ok(Value {
+        Ok(ValueSummary {
             bytes: self.input.offset() - start,
             ..value
         })
@@ -260,7 +260,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// When the value is damaged or has no [`crate::DecodableType`], or `sink` fails. [`Error::Unsupported`] names what `target` lacks.
-    pub fn decode(&mut self, target: Format, sink: Sink) -> Result<()> {
+    pub fn decode(&mut self, target: RdbVersion, sink: Sink) -> Result<()> {
         let mut input = self.input.cursor(None);
         let kind = self
             .pending
@@ -275,7 +275,8 @@ impl<'a> Reader<'a> {
         .run(&mut input, sink)
     }
 
-    /// Converts a serialized value of this file that `target` cannot [restore](Format::restores).
+    /// Converts a serialized value of this file that `target` cannot
+    /// [restore](RdbVersion::restores).
     ///
     /// The whole value is decoded in memory. Hash fields that have expired by `now`, in Unix
     /// milliseconds, are dropped, and a hash with no fields left yields `None`.
@@ -286,7 +287,7 @@ impl<'a> Reader<'a> {
         &self,
         kind: u8,
         value: &[u8],
-        target: Format,
+        target: RdbVersion,
         now: i64,
     ) -> Result<Option<ConvertedValue>> {
         convert::run(

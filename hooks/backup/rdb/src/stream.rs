@@ -2,7 +2,7 @@
 
 use crate::element::{Element, Sink, StreamSkeleton};
 use crate::error::Result;
-use crate::format::Format;
+use crate::format::RdbVersion;
 use crate::input::{CopyingCursor, MAX_STRING};
 use crate::output::{put_length, put_string};
 use crate::packed::{PackedEntries, PackedFormat};
@@ -24,7 +24,7 @@ const UNKNOWN_COUNT: u64 = u64::MAX;
 pub(crate) fn decode(
     input: &mut CopyingCursor,
     kind: u8,
-    target: Format,
+    target: RdbVersion,
     sink: Sink,
 ) -> Result<()> {
     for _ in 0..input.length()? {
@@ -100,14 +100,16 @@ fn node(input: &mut CopyingCursor, sink: Sink) -> Result<()> {
 pub(crate) fn metadata(
     input: &mut CopyingCursor,
     from: u8,
-    target: Format,
+    target: RdbVersion,
     nodes: Option<&[u8]>,
 ) -> Result<StreamSkeleton> {
     // Use a stream format revision that stores the consumer groups' read counters, if the target
     // supports one. Otherwise the server would compute them from a stream that has no entries yet.
     let to = [RELEASED, PRODUCERS, ACTIVE_TIME, COUNTERS]
         .into_iter()
-        .find(|kind| *kind <= from.max(COUNTERS) && target.restores(Format::LATEST_REDIS, *kind))
+        .find(|kind| {
+            *kind <= from.max(COUNTERS) && target.restores(RdbVersion::LATEST_REDIS, *kind)
+        })
         .unwrap_or(ORIGINAL);
     let width = |kind| if kind >= COUNTERS { 8 } else { 3 };
     let mut header = [0; 8];

@@ -1,7 +1,7 @@
 //! The layout of each value type, and an estimate of its size in a server's memory.
 
 use crate::error::Result;
-use crate::format::Format;
+use crate::format::RdbVersion;
 use crate::input::CopyingCursor;
 use crate::packed::{self, PackedFormat};
 use crate::templates::HashTemplates;
@@ -11,7 +11,7 @@ const STREAM_ID: u64 = 16;
 
 /// The size and properties of a value, determined while it is skipped or copied.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Value {
+pub struct ValueSummary {
     /// The length of the serialized value, in bytes.
     pub bytes: u64,
     /// Its estimated memory, without the overhead of the key and of hash table entries.
@@ -58,7 +58,7 @@ enum ElementLayout {
     FieldThenExpiry,
 }
 
-fn layout(format: Format, kind: u8) -> Option<ValueLayout> {
+fn layout(format: RdbVersion, kind: u8) -> Option<ValueLayout> {
     Some(match (kind, format.is_valkey()) {
         (0 | 9..=13 | 16 | 17 | 20, _) | (23 | 25, false) => ValueLayout::Blob,
         (1 | 14, _) => ValueLayout::Collection(ElementLayout::Node),
@@ -82,7 +82,7 @@ fn layout(format: Format, kind: u8) -> Option<ValueLayout> {
     })
 }
 
-pub(crate) fn is_known(format: Format, kind: u8) -> bool {
+pub(crate) fn is_known(format: RdbVersion, kind: u8) -> bool {
     layout(format, kind).is_some()
 }
 
@@ -93,19 +93,19 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
 /// or to `None` if the type has no length.
 pub(crate) fn walk(
     input: &mut CopyingCursor,
-    format: Format,
+    format: RdbVersion,
     templates: &HashTemplates,
     kind: u8,
     length: &mut Option<u64>,
-) -> Result<Value> {
+) -> Result<ValueSummary> {
     let field_expiry = match kind {
         24 | 25 => Some(i64::from_le_bytes(input.array()?)),
         22 | 23 => Some(0),
         _ => None,
     };
-    let mut value = Value {
+    let mut value = ValueSummary {
         field_expiry,
-        ..Value::default()
+        ..ValueSummary::default()
     };
     value.memory = match layout(format, kind).ok_or_else(|| input.invalid("unknown value type"))? {
         ValueLayout::Blob => counted_string(input, kind, length)?,
@@ -178,7 +178,7 @@ fn element(
     input: &mut CopyingCursor,
     kind: u8,
     shape: ElementLayout,
-    value: &mut Value,
+    value: &mut ValueSummary,
     length: &mut Option<u64>,
 ) -> Result<u64> {
     const SKIP_LIST_NODE: u64 = 48;

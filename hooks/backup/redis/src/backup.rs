@@ -5,17 +5,17 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::draft::{Destination, Draft, ObjectWriter};
+use midships_backup::draft::{BackupWriter, Destination, ObjectWriter};
 use midships_backup::manifest::{Contents, Manifest, Object};
 use midships_client_redis::size::Size;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Error, Format, Origin, Reader};
+use midships_rdb::{Error, Origin, RdbVersion, Reader};
 
 use crate::connection::unavailable;
 use crate::snapshot::{Snapshot, SnapshotRequest};
 use crate::threads::{self, STREAMS};
-use crate::topology::{Servers, Shard};
+use crate::topology::{ServerEndpoints, Shard};
 use crate::{pause, scan};
 
 /// How long a replica may take to receive the writes that preceded the backup.
@@ -28,7 +28,7 @@ const ATTEMPTS: u32 = 3;
 /// When the servers are not ready, or repeated attempts fail.
 pub fn create(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     destination: &Destination,
     write_pause: Duration,
 ) -> Result<Manifest> {
@@ -68,9 +68,9 @@ pub fn create(
 /// are read at a time.
 pub(crate) fn capture(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     shards: &[Shard],
-    draft: &Draft,
+    draft: &BackupWriter,
     (write_pause, streams): (Duration, usize),
     request: &(dyn Fn(&Shard) -> Result<SnapshotRequest> + Sync),
 ) -> Result<Contents> {
@@ -110,7 +110,7 @@ pub(crate) fn capture(
 /// Chooses a replica that has every write from before the backup, or else the master.
 pub(crate) fn request(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     shard: &Shard,
 ) -> Result<SnapshotRequest> {
     control.permit()?;
@@ -150,7 +150,7 @@ impl Read for UploadingReader<'_> {
 
 pub(crate) fn store(
     control: &Control,
-    draft: &Draft,
+    draft: &BackupWriter,
     index: usize,
     shard: &Shard,
     snapshot: Snapshot,
@@ -219,7 +219,7 @@ fn inspect(
     control: &Control,
     name: &str,
     content: &mut dyn Read,
-) -> std::result::Result<(Format, Origin, Option<u64>), Error> {
+) -> std::result::Result<(RdbVersion, Origin, Option<u64>), Error> {
     let mut reader = Reader::new(content)?;
     match reader.count_keys() {
         Err(error @ Error::Unsupported { .. }) => {

@@ -18,8 +18,8 @@ pub mod standby;
 
 use jiff::Timestamp;
 use midships_backup::Result;
-use midships_backup::codec::Identities;
-use midships_backup::continuous::{Archive, Timeline};
+use midships_backup::codec::DecryptionKeys;
+use midships_backup::continuous::{RecordingDirectory, Timeline};
 use midships_backup::store::Store;
 use midships_engine::task::Control;
 
@@ -27,7 +27,7 @@ use midships_engine::task::Control;
 #[derive(Clone)]
 pub struct Recording {
     timeline: Timeline,
-    identities: Identities,
+    identities: DecryptionKeys,
     release: Store,
 }
 
@@ -36,9 +36,9 @@ impl Recording {
     ///
     /// # Errors
     /// When the store cannot be listed.
-    pub fn read(release: &Store, identities: Identities) -> Result<Self> {
+    pub fn read(release: &Store, identities: DecryptionKeys) -> Result<Self> {
         Ok(Self {
-            timeline: Archive::beside(release)?.timeline()?,
+            timeline: RecordingDirectory::beside(release)?.timeline()?,
             identities,
             release: release.clone(),
         })

@@ -9,8 +9,8 @@ use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use crate::restore::{Overwrite, Restore, RestoreCounts};
-use crate::temporary::{ServerHost, TemporaryServer};
+use crate::restore::{OverwritePolicy, Restore, RestoreCounts};
+use crate::temporary::{ServerLaunchMethod, TemporaryServer};
 use crate::usage::{MemoryUsage, detail};
 
 /// The directory of the bundled modules in the official Redis 8 image.
@@ -152,7 +152,8 @@ pub fn run_for(
     let mut total = 0;
     for object in &source.objects {
         let settings = release.map_or_else(|| recorded_settings(object), Release::settings);
-        let server = TemporaryServer::start(control, ServerHost::Program(program), &settings)?;
+        let server =
+            TemporaryServer::start(control, ServerLaunchMethod::Program(program), &settings)?;
         if let Some(release) = release {
             release.require_room(
                 source,
@@ -165,7 +166,7 @@ pub fn run_for(
             control,
             servers: &server.servers,
             source: &shard,
-            overwrite: Overwrite::Never,
+            overwrite: OverwritePolicy::Never,
             save: &|_| Ok(()),
         };
         // The restore compares the file with the manifest, and fails if the server has too few keys.

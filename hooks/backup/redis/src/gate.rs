@@ -11,7 +11,7 @@ use midships_engine::task::Control;
 use ring::digest::{SHA256, digest};
 
 use crate::connection::{Connection, random_word};
-use crate::{Servers, threads};
+use crate::{ServerEndpoints, threads};
 
 const USER: &str = "midships-restore";
 const PROBE_PATIENCE: Duration = Duration::from_mins(2);
@@ -40,7 +40,7 @@ pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
 ///
 /// # Errors
 /// When a server keeps rejecting them.
-pub fn open(control: &Control, servers: &Servers) -> Result<()> {
+pub fn open(control: &Control, servers: &ServerEndpoints) -> Result<()> {
     let mut waiting = Vec::new();
     for address in &servers.addresses {
         // A server that is down or loading is skipped. It later reads from its ConfigMap whether

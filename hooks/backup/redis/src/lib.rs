@@ -3,8 +3,8 @@
 //! A backup streams one RDB file per shard over the replication protocol. A restore replays RDB files key by key, routed by slot,
 //! so the target's topology need not match. All calls block; run them on the threads of a [`midships_engine::task`].
 //!
-//! [`Servers`] holds the addresses and credentials of one deployment. Start reading at [`backup::create`] and [`restore::Restore`].
-//! The other modules build on these two:
+//! [`ServerEndpoints`] holds the addresses and credentials of one deployment. Start reading at
+//! [`backup::create`] and [`restore::Restore`]. The other modules build on these two:
 //!
 //! - [`continuous`] records the replication streams, for point-in-time recovery and for the standby of a Redis Cluster.
 //! - [`live`] copies running servers, for a migration.
@@ -32,7 +32,9 @@ mod topology;
 mod usage;
 
 pub use threads::locked;
-pub use topology::Servers;
+pub use topology::ServerEndpoints;
+/// The former name of [`ServerEndpoints`].
+pub use topology::ServerEndpoints as Servers;
 
 /// The values of `product` in the manifests that this crate writes.
 pub const PRODUCTS: [&str; 2] = ["redis", "valkey"];

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::codec::{Encoding, Identities};
+use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::draft::Destination;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
@@ -16,11 +16,11 @@ use serde::{Deserialize, Serialize};
 use crate::backup;
 use crate::snapshot::SnapshotRequest;
 use crate::threads::STREAMS;
-use crate::topology::{Server, Servers, Shard};
+use crate::topology::{Server, ServerEndpoints, Shard};
 
 /// Running servers to copy.
 #[derive(Debug)]
-pub struct LiveSource(Servers);
+pub struct LiveSource(ServerEndpoints);
 
 // Keeps the released name available.
 pub use self::LiveSource as Live;
@@ -56,9 +56,9 @@ impl LiveSource {
         control: &Control,
         client: Client,
         address: &str,
-        target: &Servers,
+        target: &ServerEndpoints,
     ) -> Result<Self> {
-        let mut servers = Servers {
+        let mut servers = ServerEndpoints {
             client,
             addresses: Vec::new(),
             patience: target.patience,
@@ -134,6 +134,6 @@ impl LiveSource {
                 &|shard| SnapshotRequest::read_only(&self.0, &shard.head),
             )
         })?;
-        Source::backup(scratch, &manifest.id, Identities::default())
+        Source::backup(scratch, &manifest.id, DecryptionKeys::default())
     }
 }

@@ -9,7 +9,7 @@ use midships_engine::task::Control;
 use crate::connection::Connection;
 use crate::snapshot::{Snapshot, SnapshotRequest};
 use crate::threads;
-use crate::topology::{Servers, Shard};
+use crate::topology::{ServerEndpoints, Shard};
 
 /// Connections to the masters, which are unpaused on drop. The pause also expires by itself.
 struct PausedMasters(Vec<Connection>);
@@ -25,7 +25,7 @@ impl Drop for PausedMasters {
 /// Starts one request per shard. Also returns whether all snapshots were taken within the pause.
 pub(crate) fn start_together(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     shards: &[Shard],
     requests: Vec<SnapshotRequest>,
     limit: Duration,

@@ -21,20 +21,20 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
-use self::inspection::Inspection;
+use self::inspection::SourceInspection;
 use self::memory::{MaxmemoryOverride, MemoryBudget};
 pub(crate) use self::pieces::TEMPORARY_PREFIX;
 pub(crate) use self::tally::MemoryOverhead;
 pub use self::target::KEEP_DATA;
 use self::target::{MORE_MEMORY, Target};
 use crate::threads::{self, STREAMS, locked};
-use crate::{PRODUCTS, Servers};
+use crate::{PRODUCTS, ServerEndpoints};
 
 const ATTEMPTS: u32 = 3;
 
 /// The policy for data that already exists in the target.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Overwrite {
+pub enum OverwritePolicy {
     /// Refuse a target that has keys.
     Never,
     /// Replace the keys and functions that are in the source.
@@ -43,7 +43,10 @@ pub enum Overwrite {
     Everything,
 }
 
-impl Overwrite {
+/// The former name of [`OverwritePolicy`].
+pub use self::OverwritePolicy as Overwrite;
+
+impl OverwritePolicy {
     /// Checks that this policy is compatible with restoring only the keys that match the patterns in `keys`.
     ///
     /// # Errors
@@ -90,7 +93,7 @@ impl RestoreCheckpoint {
     ///
     /// # Errors
     /// When a server rejects the change.
-    pub fn reset_limits(&self, control: &Control, servers: &Servers) -> Result<()> {
+    pub fn reset_limits(&self, control: &Control, servers: &ServerEndpoints) -> Result<()> {
         memory::reset_all(control, servers, &self.raised)
     }
 }
@@ -107,7 +110,7 @@ pub struct RestoreOptions<'a> {
     /// Called after all checks, if data is about to be overwritten. An error refuses the restore.
     pub before_overwrite: Option<&'a dyn Fn() -> Result<()>>,
     /// Restore only the keys that match one of these patterns, and no functions. The target may then have data, and
-    /// [`Overwrite::Never`] keeps the keys that exist.
+    /// [`OverwritePolicy::Never`] keeps the keys that exist.
     pub keys: &'a [String],
 }
 
@@ -154,11 +157,11 @@ pub struct Restore<'a> {
     /// The cancellation, progress and log of the task that runs the restore.
     pub control: &'a Control,
     /// The servers to restore into.
-    pub servers: &'a Servers,
+    pub servers: &'a ServerEndpoints,
     /// The RDB files to restore.
     pub source: &'a Source,
     /// The policy for data that already exists in the target.
-    pub overwrite: Overwrite,
+    pub overwrite: OverwritePolicy,
     /// Stores a position durably. The first call precedes the first write.
     pub save: &'a (dyn Fn(&RestoreCheckpoint) -> Result<()> + Sync),
 }
@@ -234,16 +237,16 @@ impl Restore<'_> {
         &self,
         resumed: Option<&RestoreCheckpoint>,
         options: RestoreOptions,
-    ) -> Result<(Target<'_>, Inspection, MemoryBudget)> {
+    ) -> Result<(Target<'_>, SourceInspection, MemoryBudget)> {
         let raised = resumed.map_or(&[][..], |position| &position.raised);
         let mut target = Target::observe(self.control, self.servers)?;
-        let is_protected = self.overwrite == Overwrite::Never;
+        let is_protected = self.overwrite == OverwritePolicy::Never;
         let is_partial = !options.keys.is_empty();
         target.patterns = options.keys.to_vec();
         if is_protected && !is_partial && resumed.is_none() {
             target.require_empty()?;
         }
-        let mut inspection = Inspection::of(self.control, self.source, &target)?;
+        let mut inspection = SourceInspection::of(self.control, self.source, &target)?;
         if is_partial {
             inspection.functions.clear();
             inspection.require_keys(options.keys)?;
@@ -264,7 +267,8 @@ impl Restore<'_> {
         // overwrite policy allows replacing them.
         target.keeps_keys = is_protected && (is_partial || resumed.is_some());
         let written = resumed.map_or(0, |position| position.keys.iter().sum::<u64>());
-        let merged = (is_partial || self.overwrite == Overwrite::MatchingKeys).then_some(written);
+        let merged =
+            (is_partial || self.overwrite == OverwritePolicy::MatchingKeys).then_some(written);
         let budget = MemoryBudget::of(&target, &inspection, merged, raised);
         budget.require_room(self.control, &target, options.skip_memory_check)?;
         target.is_tight = budget.raises().next().is_some();
@@ -283,7 +287,7 @@ impl Restore<'_> {
     fn clean_up(
         &self,
         target: &Target,
-        inspection: &Inspection,
+        inspection: &SourceInspection,
         problem: &Problem,
         position: &mut RestoreCheckpoint,
     ) -> Result<()> {
@@ -298,7 +302,7 @@ impl Restore<'_> {
         self.discard_pieces(target, inspection)
     }
 
-    fn discard_pieces(&self, target: &Target, inspection: &Inspection) -> Result<()> {
+    fn discard_pieces(&self, target: &Target, inspection: &SourceInspection) -> Result<()> {
         inspection.files.iter().try_for_each(|file| {
             replay::discard_pieces(self.control, target, file, file.checksum.unwrap_or(0))
         })
@@ -308,7 +312,7 @@ impl Restore<'_> {
     fn write(
         &self,
         target: &Target,
-        inspection: &Inspection,
+        inspection: &SourceInspection,
         budget: &MemoryBudget,
         position: &Mutex<RestoreCheckpoint>,
     ) -> Result<RestoreCounts> {
@@ -353,7 +357,7 @@ impl Restore<'_> {
     fn prepare(
         &self,
         target: &Target,
-        inspection: &Inspection,
+        inspection: &SourceInspection,
         budget: &MemoryBudget,
         position: &mut RestoreCheckpoint,
     ) -> Result<Vec<u64>> {
@@ -373,7 +377,7 @@ impl Restore<'_> {
             .iter()
             .map(|file| file.checksum.unwrap_or(0))
             .collect();
-        let must_flush = self.overwrite == Overwrite::Everything && !position.flushed;
+        let must_flush = self.overwrite == OverwritePolicy::Everything && !position.flushed;
         if is_same_source && position.masters == target.digest() && !must_flush {
             self.control.log(&format!(
                 "resuming after {} keys",
@@ -384,7 +388,7 @@ impl Restore<'_> {
             position.masters = target.digest();
             position.keys = vec![0; inspection.files.len()];
         }
-        position.overwrites = self.overwrite != Overwrite::Never;
+        position.overwrites = self.overwrite != OverwritePolicy::Never;
         for raise in budget.raises() {
             if !position.raised.contains(&raise) {
                 position.raised.push(raise);
@@ -393,7 +397,7 @@ impl Restore<'_> {
         (self.save)(position)?;
         budget.raise(self.control, target)?;
         if must_flush {
-            // Only `Overwrite::Everything` permits this. The flush is recorded, so that a resumed run keeps the restored keys.
+            // Only `OverwritePolicy::Everything` permits this. The flush is recorded, so that a resumed run keeps the restored keys.
             target.flush()?;
             position.flushed = true;
             (self.save)(position)?;

@@ -3,13 +3,13 @@
 //! Such a server refuses `PSYNC`, so an RDB file is assembled from its keys. That is consistent, because nothing writes to it.
 
 use midships_backup::Result;
-use midships_backup::draft::{Draft, ObjectWriter};
+use midships_backup::draft::{BackupWriter, ObjectWriter};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::connection::{Connection, put_command};
-use crate::topology::{Server, Servers, key_counts};
+use crate::topology::{Server, ServerEndpoints, key_counts};
 use crate::usage::MemoryUsage;
 
 const AUXILIARY: u8 = 0xfa;
@@ -194,9 +194,9 @@ impl KeyScanner<'_> {
 /// Copies all keys of a server whose data does not change.
 pub(crate) fn capture(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     server: &Server,
-    draft: &Draft,
+    draft: &BackupWriter,
 ) -> Result<Contents> {
     control.log(&format!(
         "WARNING: {} is disconnected from its primary, so its data may be out of date",

@@ -4,7 +4,7 @@ use midships_backup::Result;
 use midships_engine::task::Control;
 
 use crate::connection::{Connection, put_command};
-use crate::topology::{Server, Servers};
+use crate::topology::{Server, ServerEndpoints};
 use crate::usage::MemoryUsage;
 
 const DELAY: &str = "repl-diskless-sync-delay";
@@ -34,7 +34,7 @@ impl Drop for SyncDelayGuard {
 }
 
 impl SnapshotRequest {
-    pub fn prepare(servers: &Servers, server: &Server) -> Result<Self> {
+    pub fn prepare(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
         let mut request = Self::read_only(servers, server)?;
         let SyncDelayGuard { connection, delay } = &mut request.admin;
         *delay = connection.setting(DELAY).filter(|delay| *delay > 0);
@@ -45,7 +45,7 @@ impl SnapshotRequest {
     }
 
     /// A request that changes no setting, so the server may delay its fork.
-    pub fn read_only(servers: &Servers, server: &Server) -> Result<Self> {
+    pub fn read_only(servers: &ServerEndpoints, server: &Server) -> Result<Self> {
         let mut stream = servers.connect(server)?;
         if stream.info()?.text("run_id") != server.info.text("run_id") {
             return Err(

@@ -16,7 +16,7 @@ use midships_engine::task::Control;
 
 use crate::connection::{Connection, random_word};
 use crate::threads::{self, locked};
-use crate::{Servers, sandbox};
+use crate::{ServerEndpoints, sandbox};
 
 const START_TIMEOUT: Duration = Duration::from_mins(1);
 const MAX_LINE: u64 = 1 << 10;
@@ -27,14 +27,14 @@ const SAME_SERVER: &str = "use a target or a --server-program with the recorded 
 
 /// Where a temporary server runs.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum ServerHost<'a> {
+pub(crate) enum ServerLaunchMethod<'a> {
     /// The server runs as a child of this process, from the binary at this path.
     Program(&'a Path),
     /// The server runs in the sandbox that [`sandbox::serve`] provides on this Unix socket.
     Sandbox(&'a Path),
 }
 
-impl ServerHost<'_> {
+impl ServerLaunchMethod<'_> {
     fn connect(self, control: &Control) -> Result<UnixStream> {
         match self {
             Self::Program(program) => {
@@ -133,12 +133,12 @@ pub(crate) struct TemporaryServer {
     host: UnixStream,
     log: Arc<Mutex<ServerLog>>,
     reader: Option<JoinHandle<()>>,
-    pub servers: Servers,
+    pub servers: ServerEndpoints,
 }
 
 impl TemporaryServer {
     /// Starts a server, and waits until it responds.
-    pub fn start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
+    pub fn start(control: &Control, host: ServerLaunchMethod, settings: &[String]) -> Result<Self> {
         let attempt = || Self::try_start(control, host, settings);
         // Retry if the port is in use. Any connection on this machine can take the chosen free port
         // before the server binds it.
@@ -148,12 +148,12 @@ impl TemporaryServer {
         })
     }
 
-    fn try_start(control: &Control, host: ServerHost, settings: &[String]) -> Result<Self> {
+    fn try_start(control: &Control, host: ServerLaunchMethod, settings: &[String]) -> Result<Self> {
         let server = Self::spawn(host.connect(control)?, settings)
             .map_err(|error| Problem::new(OBJECT, error, "retry"))?;
         let is_ready = threads::poll(control, Instant::now() + START_TIMEOUT, &mut || {
             server.require_running()?;
-            let Servers {
+            let ServerEndpoints {
                 client, addresses, ..
             } = &server.servers;
             let info = Connection::open(client, &addresses[0]).and_then(|mut it| it.info());
@@ -208,7 +208,7 @@ impl TemporaryServer {
             host,
             log,
             reader: Some(thread::spawn(move || ServerLog::follow(&shared, stream))),
-            servers: Servers {
+            servers: ServerEndpoints {
                 client: Client {
                     credentials,
                     ..Client::default()

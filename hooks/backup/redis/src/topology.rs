@@ -41,7 +41,7 @@ pub(crate) fn status(connection: &mut Connection) -> Result<Information> {
 
 /// The servers of one deployment.
 #[derive(Clone, Debug)]
-pub struct Servers {
+pub struct ServerEndpoints {
     /// The credentials and TLS settings for connecting to the servers.
     pub client: Client,
     /// The addresses of the master and its replicas. For a cluster, one node is enough.
@@ -134,7 +134,7 @@ pub(crate) fn key_counts(info: &Information) -> BTreeMap<u64, u64> {
     info.all().filter_map(count).collect()
 }
 
-impl Servers {
+impl ServerEndpoints {
     /// The number of keys on all masters.
     ///
     /// # Errors

@@ -130,9 +130,12 @@ impl EncoderStage for flate2::write::GzEncoder<Box<dyn EncoderStage>> {
 
 /// The age private keys that are available for reading.
 #[derive(Clone, Default)]
-pub struct Identities(Vec<Identity>);
+pub struct DecryptionKeys(Vec<Identity>);
 
-impl Identities {
+/// The former name of [`DecryptionKeys`].
+pub use self::DecryptionKeys as Identities;
+
+impl DecryptionKeys {
     /// Parses the output of `age-keygen`, with one or more keys.
     ///
     /// # Errors

@@ -17,10 +17,10 @@
 //! - The *recorder* is the process that appends to a chain.
 //! - A *frame* is a piece of one shard's replication stream, with its arrival time.
 //! - A *segment* is one numbered file of the log, and holds frames.
-//! - The *head* is a chain's current state.
+//! - The *head* is a chain's current state, a [`RecordingMetadata`].
 //! - A *window* is the period that a chain can restore. A *gap* lies between two windows.
 //!
-//! Start with [`Archive::timeline`], which reads all chains of a release.
+//! Start with [`RecordingDirectory::timeline`], which reads all chains of a release.
 
 mod choice;
 mod heads;
@@ -43,7 +43,9 @@ use serde::{Deserialize, Serialize};
 /// The former name of [`SegmentBuffer`].
 pub use self::segment::SegmentBuffer as Buffer;
 pub use self::segment::{Frame, SegmentBuffer};
-pub use self::verified::{FramePlace, VerifiedSegment};
+/// The former name of [`FrameLocation`].
+pub use self::verified::FrameLocation as FramePlace;
+pub use self::verified::{FrameLocation, VerifiedSegment};
 use crate::Result;
 use crate::catalog::Catalog;
 use crate::codec::damaged;
@@ -71,7 +73,7 @@ pub fn shown(time: i64) -> String {
 
 /// How much of a shard's replication stream is in the log.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Cursor {
+pub struct StreamPosition {
     /// The shard's slots; `None` without cluster mode.
     pub slots: Option<String>,
     /// The replication ID.
@@ -80,12 +82,15 @@ pub struct Cursor {
     pub offset: u64,
 }
 
+/// The former name of [`StreamPosition`].
+pub use self::StreamPosition as Cursor;
+
 /// The state of a chain (an uninterrupted recording), which is stored with each log segment.
 /// Readers ignore segments beyond its `segments` count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Head {
+pub struct RecordingMetadata {
     format: u32,
     /// See [`Manifest::installation`].
     pub installation: String,
@@ -105,7 +110,7 @@ pub struct Head {
     /// all commit logs.
     pub keys: u64,
     /// The log's position in each shard's stream.
-    pub cursors: Vec<Cursor>,
+    pub cursors: Vec<StreamPosition>,
     /// Why the recording cannot continue; empty while it can.
     pub ended: String,
     /// The time and the value of the highest recent key count.
@@ -130,12 +135,15 @@ pub struct Head {
     is_idle: bool,
 }
 
+/// The former name of [`RecordingMetadata`].
+pub use self::RecordingMetadata as Head;
+
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// One shard's number of keys (see [`Head::keys`]), and the time and value of its highest recent
-/// key count.
+/// One shard's number of keys (see [`RecordingMetadata::keys`]), and the time and value of its
+/// highest recent key count.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 struct KeyCount {
@@ -187,7 +195,7 @@ impl SiteState {
     }
 }
 
-impl Head {
+impl RecordingMetadata {
     /// The chain's relation to the other site of a Redis Cluster.
     #[must_use]
     pub fn site(&self) -> &SiteState {
@@ -284,7 +292,7 @@ pub struct Chain {
     /// The name of its directory. IDs sort by time.
     pub id: String,
     /// Its state when it was read.
-    pub head: Head,
+    pub head: RecordingMetadata,
     /// The readable bases, oldest first.
     pub bases: Vec<BaseBackup>,
     store: Store,
@@ -370,9 +378,12 @@ impl Timeline {
 
 /// The directory of a release's chains (uninterrupted recordings).
 #[derive(Clone, Debug)]
-pub struct Archive(Store);
+pub struct RecordingDirectory(Store);
 
-impl Archive {
+/// The former name of [`RecordingDirectory`].
+pub use self::RecordingDirectory as Archive;
+
+impl RecordingDirectory {
     /// The archive that belongs to a release's directory.
     ///
     /// # Errors
@@ -399,7 +410,7 @@ impl Archive {
     pub fn chain(&self, id: &str) -> Chain {
         Chain {
             id: id.to_owned(),
-            head: Head::default(),
+            head: RecordingMetadata::default(),
             bases: Vec::new(),
             store: self.0.child(id),
         }

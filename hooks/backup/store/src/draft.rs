@@ -33,12 +33,12 @@ impl Destination {
     pub fn create(
         &self,
         control: &Control,
-        produce: &dyn Fn(&Draft) -> Result<Contents>,
+        produce: &dyn Fn(&BackupWriter) -> Result<Contents>,
     ) -> Result<Manifest> {
         let now = Timestamp::now();
         let id = manifest::new_id(now);
         let directory = self.store.child(&id);
-        let draft = Draft {
+        let draft = BackupWriter {
             control,
             directory: &directory,
             encoding: &self.encoding,
@@ -68,13 +68,16 @@ impl Destination {
 }
 
 /// A backup in progress. Several threads may write objects at once.
-pub struct Draft<'a> {
+pub struct BackupWriter<'a> {
     control: &'a Control,
     directory: &'a Store,
     encoding: &'a Encoding,
 }
 
-impl Draft<'_> {
+/// The former name of [`BackupWriter`].
+pub use self::BackupWriter as Draft;
+
+impl BackupWriter<'_> {
     /// Starts an object. `expected_bytes` is an upper estimate, which sets the size of the upload parts.
     ///
     /// # Errors

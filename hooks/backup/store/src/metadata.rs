@@ -7,7 +7,7 @@ use midships_engine::task::Control;
 
 use crate::Result;
 use crate::codec::damaged;
-use crate::draft::Draft;
+use crate::draft::BackupWriter;
 use crate::manifest::{Contents, Object};
 use crate::source::Source;
 
@@ -37,7 +37,7 @@ pub struct Export {
 }
 
 /// A product whose backups hold metadata only.
-pub trait Metadata: Send + Sync {
+pub trait MetadataBackupProvider: Send + Sync {
     /// Reads the metadata from the servers.
     ///
     /// # Errors
@@ -51,11 +51,14 @@ pub trait Metadata: Send + Sync {
     fn import(&self, documents: &[Document]) -> Result<String>;
 }
 
+/// The former name of [`MetadataBackupProvider`].
+pub use self::MetadataBackupProvider as Metadata;
+
 /// Writes an export to a backup.
 ///
 /// # Errors
 /// When the store fails, or the export is too large to be restored.
-pub fn write(draft: &Draft, export: Export) -> Result<Contents> {
+pub fn write(draft: &BackupWriter, export: Export) -> Result<Contents> {
     let mut room = MAX_BYTES;
     let mut objects = Vec::new();
     for document in &export.documents {

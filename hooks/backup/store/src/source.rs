@@ -11,7 +11,7 @@ use ring::digest::{Context, SHA256};
 
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::codec::{Identities, damaged};
+use crate::codec::{DecryptionKeys, damaged};
 use crate::copy::{CopyingReader, LocalCopy};
 use crate::manifest::{Manifest, Object};
 use crate::store::{Entry, Store};
@@ -24,7 +24,7 @@ pub struct Source {
     /// The objects. Those of plain files have no checksum.
     pub objects: Vec<Object>,
     directory: Store,
-    identities: Identities,
+    identities: DecryptionKeys,
     /// The local copy of each object, by file name. The first successful read sets the entry, to
     /// `None` if there was no space.
     copies: Arc<BTreeMap<String, OnceLock<Option<LocalCopy>>>>,
@@ -35,7 +35,7 @@ impl Source {
     ///
     /// # Errors
     /// When it does not exist or is incomplete.
-    pub fn backup(store: &Store, id: &str, identities: Identities) -> Result<Self> {
+    pub fn backup(store: &Store, id: &str, identities: DecryptionKeys) -> Result<Self> {
         let manifest = Catalog::read(store)?.find(id)?;
         Ok(Self {
             directory: store.child(&manifest.id),
@@ -50,7 +50,7 @@ impl Source {
     ///
     /// # Errors
     /// When one does not exist.
-    pub fn files(store: &Store, files: &[String], identities: Identities) -> Result<Self> {
+    pub fn files(store: &Store, files: &[String], identities: DecryptionKeys) -> Result<Self> {
         let object = |file: &String| {
             let name = file.rsplit('/').next().unwrap_or(file);
             let name = [".age", ".zst", ".gz"]

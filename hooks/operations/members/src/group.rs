@@ -3,7 +3,7 @@
 
 use midships_client_kubernetes::Claim;
 use midships_engine::step::Moment;
-use midships_operations_workloads::discard::{Lineage, LogRange};
+use midships_operations_workloads::discard::{LogComparison, LogRange};
 
 /// How the members of a group depend on each other.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -103,7 +103,7 @@ pub struct Member {
     pub log_bytes: u64,
     /// Whether this member's log has the same content as the master's. If the group has no master,
     /// the log is compared with that of the most advanced other member.
-    pub lineage: Lineage,
+    pub lineage: LogComparison,
     /// Whether it is a master that acknowledges a write only after a replica has it.
     pub is_mirrored: bool,
     /// Whether it is a replica that no failover would choose, as after an [`ServerInstruction::Fence`].
@@ -178,7 +178,7 @@ impl Group {
             let is_ahead =
                 self.kind == GroupKind::Fixed && member.offset > master.and_then(|it| it.offset);
             (member.is_ready && master == Some(member))
-                || (member.follows() && member.lineage == Lineage::Shared && !is_ahead)
+                || (member.follows() && member.lineage == LogComparison::Shared && !is_ahead)
         })
     }
 

@@ -20,7 +20,9 @@ pub use group::GroupKind as Kind;
 /// The former name of [`ServerInstruction`].
 pub use group::ServerInstruction as Order;
 pub use group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
-pub use midships_operations_workloads::discard::Lineage;
+pub use midships_operations_workloads::discard::LogComparison;
+/// The former name of [`LogComparison`].
+pub use midships_operations_workloads::discard::LogComparison as Lineage;
 /// The former name of [`MemberRequest`].
 pub use operation::MemberRequest as Request;
 pub use operation::{MemberOperation, MemberRequest};

@@ -2,7 +2,7 @@
 
 use midships_client_kubernetes::inventory::CREATED_TOGETHER;
 use midships_engine::step::Moment;
-use midships_operations_workloads::discard::{self, Lineage, LogRange, Risk};
+use midships_operations_workloads::discard::{self, LogComparison, LogRange, Risk};
 
 use crate::group::{Group, GroupKind, Member, Role};
 
@@ -164,7 +164,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
                 START_OTHERS,
             ));
         }
-        if replica.lineage == Lineage::Diverged {
+        if replica.lineage == LogComparison::Diverged {
             return Err(DiscardObjection::new(
                 format!(
                     "replica {} has diverged from it, so it cannot refill it",
@@ -216,7 +216,7 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
         ));
     }
     if member.offset.is_some() {
-        let is_prefix = group.kind == GroupKind::Fixed && member.lineage == Lineage::Shared;
+        let is_prefix = group.kind == GroupKind::Fixed && member.lineage == LogComparison::Shared;
         let remedy = if is_prefix {
             "to keep that data, rebuild the master instead, before it accepts more writes"
         } else {
@@ -278,7 +278,7 @@ fn check_without_master(
             .others(member)
             .filter(|other| other.offset.is_some() && !other.is_claim_deleted)
     };
-    let is_usable = |other: &Member| other.lineage != Lineage::Diverged;
+    let is_usable = |other: &Member| other.lineage != LogComparison::Diverged;
     if let Some(replica) = responding()
         .next()
         .filter(|_| group.kind == GroupKind::Fixed && !responding().any(is_usable))

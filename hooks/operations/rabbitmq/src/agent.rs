@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The membership state of a data volume.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Role {
+pub enum MembershipState {
     /// No data.
     #[default]
     Blank,
@@ -22,6 +22,9 @@ pub enum Role {
     /// Data that no longer belongs to the cluster. It is moved aside before the node starts again.
     Removed,
 }
+
+/// The former name of [`MembershipState`].
+pub use self::MembershipState as Role;
 
 /// A temporary state of a node, which a hook Job sets through the node's agent. Only a node in
 /// `Normal` accepts client connections.
@@ -47,7 +50,7 @@ pub struct VolumeRecord {
     /// A random identifier of the volume. It changes whenever the node starts over with an empty data directory.
     pub volume: String,
     /// The membership state of the data on the volume.
-    pub role: Role,
+    pub role: MembershipState,
     /// The temporary state, such as leaving the cluster, that a hook Job has set.
     pub mode: NodeMode,
     /// The node name under which the data was written.
@@ -130,13 +133,16 @@ impl Report {
     /// Whether the volume holds data of a cluster, or is about to.
     #[must_use]
     pub fn has_data(&self) -> bool {
-        !matches!(self.record.role, Role::Blank | Role::Removed)
+        !matches!(
+            self.record.role,
+            MembershipState::Blank | MembershipState::Removed
+        )
     }
 
     /// Whether this node may be a cluster member although its join is not verified. That is
     /// possible once its server has run, for example while the server rejected the agent's login.
     pub(crate) fn may_have_joined(&self) -> bool {
-        self.record.role == Role::Joining && !self.record.version.is_empty()
+        self.record.role == MembershipState::Joining && !self.record.version.is_empty()
     }
 
     /// Whether this is a member whose last known members do not include `node`.
@@ -144,7 +150,9 @@ impl Report {
         let VolumeRecord { role, members, .. } = &self.record;
         match self.established() {
             Some(server) => !server.lists(node),
-            None => *role == Role::Member && !members.is_empty() && !members.contains(node),
+            None => {
+                *role == MembershipState::Member && !members.is_empty() && !members.contains(node)
+            }
         }
     }
 
@@ -158,7 +166,7 @@ impl Report {
             restart,
             ..
         } = self.record;
-        let is_established = matches!(role, Role::Founding | Role::Member)
+        let is_established = matches!(role, MembershipState::Founding | MembershipState::Member)
             && mode != NodeMode::Recovering
             && !restart;
         self.server.as_ref().filter(|_| is_established)
@@ -201,7 +209,7 @@ impl VolumeRecord {
                 self.restart = true;
             }
             AgentInstruction::Abandon(volume) if *volume == self.volume => {
-                self.role = Role::Removed;
+                self.role = MembershipState::Removed;
             }
             AgentInstruction::Enter(_)
             | AgentInstruction::AdoptCookie(_)
@@ -222,7 +230,10 @@ impl VolumeRecord {
     /// server no longer starts.
     pub fn remember(&mut self, server: &ServerView) {
         self.version.clone_from(&server.version);
-        if matches!(self.role, Role::Founding | Role::Member) {
+        if matches!(
+            self.role,
+            MembershipState::Founding | MembershipState::Member
+        ) {
             self.members = server
                 .members
                 .iter()

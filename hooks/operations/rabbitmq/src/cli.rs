@@ -30,7 +30,7 @@ pub const COUNT_UNCOORDINATED: &str = "Running = rabbit_nodes:list_running(), \
 
 /// A command for the CLI tools in a server container.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Cli {
+pub enum CliCommand {
     /// Stops the RabbitMQ application but keeps its Erlang VM running. In a scale-in to one node,
     /// the remaining node needs that VM to keep its majority.
     StopApp,
@@ -56,7 +56,10 @@ pub enum Cli {
     ForceLocalQueues,
 }
 
-impl Cli {
+/// The former name of [`CliCommand`].
+pub use self::CliCommand as Cli;
+
+impl CliCommand {
     /// The program and its arguments.
     #[must_use]
     pub fn arguments(&self) -> Vec<String> {

@@ -2,7 +2,7 @@
 
 use midships_model::rabbitmq::version::Version;
 
-use crate::agent::{Report, Role, VolumeRecord};
+use crate::agent::{MembershipState, Report, VolumeRecord};
 use crate::formation::Decision;
 
 /// Replaces a decision to start the server with [`Decision::Hold`] if the RabbitMQ release series
@@ -21,7 +21,8 @@ pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&st
 /// enabled feature flags give a lower bound.
 fn writer(record: &VolumeRecord, flags: Option<&str>) -> Option<Version> {
     Version::of(&record.version).or_else(|| {
-        let flags = flags.filter(|_| record.role == Role::Member && record.cluster.is_empty())?;
+        let flags = flags
+            .filter(|_| record.role == MembershipState::Member && record.cluster.is_empty())?;
         let is_enabled =
             |series: &Version| flags.contains(&format!("rabbitmq_{}.0", series.name()));
         Some(
@@ -78,7 +79,7 @@ mod tests {
             ("", "['rabbitmq_4.1.0','rabbitmq_4.2.0']", V4_1, false),
         ] {
             let record = VolumeRecord {
-                role: Role::Member,
+                role: MembershipState::Member,
                 version: version.to_owned(),
                 ..VolumeRecord::default()
             };

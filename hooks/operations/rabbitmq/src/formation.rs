@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use midships_engine::journal::hash;
 
 use crate::Names;
-use crate::agent::{NodeMode, Report, Role, ServerView, VolumeRecord};
+use crate::agent::{MembershipState, NodeMode, Report, ServerView, VolumeRecord};
 
 /// The inputs of an agent's decision.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +39,7 @@ pub enum Decision {
     /// Run the server and let clients in once it listens.
     Serve,
     /// Store this membership state in the record on the data volume.
-    Become(Role),
+    Become(MembershipState),
     /// Once the server has stopped, move any data aside, adopt the mounted cookie, store this record and start.
     Initialize(VolumeRecord),
     /// Once the server has stopped, adopt the new Erlang cookie if a hook has requested that, and
@@ -53,10 +53,10 @@ impl FormationInputs<'_> {
     pub fn decide(&self) -> Decision {
         match self.own.record.role {
             _ if self.own.record.restart => Decision::Restart,
-            Role::Blank | Role::Removed => self.without_data(),
-            Role::Founding => self.founding(),
-            Role::Joining => self.joining(),
-            Role::Member => self.member(),
+            MembershipState::Blank | MembershipState::Removed => self.without_data(),
+            MembershipState::Founding => self.founding(),
+            MembershipState::Joining => self.joining(),
+            MembershipState::Member => self.member(),
         }
     }
 
@@ -130,7 +130,7 @@ impl FormationInputs<'_> {
             let is_holder = |node: &String| holders().any(|other| other.record.node == *node);
             (peer.is_locked_out || peer.server.is_some())
                 && (record.role, record.mode, record.restart)
-                    == (Role::Member, NodeMode::Normal, false)
+                    == (MembershipState::Member, NodeMode::Normal, false)
                 && record.cluster == own.cluster
                 && record.join_limit.is_none_or(|limit| self.ordinal < limit)
                 && record.members.len() == 2
@@ -197,7 +197,7 @@ impl FormationInputs<'_> {
                      restore it, or run `helm upgrade` with cookie.allowRotation=true",
                 );
             }
-            return initialize(Role::Joining, &peer.record.cluster, members);
+            return initialize(MembershipState::Joining, &peer.record.cluster, members);
         }
         if self.peers.values().any(Report::has_data) {
             return hold("waiting for a majority of the cluster to run");
@@ -207,7 +207,9 @@ impl FormationInputs<'_> {
                 "waiting for pod {}, which may hold an existing cluster",
                 self.names.pod(other)
             )),
-            None if self.ordinal == 0 => initialize(Role::Founding, &volume(), Vec::new()),
+            None if self.ordinal == 0 => {
+                initialize(MembershipState::Founding, &volume(), Vec::new())
+            }
             None => hold("waiting for the first pod to create the cluster"),
         }
     }
@@ -215,21 +217,28 @@ impl FormationInputs<'_> {
     fn founding(&self) -> Decision {
         match &self.own.server {
             Some(server) if 2 * server.members.len() > self.replicas as usize => {
-                Decision::Become(Role::Member)
+                Decision::Become(MembershipState::Member)
             }
             _ => Decision::Run("creating the cluster; waiting for a majority to join"),
         }
     }
 
     fn joining(&self) -> Decision {
-        let is_origin = |peer: &Report| matches!(peer.record.role, Role::Founding | Role::Member);
+        let is_origin = |peer: &Report| {
+            matches!(
+                peer.record.role,
+                MembershipState::Founding | MembershipState::Member
+            )
+        };
         let is_origin_lost = self.silent_holder().is_none() && !self.peers.values().any(is_origin);
         let has_run = self.own.may_have_joined();
         let has_failed = match &self.own.server {
             // The join has failed, because the node has formed a cluster of its own. Peer discovery
             // does that if the node's only peer restarted after the node did.
             Some(server) if server.members.len() == 1 => true,
-            Some(_) if self.is_listed() || is_origin_lost => return Decision::Become(Role::Member),
+            Some(_) if self.is_listed() || is_origin_lost => {
+                return Decision::Become(MembershipState::Member);
+            }
             Some(_) => self.is_barred(),
             // The members that this node joined have lost their data, so its volume may hold the only copy.
             None if is_origin_lost && has_run => {
@@ -248,7 +257,7 @@ impl FormationInputs<'_> {
             }
         };
         if has_failed {
-            Decision::Become(Role::Removed)
+            Decision::Become(MembershipState::Removed)
         } else {
             Decision::Run("joining the cluster")
         }
@@ -278,7 +287,7 @@ impl FormationInputs<'_> {
                 return if is_clustered {
                     Decision::Hold("the other nodes no longer list this node".to_owned())
                 } else {
-                    Decision::Become(Role::Removed)
+                    Decision::Become(MembershipState::Removed)
                 };
             }
             if !is_clustered && 2 * self.established().count() > self.replicas as usize {
@@ -292,7 +301,7 @@ impl FormationInputs<'_> {
         // Both remaining members confirm the removal, so this data cannot rejoin. It is moved
         // aside, not deleted.
         if self.own.server.is_none() && self.former_cluster().is_some() {
-            return Decision::Become(Role::Removed);
+            return Decision::Become(MembershipState::Removed);
         }
         match record.mode {
             NodeMode::Normal if self.is_disowned() => Decision::Run(

@@ -7,7 +7,7 @@ use midships_client_rabbitmq::Node;
 use midships_engine::remedy::Remedy::Rollback;
 
 use crate::Names;
-use crate::agent::{Report, Role, ServerView};
+use crate::agent::{MembershipState, Report, ServerView};
 use crate::names::{listed, short};
 
 const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
@@ -25,7 +25,7 @@ pub(crate) fn unresponsive_problem(
             "it rejects the internal user `midships`; keep `internal` in auth_backends, or {Rollback}"
         ),
         _ if pod.is_some_and(|pod| pod.terminating) => "it is terminating".to_owned(),
-        _ if !report.is_started || report.record.role != Role::Member => status.clone(),
+        _ if !report.is_started || report.record.role != MembershipState::Member => status.clone(),
         Some(node) if node.running && node.being_drained => format!("it {DRAINED}"),
         Some(node) if node.running => {
             "it runs, but its management API is closed; if it is not starting, run \

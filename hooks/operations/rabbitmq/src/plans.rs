@@ -14,7 +14,7 @@ use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
 use crate::Desired;
-use crate::agent::{Report, Role};
+use crate::agent::{MembershipState, Report};
 use crate::cluster::{Cluster, PendingReason, Result};
 use crate::steps::StepGoal;
 use crate::steps::condition::Condition;
@@ -63,7 +63,7 @@ impl PlanContext<'_> {
     /// Whether any node may ever have accepted a message.
     fn has_served(&self) -> bool {
         let cluster = &self.cluster;
-        let is_member = |report: &Report| report.record.role == Role::Member;
+        let is_member = |report: &Report| report.record.role == MembershipState::Member;
         let is_unknown = |workload: &Workload| {
             (0..).zip(workload.pods()).any(|(ordinal, pod)| {
                 !cluster.reports.contains_key(&ordinal)

@@ -159,9 +159,9 @@ pub(crate) fn is_pruned(id: &Id) -> bool {
 
 /// A list that the hook keeps in a global runtime parameter, where it outlives plans and releases.
 #[derive(Clone, Copy)]
-pub(crate) struct StoredList(&'static str);
+pub(crate) struct RuntimeParameterList(&'static str);
 
-impl StoredList {
+impl RuntimeParameterList {
     /// The definitions that the hook declared and may therefore delete.
     pub(crate) const OWNED: Self = Self("midships-topology");
     /// The queues and bindings to declare again after their node is removed.

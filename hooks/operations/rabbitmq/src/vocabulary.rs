@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::agent::{AgentInstruction, Report};
-use crate::cli::Cli;
+use crate::cli::CliCommand;
 
 /// A read-only request to Kubernetes, to this process, or to a pod.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
@@ -157,7 +157,7 @@ pub enum PodCommand {
     /// Instructs the agent.
     Order(AgentInstruction),
     /// Runs a CLI tool.
-    Cli(Cli),
+    Cli(CliCommand),
     /// Creates or updates a definition. The code that sends the command adds any password or URI
     /// from its Secret.
     Declare(Id, Value),

@@ -33,7 +33,7 @@ impl LogRange {
 /// Whether two logs have the same content at the offsets that both hold. Equal offsets do not show that.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Lineage {
+pub enum LogComparison {
     /// The content is equal, according to replication IDs, the controllers or a comparison.
     Shared,
     /// The content differs.
@@ -42,6 +42,9 @@ pub enum Lineage {
     #[default]
     Unknown,
 }
+
+/// The former name of [`LogComparison`].
+pub use self::LogComparison as Lineage;
 
 /// Why discarding a copy could lose data.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -82,14 +85,14 @@ impl Risk {
 ///
 /// # Errors
 /// Returns the [`Risk`] of discarding `copy`.
-pub fn check(copy: LogRange, holder: LogRange, lineage: Lineage) -> Result<(), Risk> {
+pub fn check(copy: LogRange, holder: LogRange, lineage: LogComparison) -> Result<(), Risk> {
     match lineage {
         _ if copy.end <= copy.start => Ok(()),
-        Lineage::Diverged => Err(Risk::Diverged),
+        LogComparison::Diverged => Err(Risk::Diverged),
         _ if copy.end > holder.end => Err(Risk::Ahead(copy.end - holder.end)),
-        Lineage::Unknown => Err(Risk::Unproven),
-        Lineage::Shared if copy.start < holder.start => Err(Risk::Older),
-        Lineage::Shared => Ok(()),
+        LogComparison::Unknown => Err(Risk::Unproven),
+        LogComparison::Shared if copy.start < holder.start => Err(Risk::Older),
+        LogComparison::Shared => Ok(()),
     }
 }
 
@@ -103,9 +106,13 @@ mod tests {
             || (0..4).flat_map(|start| (start..4).map(move |end| LogRange::new(start, end)));
         for (copy, holder) in extents().flat_map(|copy| extents().map(move |holder| (copy, holder)))
         {
-            for lineage in [Lineage::Shared, Lineage::Diverged, Lineage::Unknown] {
+            for lineage in [
+                LogComparison::Shared,
+                LogComparison::Diverged,
+                LogComparison::Unknown,
+            ] {
                 let is_held = |offset| {
-                    lineage == Lineage::Shared && (holder.start..holder.end).contains(&offset)
+                    lineage == LogComparison::Shared && (holder.start..holder.end).contains(&offset)
                 };
                 assert_eq!(
                     check(copy, holder, lineage).is_ok(),

@@ -14,7 +14,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 
 use super::format::{
-    BaseDocument, BaseGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
+    BaseBackupDocument, BaseBackupGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
 };
 use super::session::RecorderSession;
 use super::survey::{BrokerStatus, Brokers};
@@ -39,7 +39,7 @@ pub(super) fn run(session: &RecorderSession) {
     // A new recorder process always creates a base backup, because it does not know which accounts
     // the earlier bases contain.
     let (mut last, mut next_attempt, mut next_comparison) =
-        (None::<BaseDocument>, Instant::now(), Instant::now());
+        (None::<BaseBackupDocument>, Instant::now(), Instant::now());
     loop {
         sleep(POLL);
         let state = writer.queue.state();
@@ -88,7 +88,7 @@ pub(super) fn run(session: &RecorderSession) {
         if let Some((ready, origin)) = taken.into_inner() {
             writer.queue.state().ready.get_or_insert(ready);
             (newest, trimming) = (Some(ready), RetentionSchedule::default());
-            last = Some(BaseDocument {
+            last = Some(BaseBackupDocument {
                 groups: Vec::new(),
                 ..origin
             });
@@ -103,7 +103,7 @@ pub(super) fn run(session: &RecorderSession) {
 fn create_base(
     control: &Control,
     session: &RecorderSession,
-) -> Result<(String, i64, BaseDocument)> {
+) -> Result<(String, i64, BaseBackupDocument)> {
     let (mut origin, first_segment) = list_groups(session).ok_or_else(scaling_problem)?;
     let brokers = session.site.brokers()?;
     if brokers.groups.len() != origin.groups.len() {
@@ -139,7 +139,11 @@ fn create_base(
 
 /// Waits until the recording has every message that the base backup refers to. After a failover,
 /// messages that the old master had when it was sampled may never arrive.
-fn await_logs(control: &Control, session: &RecorderSession, origin: &BaseDocument) -> Result<()> {
+fn await_logs(
+    control: &Control,
+    session: &RecorderSession,
+    origin: &BaseBackupDocument,
+) -> Result<()> {
     let mut is_covered = || {
         let state = session.writer.queue.state();
         let mut groups = origin.groups.iter().zip(&state.head.cursors);
@@ -170,13 +174,13 @@ fn scaling_problem() -> Problem {
 /// Builds the document of a base backup, without queue end offsets, and finds the first log segment
 /// that a restore from it needs. Returns `None` while a broker group's master has not been sampled,
 /// or the copy of its commit log has not started.
-fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
+fn list_groups(session: &RecorderSession) -> Option<(BaseBackupDocument, u64)> {
     let (groups, state) = (locked(&session.groups), &mut *session.writer.queue.state());
     state.head.last_frame = now().max(state.head.last_frame);
-    let mut origin = BaseDocument {
+    let mut origin = BaseBackupDocument {
         format: FORMAT,
         time: state.head.last_frame,
-        ..BaseDocument::default()
+        ..BaseBackupDocument::default()
     };
     let mut first_segment = state.head.segments;
     for (group, log) in groups
@@ -192,7 +196,7 @@ fn list_groups(session: &RecorderSession) -> Option<(BaseDocument, u64)> {
         log.marks.drain(..needed.unwrap_or(0));
         let &(offset, segment) = log.marks.first()?;
         first_segment = first_segment.min(segment);
-        origin.groups.push(BaseGroupState {
+        origin.groups.push(BaseBackupGroupState {
             since: log.since,
             start: sample.first_file(offset),
             sampled,

@@ -11,7 +11,7 @@ use midships_backup::continuous::recorder::State;
 use midships_client_rocketmq::ProductVersion;
 use serde::{Deserialize, Serialize};
 
-use super::tables::{TIMERS, Tables};
+use super::tables::{BrokerStateTables, TIMERS};
 
 pub(super) const PRODUCT: &str = "rocketmq";
 /// The format version of base backups and of the recorded samples of broker state. A restore
@@ -33,7 +33,7 @@ pub(super) fn has_messages(ends: &QueueEnds) -> bool {
 /// How reliably a sample detects topics that were deleted and recreated since the previous sample.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum DeletionCoverage {
+pub(super) enum TopicDeletionCheck {
     /// The sample has the queue end offsets of every recreated topic, unless a recorded message
     /// already shows that its offsets restarted.
     Probed,
@@ -46,7 +46,7 @@ pub(super) enum DeletionCoverage {
     Unknown,
 }
 
-impl DeletionCoverage {
+impl TopicDeletionCheck {
     #[allow(
         clippy::trivially_copy_pass_by_ref,
         reason = "serde passes a reference"
@@ -73,7 +73,7 @@ pub(super) struct MasterSample {
     /// The cluster name and the broker name. Some system topics are named after them.
     pub names: [String; 2],
     /// The master's tables. A recorded frame has only those that changed since the previous sample.
-    pub tables: Tables,
+    pub tables: BrokerStateTables,
     /// The topics that were deleted with their messages, each with a commit log offset that lies
     /// after all of the deleted messages.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -81,8 +81,8 @@ pub(super) struct MasterSample {
     /// The end offsets of the queues of each topic that may have been deleted or have lost a queue.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub probes: QueueEndsByTopic,
-    #[serde(skip_serializing_if = "DeletionCoverage::is_unknown")]
-    pub coverage: DeletionCoverage,
+    #[serde(skip_serializing_if = "TopicDeletionCheck::is_unknown")]
+    pub coverage: TopicDeletionCheck,
     /// The sample's position among the samples that a restore reads, starting at 1.
     #[serde(skip)]
     pub sequence: u64,
@@ -144,12 +144,12 @@ impl MasterSample {
 /// The JSON document of a base backup: the state of all broker groups from which a restore starts.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct BaseDocument {
+pub(super) struct BaseBackupDocument {
     pub format: u32,
     /// When the broker groups were listed for this base backup. Only data recorded after this time
     /// can add a group.
     pub time: i64,
-    pub groups: Vec<BaseGroupState>,
+    pub groups: Vec<BaseBackupGroupState>,
     /// A metadata document with the users, the ACLs and the name server values.
     pub accounts: Option<String>,
 }
@@ -157,7 +157,7 @@ pub(super) struct BaseDocument {
 /// The state of one broker group in a base backup.
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct BaseGroupState {
+pub(super) struct BaseBackupGroupState {
     /// When the recorder began its current copy of the commit log. Data recorded up to this time
     /// belongs to an earlier copy, and is ignored.
     pub since: i64,

@@ -18,8 +18,9 @@ use super::numbering::QueueRenumbering;
 use super::scan::{BrokerGroupScan, damaged};
 use super::survey::{BrokerStatus, hours};
 use super::tables::{
-    ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION, SCHEDULING_SETTINGS, SETTINGS,
-    TIMER_WHEEL, TOPICS, Tables, TimerProgress, has_simple_queues, offsets_file,
+    BrokerStateTables, ConsumerOffsets, DELAY_LEVELS, GROUPS, OFFSETS, RETENTION,
+    SCHEDULING_SETTINGS, SETTINGS, TIMER_WHEEL, TOPICS, TimerProgress, has_simple_queues,
+    offsets_file,
 };
 use super::timers::{self, ObsoleteTimers};
 use super::topics::RestoredTopics;
@@ -64,7 +65,7 @@ pub struct GroupPlan {
     pub(super) warnings: Vec<String>,
     settings: BTreeMap<String, String>,
     offsets: ConsumerOffsets,
-    tables: Tables,
+    tables: BrokerStateTables,
 }
 
 impl GroupPlan {
@@ -206,7 +207,7 @@ impl GroupPlan {
     ///
     /// # Errors
     /// When a table is invalid.
-    pub fn files(&self, target: &Tables) -> Result<Vec<(String, Vec<u8>)>> {
+    pub fn files(&self, target: &BrokerStateTables) -> Result<Vec<(String, Vec<u8>)>> {
         // A new data version makes name servers and replicas adopt the table.
         let version = json!({"counter": 1, "timestamp": now() / 1_000});
         let mut topics = target.topics()?;

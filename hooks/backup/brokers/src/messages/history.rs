@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use serde_json::Value;
 
-use super::format::{DeletionCoverage, MasterSample, QueueEnds, QueueEndsByTopic};
-use super::tables::{TOPICS, Tables};
+use super::format::{MasterSample, QueueEnds, QueueEndsByTopic, TopicDeletionCheck};
+use super::tables::{BrokerStateTables, TOPICS};
 use super::topic_table::{TableVersion, TopicTable};
 
 /// A change of the topic table that may include a deletion.
@@ -50,7 +50,7 @@ impl TopicTableChange {
 
 /// The end offsets of a topic's queues, as a master reported them in one sample.
 #[derive(Debug)]
-pub(super) struct QueueProbe {
+pub(super) struct ObservedQueueEnds {
     pub sequence: u64,
     /// The end of the master's commit log before the queues were read.
     pub before: u64,
@@ -62,7 +62,7 @@ pub(super) struct QueueProbe {
 /// The disappearance of a topic from the topic table, when the recorder did not find its queues
 /// empty.
 #[derive(Debug)]
-pub(super) struct TopicRemoval {
+pub(super) struct TopicTableRemoval {
     pub change: TopicTableChange,
     /// The topic's last entry in the topic table.
     pub settings: Value,
@@ -91,9 +91,9 @@ impl TopicDeletion {
 
 /// The evidence that the samples hold about one topic, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct TopicEvidence {
-    pub probes: Vec<QueueProbe>,
-    pub removals: Vec<TopicRemoval>,
+pub(super) struct TopicDeletionEvidence {
+    pub probes: Vec<ObservedQueueEnds>,
+    pub removals: Vec<TopicTableRemoval>,
     /// The samples in which a new master lacked the topic, each with the topic's last table entry.
     /// For a topic without messages, this looks like a deletion.
     pub forgotten: Vec<(u64, Value)>,
@@ -107,11 +107,11 @@ pub(super) struct TopicEvidence {
 #[derive(Debug, Default)]
 pub(super) struct TopicHistory {
     /// The newest topic table, even if it was sampled after the restore point.
-    pub last_topics: Tables,
+    pub last_topics: BrokerStateTables,
     /// The topic table changes. Includes those sampled after the restore point, because a sample
     /// lags a change by a few seconds.
     pub changes: Vec<TopicTableChange>,
-    pub traces: BTreeMap<String, TopicEvidence>,
+    pub traces: BTreeMap<String, TopicDeletionEvidence>,
     table: Option<TopicTable>,
     count: u64,
     /// The commit log's end offset in the first sample. `last_before` is the end offset just before
@@ -146,7 +146,7 @@ impl TopicHistory {
         self.note_probes(
             probes,
             sample.before,
-            sample.coverage == DeletionCoverage::Restarted,
+            sample.coverage == TopicDeletionCheck::Restarted,
         );
         self.last_before = sample.before;
         Ok(())
@@ -157,7 +157,7 @@ impl TopicHistory {
     pub fn review_base(&mut self, sample: &mut MasterSample, ends: QueueEndsByTopic) -> Result<()> {
         // Mark the sample as checked for deleted topics. A base backup only repeats the previous
         // sample of the master's state, so no topic can have been deleted between the two.
-        (sample.coverage, self.last_before) = (DeletionCoverage::Probed, sample.end);
+        (sample.coverage, self.last_before) = (TopicDeletionCheck::Probed, sample.end);
         self.review(sample)?;
         self.note_probes(ends, sample.before, false);
         Ok(())
@@ -173,7 +173,7 @@ impl TopicHistory {
                 .entry(name)
                 .or_default()
                 .probes
-                .push(QueueProbe {
+                .push(ObservedQueueEnds {
                     sequence,
                     before,
                     epoch,
@@ -220,12 +220,12 @@ impl TopicHistory {
             });
         }
         if self.count > 1
-            && sample.coverage != DeletionCoverage::Restarted
+            && sample.coverage != TopicDeletionCheck::Restarted
             && earlier.is_none_or(|it| table.may_hide_deletion(it))
         {
             self.changes.push(TopicTableChange {
                 is_exact: earlier.is_some_and(|it| table.fits_one_recreation(it)),
-                suspects: (sample.coverage == DeletionCoverage::Probed)
+                suspects: (sample.coverage == TopicDeletionCheck::Probed)
                     .then(|| sample.probes.keys().cloned().collect()),
                 ..self.change(Some(version), sample)
             });
@@ -240,7 +240,7 @@ impl TopicHistory {
         if removed.is_empty() {
             return Ok(());
         }
-        let has_new_master = sample.coverage == DeletionCoverage::Restarted
+        let has_new_master = sample.coverage == TopicDeletionCheck::Restarted
             || (table.version.and(earlier.version).is_some()
                 && table.changes_since(earlier).is_none());
         let mut topics = self.last_topics.topics()?;
@@ -253,7 +253,7 @@ impl TopicHistory {
             if sample.deleted.contains_key(&name) {
                 continue;
             }
-            let removal = TopicRemoval {
+            let removal = TopicTableRemoval {
                 change: TopicTableChange {
                     after: sample.before,
                     ..self.change(table.version, sample)

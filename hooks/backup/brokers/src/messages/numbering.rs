@@ -10,7 +10,7 @@ use super::runs::MessageRun;
 
 /// Maps a run of consecutive messages from its recorded queue offsets to its restored ones.
 #[derive(Clone, Debug, Hash)]
-struct RunPlacement {
+struct RunOffsetMapping {
     /// The commit log offset of the run's first message.
     position: u64,
     recorded: Range<u64>,
@@ -18,7 +18,7 @@ struct RunPlacement {
     restored: u64,
 }
 
-impl RunPlacement {
+impl RunOffsetMapping {
     fn moved(&self, offset: u64) -> u64 {
         self.restored
             .saturating_add(offset.saturating_sub(self.recorded.start))
@@ -27,7 +27,7 @@ impl RunPlacement {
 
 /// Maps the recorded offsets of one queue to the restored offsets.
 #[derive(Clone, Debug, Default, Hash)]
-pub(super) struct QueueRenumbering(Vec<RunPlacement>);
+pub(super) struct QueueRenumbering(Vec<RunOffsetMapping>);
 
 impl QueueRenumbering {
     /// Assigns consecutive offsets to `runs`, which must be neither deleted nor expired. If
@@ -36,7 +36,7 @@ impl QueueRenumbering {
     pub fn of<'a>(runs: impl Iterator<Item = &'a MessageRun>, has_history: bool) -> Self {
         let mut next = (!has_history).then_some(0);
         let place = |run: &MessageRun| {
-            let placement = RunPlacement {
+            let placement = RunOffsetMapping {
                 position: run.first.position,
                 recorded: run.offsets.clone(),
                 restored: next.unwrap_or(run.offsets.start),

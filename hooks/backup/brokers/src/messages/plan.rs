@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
-use midships_backup::codec::Identities;
-use midships_backup::continuous::{Archive, BaseBackup, Chain, Frame, Timeline, shown};
+use midships_backup::codec::DecryptionKeys;
+use midships_backup::continuous::{BaseBackup, Chain, Frame, RecordingDirectory, Timeline, shown};
 use midships_backup::metadata;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
@@ -12,7 +12,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
-use super::format::{BaseDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
+use super::format::{BaseBackupDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
 use super::group::GroupPlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::scan::{BrokerGroupScan, damaged};
@@ -27,14 +27,14 @@ const MAX_SAMPLE: usize = 64 << 20;
 /// The point in time to which a recording is restored.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Point {
+pub struct RestoreTime {
     pub(super) time: i64,
     /// The time of the last recorded frame, if the point is the end of a recovery window. Such a
     /// point includes every recorded message, regardless of the brokers' clocks.
     pub(super) last_frame: Option<i64>,
 }
 
-impl Point {
+impl RestoreTime {
     /// Returns the time in RFC 3339 format.
     #[must_use]
     pub fn time(self) -> String {
@@ -45,7 +45,7 @@ impl Point {
 /// The continuous backup of a release, with the keys that decrypt it.
 pub struct Recording {
     timeline: Timeline,
-    identities: Identities,
+    identities: DecryptionKeys,
     release: Store,
 }
 
@@ -55,10 +55,10 @@ pub struct Plan<'a> {
     pub groups: Vec<GroupPlan>,
     chain: &'a Chain,
     base: &'a BaseBackup,
-    identities: &'a Identities,
+    identities: &'a DecryptionKeys,
     /// The time of the last frame that the restore has to read.
     horizon: i64,
-    point: Point,
+    point: RestoreTime,
 }
 
 /// If a restore point is unavailable, these methods fail with an error that names the nearest
@@ -71,12 +71,12 @@ impl Recording {
     pub fn read(
         control: &Control,
         release: Store,
-        identities: Identities,
+        identities: DecryptionKeys,
         time: i64,
         target: &str,
     ) -> Result<Self> {
         let read = || {
-            let mut timeline = Archive::beside(&release)?.timeline()?;
+            let mut timeline = RecordingDirectory::beside(&release)?.timeline()?;
             timeline
                 .chains
                 .retain(|chain| chain.head.installation != target || chain.head.keys > 0);
@@ -123,12 +123,12 @@ impl Recording {
 
     /// Returns the end of the newest restore window. Fails if the brokers had lost their messages
     /// before that window.
-    pub fn latest(&self, control: &Control) -> Result<Point> {
+    pub fn latest(&self, control: &Control) -> Result<RestoreTime> {
         self.end(self.timeline.end_of_latest(control, &self.release)?)
     }
 
     /// Returns the end of the restore window `id`, or of the newest window if `id` is `None`.
-    pub fn end_of(&self, control: &Control, id: Option<&str>) -> Result<Point> {
+    pub fn end_of(&self, control: &Control, id: Option<&str>) -> Result<RestoreTime> {
         match id.or_else(|| Some(self.timeline.windows().next_back()?.0.id.as_str())) {
             Some(id) => self.end(self.timeline.end_of(&self.release, id)?),
             None => self.latest(control),
@@ -136,16 +136,16 @@ impl Recording {
     }
 
     /// Returns the point at `time`, in Unix microseconds, which must be within a restore window.
-    pub fn at(&self, time: i64) -> Result<Point> {
-        Ok(Point {
+    pub fn at(&self, time: i64) -> Result<RestoreTime> {
+        Ok(RestoreTime {
             time: self.timeline.within_window(&self.release, time)?,
             last_frame: None,
         })
     }
 
-    fn end(&self, time: i64) -> Result<Point> {
+    fn end(&self, time: i64) -> Result<RestoreTime> {
         let (chain, _) = self.timeline.origin(&self.release, time)?;
-        Ok(Point {
+        Ok(RestoreTime {
             time,
             last_frame: Some(chain.head.last_frame),
         })
@@ -154,8 +154,8 @@ impl Recording {
     fn origin(
         &self,
         control: &Control,
-        point: Point,
-    ) -> Result<(&Chain, &BaseBackup, BaseDocument)> {
+        point: RestoreTime,
+    ) -> Result<(&Chain, &BaseBackup, BaseBackupDocument)> {
         let (chain, base) = self.timeline.origin(&self.release, point.time)?;
         let source = Source::backup(
             &chain.base_store(),
@@ -164,7 +164,7 @@ impl Recording {
         )?;
         source.require_product(&[PRODUCT])?;
         let origin =
-            BaseDocument::deserialize(document::parse(&metadata::read(control, &source)?)?);
+            BaseBackupDocument::deserialize(document::parse(&metadata::read(control, &source)?)?);
         // Discard the parser's error message, because it could quote a password.
         let origin =
             origin.map_err(|_| damaged(format!("base {} is invalid", base.manifest.id)))?;
@@ -180,12 +180,12 @@ impl Recording {
     }
 
     /// Returns the metadata document with the users, ACLs and name server values as of `point`.
-    pub fn accounts(&self, control: &Control, point: Point) -> Result<Option<String>> {
+    pub fn accounts(&self, control: &Control, point: RestoreTime) -> Result<Option<String>> {
         Ok(self.origin(control, point)?.2.accounts)
     }
 
     /// Reads and verifies the recording up to `point`, and plans the restore.
-    pub fn verify(&self, control: &Control, point: Point) -> Result<Plan<'_>> {
+    pub fn verify(&self, control: &Control, point: RestoreTime) -> Result<Plan<'_>> {
         let (chain, base, origin) = self.origin(control, point)?;
         let late = chain.late_period(point.time);
         if let Some((from, _)) = late {
@@ -234,7 +234,7 @@ impl Recording {
 /// Reassembles samples from frames, and passes samples and log bytes to the scan of their broker
 /// group.
 pub(super) struct FrameDispatcher {
-    point: Point,
+    point: RestoreTime,
     /// When the base backup listed the broker groups. Only data recorded after this time can add a
     /// group.
     listed: i64,
@@ -244,7 +244,7 @@ pub(super) struct FrameDispatcher {
 }
 
 impl FrameDispatcher {
-    pub fn new(origin: BaseDocument, point: Point) -> Self {
+    pub fn new(origin: BaseBackupDocument, point: RestoreTime) -> Self {
         Self {
             point,
             listed: origin.time,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{FullCopyBackoff, Host, Reporter, Writer};
-use midships_backup::continuous::{Head, now};
+use midships_backup::continuous::{RecordingMetadata, now};
 use midships_engine::task::Control;
 
 use super::bases;
@@ -63,7 +63,7 @@ fn start<'a>(reporter: &'a Reporter, resumed: Option<&mut FullCopyBackoff>) -> R
     {
         return Ok(writer);
     }
-    let mut head = Head::default();
+    let mut head = RecordingMetadata::default();
     head.installation = reporter.destination()?.installation;
     Writer::begin(reporter, head)
 }

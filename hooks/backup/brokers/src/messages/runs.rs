@@ -10,7 +10,7 @@ use std::ops::Range;
 
 use midships_client_rocketmq::commit_log::Record;
 
-use super::history::{QueueProbe, TopicDeletion, TopicTableChange};
+use super::history::{ObservedQueueEnds, TopicDeletion, TopicTableChange};
 
 /// The commit log offset and the store time of a message.
 #[derive(Clone, Copy, Debug)]
@@ -29,7 +29,7 @@ pub(super) struct MessageRun {
 
 /// The recorded messages of one topic, as runs of consecutive offsets by queue ID.
 #[derive(Debug, Default)]
-pub(super) struct TopicRuns {
+pub(super) struct TopicMessageRuns {
     pub queues: BTreeMap<u32, Vec<MessageRun>>,
 }
 
@@ -39,10 +39,10 @@ struct QueueReset<'a> {
     /// The commit log offset of the message with which the queue restarts at offset 0.
     restart: Option<u64>,
     /// The first reading of queue end offsets that found the queue empty.
-    emptied: Option<&'a QueueProbe>,
+    emptied: Option<&'a ObservedQueueEnds>,
 }
 
-impl TopicRuns {
+impl TopicMessageRuns {
     /// Adds a message to its queue's last run, or starts a new run. A gap in a system topic starts
     /// no run, because the broker's own delivery progress refers to the recorded offsets.
     pub fn note(&mut self, record: &Record, is_system: bool, deleted_by: Option<u64>) {
@@ -76,7 +76,7 @@ impl TopicRuns {
         self.queues.values().flatten()
     }
 
-    fn resets<'a>(&'a self, probes: &'a [QueueProbe]) -> Vec<QueueReset<'a>> {
+    fn resets<'a>(&'a self, probes: &'a [ObservedQueueEnds]) -> Vec<QueueReset<'a>> {
         let mut resets = Vec::new();
         for (id, runs) in &self.queues {
             for (index, run) in runs.iter().enumerate() {
@@ -113,7 +113,7 @@ impl TopicRuns {
         &self,
         change: &TopicTableChange,
         from: u64,
-        next: Option<&QueueProbe>,
+        next: Option<&ObservedQueueEnds>,
     ) -> Option<TopicDeletion> {
         let mut runs: Vec<_> = self.runs().collect();
         runs.sort_by_key(|run| run.first.position);
@@ -178,7 +178,7 @@ impl TopicRuns {
         &self,
         name: &str,
         changes: &[TopicTableChange],
-        probes: &[QueueProbe],
+        probes: &[ObservedQueueEnds],
         deletion: &mut TopicDeletion,
     ) {
         let mut resets = self.resets(probes);

@@ -9,10 +9,10 @@ use midships_client_rocketmq::commit_log::{Record, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
-use super::format::{BaseGroupState, MasterSample};
+use super::format::{BaseBackupGroupState, MasterSample};
 use super::history::TopicHistory;
 use super::pops::OpenPopCheckpoints;
-use super::runs::TopicRuns;
+use super::runs::TopicMessageRuns;
 use super::tables::OFFSETS;
 use super::timers::{self, ObsoleteTimers};
 
@@ -54,10 +54,10 @@ pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
 pub(super) struct BrokerGroupScan {
     /// The broker group's state in the base backup. Its `sample` is updated with each later sample
     /// that is applied.
-    pub origin: BaseGroupState,
+    pub origin: BaseBackupGroupState,
     /// The commit log offset after the last message before the restore point.
     pub end: u64,
-    pub topics: BTreeMap<String, TopicRuns>,
+    pub topics: BTreeMap<String, TopicMessageRuns>,
     pub timers: ObsoleteTimers,
     pub pops: OpenPopCheckpoints,
     pub history: TopicHistory,
@@ -77,7 +77,7 @@ pub(super) struct BrokerGroupScan {
 }
 
 impl BrokerGroupScan {
-    pub fn of_base(origin: BaseGroupState) -> Self {
+    pub fn of_base(origin: BaseBackupGroupState) -> Self {
         Self {
             end: origin.start,
             base_end: origin.sample.end,
@@ -90,10 +90,10 @@ impl BrokerGroupScan {
     /// Starts the scan of a broker group that was added after the time `since`.
     pub fn added(since: i64) -> Self {
         Self {
-            origin: BaseGroupState {
+            origin: BaseBackupGroupState {
                 since,
                 sampled: since,
-                ..BaseGroupState::default()
+                ..BaseBackupGroupState::default()
             },
             ..Self::default()
         }
@@ -142,7 +142,7 @@ impl BrokerGroupScan {
         }
         if !self.topics.contains_key(&*record.topic) {
             self.topics
-                .insert(record.topic.to_string(), TopicRuns::default());
+                .insert(record.topic.to_string(), TopicMessageRuns::default());
         }
         if let Some(topic) = self.topics.get_mut(&*record.topic) {
             let trace = self.history.traces.get(&*record.topic);
@@ -156,7 +156,7 @@ impl BrokerGroupScan {
         if std::mem::replace(&mut self.has_reviewed_base, true) {
             return Ok(());
         }
-        let BaseGroupState { sample, ends, .. } = &mut self.origin;
+        let BaseBackupGroupState { sample, ends, .. } = &mut self.origin;
         if sample.file_size == 0 {
             return Ok(());
         }

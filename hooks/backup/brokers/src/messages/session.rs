@@ -7,17 +7,17 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{MAX_TEST_BYTES, RESTORED, State, Writer};
-use midships_backup::continuous::{Cursor, LogIndex, now};
+use midships_backup::continuous::{LogIndex, StreamPosition, now};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::anchor::MessageAnchor;
-use super::format::{DeletionCoverage, MasterSample, QueueEndsByTopic, SKEW};
+use super::format::{MasterSample, QueueEndsByTopic, SKEW, TopicDeletionCheck};
 use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
-use super::tables::{TOPICS, Tables, is_compacted};
-use super::tap::{CommitLogTap, ReplicationSource};
-use super::watch::{DeletionWatcher, SampleInterval};
+use super::tables::{BrokerStateTables, TOPICS, is_compacted};
+use super::tap::{CommitLogRecorder, ReplicationSource};
+use super::watch::{DeletionWatcher, StateSinceLastSample};
 use crate::block_on;
 
 /// How long a tick waits for the recording to reach the offsets that the masters had when the tick
@@ -30,8 +30,8 @@ const SCATTERED_SEGMENTS: u64 = 100_000;
 const SCATTERED_BYTES: u64 = 32 << 10;
 
 /// The recorder's in-memory state for one broker group.
-pub(super) struct GroupState {
-    pub tap: CommitLogTap,
+pub(super) struct GroupRecordingState {
+    pub tap: CommitLogRecorder,
     /// The time of the last recorded sample, and all recorded samples merged into one.
     pub sample: Mutex<Option<(i64, MasterSample)>>,
     /// For each earlier poll of the brokers, the last message that had been recorded by then. An
@@ -59,7 +59,7 @@ pub(super) struct RecorderSession<'a> {
     pub site: &'a dyn BrokerDiscovery,
     /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
     /// its number.
-    pub groups: Mutex<Vec<Arc<GroupState>>>,
+    pub groups: Mutex<Vec<Arc<GroupRecordingState>>>,
 }
 
 /// Makes the recorder copy a broker group's commit log again from its start. Restores from later
@@ -68,7 +68,7 @@ fn restart_log_copy(state: &mut State, group: usize) {
     state.head.last_frame = now().max(state.head.last_frame);
     let mut log = LogIndex::default();
     log.since = state.head.last_frame;
-    (state.head.logs_mut()[group], state.head.cursors[group]) = (log, Cursor::default());
+    (state.head.logs_mut()[group], state.head.cursors[group]) = (log, StreamPosition::default());
 }
 
 impl RecorderSession<'_> {
@@ -77,7 +77,7 @@ impl RecorderSession<'_> {
     pub fn confirm(
         &self,
         control: &Control,
-        start: &mut dyn FnMut(Arc<GroupState>),
+        start: &mut dyn FnMut(Arc<GroupRecordingState>),
     ) -> Result<bool> {
         let (time, brokers) = (now(), self.site.brokers()?);
         let groups = self.sync_group_count(brokers.groups.len(), start);
@@ -128,18 +128,18 @@ impl RecorderSession<'_> {
     fn sync_group_count(
         &self,
         count: usize,
-        start: &mut dyn FnMut(Arc<GroupState>),
-    ) -> Vec<Arc<GroupState>> {
+        start: &mut dyn FnMut(Arc<GroupRecordingState>),
+    ) -> Vec<Arc<GroupRecordingState>> {
         let (mut groups, state) = (locked(&self.groups), &mut *self.writer.queue.state());
         for number in 0..count.max(state.head.cursors.len()) {
             if number == state.head.cursors.len() {
-                state.head.cursors.push(Cursor::default());
+                state.head.cursors.push(StreamPosition::default());
                 state.head.logs_mut().push(LogIndex::default());
                 restart_log_copy(state, number);
             }
             if number == groups.len() {
-                let group = Arc::new(GroupState {
-                    tap: CommitLogTap::new(number),
+                let group = Arc::new(GroupRecordingState {
+                    tap: CommitLogRecorder::new(number),
                     sample: Mutex::default(),
                     unverified: Mutex::default(),
                     verified: Mutex::default(),
@@ -177,7 +177,7 @@ impl RecorderSession<'_> {
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &GroupState,
+        group: &GroupRecordingState,
     ) -> Result<Option<u64>> {
         let cursor = self.writer.queue.state().head.cursors[number].clone();
         let anchor = MessageAnchor(cursor.id.clone());
@@ -245,8 +245,8 @@ impl RecorderSession<'_> {
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &GroupState,
-        cursor: &Cursor,
+        group: &GroupRecordingState,
+        cursor: &StreamPosition,
         master: &BrokerStatus,
     ) -> Result<Option<&'static str>> {
         const LOST: &str = "lacks messages that were recorded, after an asynchronous failover, a power loss or a lost volume";
@@ -285,7 +285,7 @@ impl RecorderSession<'_> {
     fn start_copy(
         &self,
         number: usize,
-        group: &GroupState,
+        group: &GroupRecordingState,
         members: &[Result<BrokerStatus>],
         master: &BrokerStatus,
     ) {
@@ -325,7 +325,7 @@ impl RecorderSession<'_> {
     fn choose_source(
         &self,
         number: usize,
-        group: &GroupState,
+        group: &GroupRecordingState,
         members: &[Result<BrokerStatus>],
         master: Option<&BrokerStatus>,
     ) -> Result<()> {
@@ -387,7 +387,7 @@ impl RecorderSession<'_> {
         &self,
         brokers: &Brokers,
         number: usize,
-        group: &GroupState,
+        group: &GroupRecordingState,
         master: &BrokerStatus,
     ) -> Result<bool> {
         let tables = brokers.tables(master).await?;
@@ -403,11 +403,11 @@ impl RecorderSession<'_> {
             Some(it)
                 if it.address == master.address && it.was_down && it.boot != master.log.boot =>
             {
-                SampleInterval::Restart
+                StateSinceLastSample::Restart
             }
-            _ if is_behind => SampleInterval::Behind,
-            Some(it) if it.address != master.address => SampleInterval::Failover,
-            _ => SampleInterval::Ordinary,
+            _ if is_behind => StateSinceLastSample::Behind,
+            Some(it) if it.address != master.address => StateSinceLastSample::Failover,
+            _ => StateSinceLastSample::Ordinary,
         };
         let mut sample = MasterSample {
             start: master.log.start,
@@ -438,7 +438,7 @@ impl RecorderSession<'_> {
         locked(&group.tap.watch).accept(findings);
         sample.deleted.clear();
         sample.probes.clear();
-        sample.coverage = DeletionCoverage::Unknown;
+        sample.coverage = TopicDeletionCheck::Unknown;
         *locked(&group.sampled) = Some(SampledMaster {
             address: master.address.clone(),
             boot: log.boot,
@@ -448,7 +448,7 @@ impl RecorderSession<'_> {
         Ok(true)
     }
 
-    fn report_compaction(&self, tables: &Tables) -> Result<()> {
+    fn report_compaction(&self, tables: &BrokerStateTables) -> Result<()> {
         let topics = tables.topics()?;
         let compacted = topics.iter().find(|(_, topic)| is_compacted(topic));
         let why = "it is compacted, and the recording has only its messages that are still in the commit log";

@@ -15,7 +15,7 @@ use midships_model::rocketmq::recording::is_recordable;
 use midships_operations_rocketmq::view::{BrokerSettings, ID_SETTING};
 
 use super::format::QueueEndsByTopic;
-use super::tables::{RETENTION, Tables};
+use super::tables::{BrokerStateTables, RETENTION};
 
 /// How many queues are read concurrently.
 const AT_ONCE: usize = 16;
@@ -169,8 +169,8 @@ impl Brokers {
     ///
     /// # Errors
     /// When the master does not respond.
-    pub async fn tables(&self, master: &BrokerStatus) -> Result<Tables> {
-        let tables = Tables::read(
+    pub async fn tables(&self, master: &BrokerStatus) -> Result<BrokerStateTables> {
+        let tables = BrokerStateTables::read(
             &self.client,
             &master.address,
             master.version,

@@ -53,7 +53,7 @@ pub(super) struct TimerProgress {
 /// A master's topics, consumer groups, offsets and delivery progress, by file name.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(transparent)]
-pub struct Tables(pub(super) BTreeMap<String, String>);
+pub struct BrokerStateTables(pub(super) BTreeMap<String, String>);
 
 fn invalid(name: &str) -> Problem {
     Problem::new(
@@ -72,7 +72,7 @@ fn timer_progress(body: &[u8]) -> Option<String> {
     Some(json!(progress).to_string())
 }
 
-impl Tables {
+impl BrokerStateTables {
     pub(super) async fn read(
         client: &Client,
         address: &str,

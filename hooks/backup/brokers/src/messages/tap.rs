@@ -48,7 +48,7 @@ pub(super) struct ReplicationLink {
 }
 
 /// Streams one broker group's commit log into the recording, using RocketMQ's replication protocol.
-pub(super) struct CommitLogTap {
+pub(super) struct CommitLogRecorder {
     group: usize,
     pub link: Mutex<ReplicationLink>,
     pub watch: Mutex<DeletionWatcher>,
@@ -62,7 +62,7 @@ struct AppendPosition {
     offset: u64,
 }
 
-impl CommitLogTap {
+impl CommitLogRecorder {
     pub fn new(group: usize) -> Self {
         Self {
             group,

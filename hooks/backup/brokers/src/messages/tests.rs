@@ -10,12 +10,12 @@ use midships_backup::continuous::Frame;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::{Value, json};
 
-use super::format::{BaseDocument, BaseGroupState, MasterSample, SAMPLE};
+use super::format::{BaseBackupDocument, BaseBackupGroupState, MasterSample, SAMPLE};
 use super::group::GroupPlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
-use super::plan::{FrameDispatcher, Point};
+use super::plan::{FrameDispatcher, RestoreTime};
 use super::survey::BrokerStatus;
-use super::tables::{OFFSETS, SETTINGS, TIMERS, TOPICS, Tables};
+use super::tables::{BrokerStateTables, OFFSETS, SETTINGS, TIMERS, TOPICS};
 use super::timers;
 
 const FILE_SIZE: u64 = 1 << 10;
@@ -29,7 +29,7 @@ struct Broker {
     log: Vec<u8>,
     queues: Queues,
     topics: BTreeMap<String, Value>,
-    tables: Tables,
+    tables: BrokerStateTables,
     deleted: BTreeMap<String, u64>,
     recorded: usize,
 }
@@ -143,27 +143,31 @@ impl Broker {
     }
 }
 
-fn origin(start: u64, ends: BTreeMap<String, BTreeMap<u32, u64>>) -> BaseDocument {
-    let group = BaseGroupState {
+fn origin(start: u64, ends: BTreeMap<String, BTreeMap<u32, u64>>) -> BaseBackupDocument {
+    let group = BaseBackupGroupState {
         start,
         ends,
         sample: Broker::default().sample(),
-        ..BaseGroupState::default()
+        ..BaseBackupGroupState::default()
     };
-    BaseDocument {
+    BaseBackupDocument {
         groups: vec![group],
-        ..BaseDocument::default()
+        ..BaseBackupDocument::default()
     }
 }
 
 /// The plan of each group, and what a broker would queue from its log.
-fn restore(origin: BaseDocument, frames: &Frames, second: i64) -> Result<Vec<(GroupPlan, Queues)>> {
+fn restore(
+    origin: BaseBackupDocument,
+    frames: &Frames,
+    second: i64,
+) -> Result<Vec<(GroupPlan, Queues)>> {
     let groups = restore_with_ledgers(origin, frames, second)?.into_iter();
     Ok(groups.map(|(plan, queues, _)| (plan, queues)).collect())
 }
 
 fn restore_with_ledgers(
-    origin: BaseDocument,
+    origin: BaseBackupDocument,
     frames: &Frames,
     second: i64,
 ) -> Result<Vec<(GroupPlan, Queues, MessageCounts)>> {
@@ -177,7 +181,7 @@ fn restore_with_ledgers(
     };
     let mut reader = FrameDispatcher::new(
         origin,
-        Point {
+        RestoreTime {
             time: second * 1_000_000 + 999_999,
             last_frame: None,
         },
@@ -421,7 +425,7 @@ fn a_topic_that_was_closed_to_sends_is_reported() {
 }
 
 fn offsets(plan: &GroupPlan) -> String {
-    let files = plan.files(&Tables::default()).unwrap();
+    let files = plan.files(&BrokerStateTables::default()).unwrap();
     String::from_utf8(
         files
             .into_iter()
@@ -534,7 +538,7 @@ fn damaged_frames_are_refused_or_restore_a_readable_log() {
         match restore(origin(0, BTreeMap::new()), &frames, random.i64(1..40)) {
             Ok(groups) => groups
                 .iter()
-                .for_each(|(plan, _)| drop(plan.files(&Tables::default()))),
+                .for_each(|(plan, _)| drop(plan.files(&BrokerStateTables::default()))),
             Err(_) => refused += 1,
         }
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use midships_backup::Result;
 
-use super::tables::{TOPICS, Tables, queue_count};
+use super::tables::{BrokerStateTables, TOPICS, queue_count};
 
 /// How much deleting and recreating a topic adds to the table's version counter.
 const RECREATION: i64 = 2;
@@ -31,7 +31,7 @@ pub(super) struct TopicTable {
 }
 
 impl TopicTable {
-    pub fn of(tables: &Tables) -> Result<Self> {
+    pub fn of(tables: &BrokerStateTables) -> Result<Self> {
         let json = tables.json(TOPICS)?;
         let (version, topics) = (&json["dataVersion"], json["topicConfigTable"].as_object());
         let numbers = version["counter"]

@@ -8,8 +8,8 @@ use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 use serde_json::{Map, Value, json};
 
 use super::format::{MasterSample, has_messages};
-use super::history::{TopicDeletion, TopicEvidence};
-use super::runs::TopicRuns;
+use super::history::{TopicDeletion, TopicDeletionEvidence};
+use super::runs::TopicMessageRuns;
 use super::scan::BrokerGroupScan;
 
 /// The bit of a topic's permission that allows sends.
@@ -27,7 +27,7 @@ pub(super) struct RestoredTopics {
 
 impl RestoredTopics {
     pub fn of(scan: &BrokerGroupScan, sample: &MasterSample) -> Result<Self> {
-        let (history, untraced) = (&scan.history, TopicEvidence::default());
+        let (history, untraced) = (&scan.history, TopicDeletionEvidence::default());
         let seen = history
             .traces
             .iter()
@@ -137,7 +137,7 @@ impl RestoredTopics {
     fn evaluate_unlisted_topic(
         &mut self,
         name: &str,
-        (topic, trace): (&TopicRuns, &TopicEvidence),
+        (topic, trace): (&TopicMessageRuns, &TopicDeletionEvidence),
         sample: &MasterSample,
     ) {
         let deletion = self.deletions.entry(name.to_owned()).or_default();

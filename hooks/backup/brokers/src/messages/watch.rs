@@ -9,8 +9,8 @@ use midships_backup::waiting::locked;
 use midships_client_rocketmq::commit_log::Record;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
-use super::format::{DeletionCoverage, MasterSample, QueueEnds, QueueEndsByTopic, has_messages};
-use super::tables::{TOPICS, Tables};
+use super::format::{MasterSample, QueueEnds, QueueEndsByTopic, TopicDeletionCheck, has_messages};
+use super::tables::{BrokerStateTables, TOPICS};
 use super::topic_table::TopicTable;
 
 /// For how many recorder polls the end offset of a queue that is shorter than expected is read
@@ -56,7 +56,7 @@ pub(super) struct DeletionWatcher {
 
 /// The state of a broker group between the previous sample and this one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum SampleInterval {
+pub(super) enum StateSinceLastSample {
     Ordinary,
     /// The recording has not reached the commit log offset of the previous sample.
     Behind,
@@ -66,7 +66,7 @@ pub(super) enum SampleInterval {
 
 /// The topic table and queue end offsets read in one tick. They take effect only once the tick's
 /// sample is recorded.
-pub(super) struct ProbeResults {
+pub(super) struct PolledTopicState {
     table: Arc<TopicTable>,
     ends: QueueEndsByTopic,
 }
@@ -126,7 +126,7 @@ impl DeletionWatcher {
     /// One queue suffices. After a deletion, either that queue is empty, or it has been written to
     /// again. In the second case all of the topic's old queues have restarted at offset 0, which
     /// the recorded messages show.
-    fn witnesses(&self, interval: SampleInterval) -> QueueEndsByTopic {
+    fn witnesses(&self, interval: StateSinceLastSample) -> QueueEndsByTopic {
         let queues = |(name, topic): (&String, &WatchedTopic)| {
             let quietest = topic
                 .expected
@@ -135,7 +135,7 @@ impl DeletionWatcher {
             let all = topic
                 .expected
                 .keys()
-                .filter(|_| interval == SampleInterval::Restart);
+                .filter(|_| interval == StateSinceLastSample::Restart);
             (
                 name.clone(),
                 all.chain(quietest).map(|id| (*id, 0)).collect(),
@@ -179,11 +179,11 @@ impl DeletionWatcher {
     /// evidence to `sample`. `read` overwrites each entry with the end offset of its queue.
     pub async fn probe(
         watch: &Mutex<Self>,
-        interval: SampleInterval,
+        interval: StateSinceLastSample,
         read: impl AsyncFn(&mut QueueEndsByTopic) -> Result<()>,
-        tables: &Tables,
+        tables: &BrokerStateTables,
         sample: &mut MasterSample,
-    ) -> Result<ProbeResults> {
+    ) -> Result<PolledTopicState> {
         let earlier = locked(watch).table.clone();
         let (table, is_changed) = match &earlier {
             Some(table) if !sample.tables.0.contains_key(TOPICS) => (table.clone(), false),
@@ -196,8 +196,8 @@ impl DeletionWatcher {
         let mut witnesses = QueueEndsByTopic::new();
         // Do not look for emptied queues after a failover: a new master has all queues of its
         // predecessor, including deleted ones.
-        if interval == SampleInterval::Restart
-            || (may_hide_deletion && interval != SampleInterval::Failover)
+        if interval == StateSinceLastSample::Restart
+            || (may_hide_deletion && interval != StateSinceLastSample::Failover)
         {
             witnesses = locked(watch).witnesses(interval);
             read(&mut witnesses).await?;
@@ -206,11 +206,11 @@ impl DeletionWatcher {
         read(&mut ends).await?;
         let own = locked(watch);
         let is_informed =
-            !may_hide_deletion || (own.has_learned && interval != SampleInterval::Behind);
+            !may_hide_deletion || (own.has_learned && interval != StateSinceLastSample::Behind);
         sample.coverage = match interval {
-            SampleInterval::Restart => DeletionCoverage::Restarted,
-            _ if is_changed && is_informed && earlier.is_some() => DeletionCoverage::Probed,
-            _ => DeletionCoverage::Unknown,
+            StateSinceLastSample::Restart => TopicDeletionCheck::Restarted,
+            _ if is_changed && is_informed && earlier.is_some() => TopicDeletionCheck::Probed,
+            _ => TopicDeletionCheck::Unknown,
         };
         for (name, ends) in &ends {
             let watched = own.topics.get(name);
@@ -227,12 +227,12 @@ impl DeletionWatcher {
                 sample.probes.insert(name.clone(), ends.clone());
             }
         }
-        Ok(ProbeResults { table, ends })
+        Ok(PolledTopicState { table, ends })
     }
 
     /// Updates the expectations with the result of [`Self::probe`], once its sample has been
     /// recorded.
-    pub fn accept(&mut self, ProbeResults { table, ends }: ProbeResults) {
+    pub fn accept(&mut self, PolledTopicState { table, ends }: PolledTopicState) {
         for (name, ends) in ends {
             let is_unlisted = !table.queues.contains_key(&name);
             if is_unlisted && !has_messages(&ends) {

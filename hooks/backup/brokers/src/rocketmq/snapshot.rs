@@ -25,9 +25,9 @@ pub(super) type KeyValues = BTreeMap<String, BTreeMap<String, String>>;
 /// logs that a restored broker does not have.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Snapshot {
+pub(super) struct MetadataSnapshot {
     pub format: u64,
-    pub broker_groups: Vec<BrokerGroup>,
+    pub broker_groups: Vec<BrokerGroupMetadata>,
     pub key_values: KeyValues,
     pub accounts: Accounts,
 }
@@ -35,14 +35,14 @@ pub(super) struct Snapshot {
 /// The user-created topics and consumer groups of one broker group.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct BrokerGroup {
+pub(super) struct BrokerGroupMetadata {
     pub name: String,
     pub version: ProductVersion,
     pub topics: BTreeMap<String, TopicConfiguration>,
     pub consumer_groups: BTreeMap<String, SubscriptionGroup>,
 }
 
-impl Snapshot {
+impl MetadataSnapshot {
     pub fn read(file: Value) -> Result<Self> {
         if let Some(format) = file["format"].as_u64().filter(|format| *format > FORMAT) {
             let why = format!("the backup has the newer format {format}");
@@ -68,7 +68,7 @@ impl Snapshot {
 
     /// Returns the requests that create the topics and consumer groups that `targets[index]` lacks.
     /// If the backup has a different number of broker groups, the shorter list wraps around.
-    pub fn missing(&self, targets: &[BrokerGroup], index: usize) -> Result<Vec<Request>> {
+    pub fn missing(&self, targets: &[BrokerGroupMetadata], index: usize) -> Result<Vec<Request>> {
         let target = &targets[index];
         let shorter = targets.len().min(self.broker_groups.len());
         let (mut groups, mut topics) = (BTreeMap::new(), BTreeMap::new());
@@ -116,7 +116,7 @@ impl Snapshot {
 
     /// Returns the name server values to restore. The entries of ordered topics contain broker
     /// names, so they are rebuilt if the target's broker names differ.
-    pub fn key_values_for(&self, targets: &[BrokerGroup]) -> KeyValues {
+    pub fn key_values_for(&self, targets: &[BrokerGroupMetadata]) -> KeyValues {
         let mut key_values = self.key_values.clone();
         let names = self.broker_groups.iter().map(|group| &group.name);
         if names.ne(targets.iter().map(|group| &group.name)) {
@@ -142,24 +142,24 @@ mod tests {
     use super::*;
 
     /// One group per string, with one topic per letter.
-    fn groups(prefix: &str, topics: &[&str]) -> Vec<BrokerGroup> {
+    fn groups(prefix: &str, topics: &[&str]) -> Vec<BrokerGroupMetadata> {
         let topic = |letter: char| {
             (
                 letter.to_string(),
                 TopicConfiguration::plain(&letter.to_string(), 4),
             )
         };
-        let group = |(index, letters): (usize, &&str)| BrokerGroup {
+        let group = |(index, letters): (usize, &&str)| BrokerGroupMetadata {
             name: format!("{prefix}-{index}"),
             topics: letters.chars().map(topic).collect(),
-            ..BrokerGroup::default()
+            ..BrokerGroupMetadata::default()
         };
         topics.iter().enumerate().map(group).collect()
     }
 
-    fn snapshot() -> Snapshot {
+    fn snapshot() -> MetadataSnapshot {
         let order = [("a".to_owned(), "old-1:4;old-0:4".to_owned())].into();
-        Snapshot {
+        MetadataSnapshot {
             format: FORMAT,
             broker_groups: groups("old", &["ab", "ac"]),
             key_values: [(ORDER_CONFIGURATION.to_owned(), order)].into(),
@@ -218,13 +218,22 @@ mod tests {
 
     #[test]
     fn other_files_and_newer_formats_are_refused() {
-        assert_eq!(Snapshot::read(json!(snapshot())).unwrap().items(), 5);
+        assert_eq!(
+            MetadataSnapshot::read(json!(snapshot())).unwrap().items(),
+            5
+        );
         for (file, why) in [
             (json!({"format": 2}), "newer format"),
             (json!({"vhosts": []}), "not a RocketMQ"),
-            (json!(Snapshot::default()), "not a RocketMQ"),
+            (json!(MetadataSnapshot::default()), "not a RocketMQ"),
         ] {
-            assert!(Snapshot::read(file).err().unwrap().why.contains(why));
+            assert!(
+                MetadataSnapshot::read(file)
+                    .err()
+                    .unwrap()
+                    .why
+                    .contains(why)
+            );
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use midships_backup::metadata::{Document, Metadata};
+use midships_backup::metadata::{Document, MetadataBackupProvider};
 use midships_backup_brokers::migration::{self, SourceSecretMounts};
 use midships_backup_brokers::rabbitmq::Rabbitmq;
 use midships_client_rabbitmq::INTERNAL_USER;

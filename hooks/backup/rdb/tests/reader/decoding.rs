@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use midships_rdb::{DecodableType, Element, Error, Format, Item, Reader};
+use midships_rdb::{DecodableType, Element, Error, Item, RdbVersion, Reader};
 
 use crate::{SERVERS, read, recording};
 
@@ -35,7 +35,7 @@ pub fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
 }
 
 /// The keys that need a conversion and have one, as they would appear in a file of the target.
-pub fn converted(mut file: &[u8], target: Format) -> Result<Vec<u8>, Error> {
+pub fn converted(mut file: &[u8], target: RdbVersion) -> Result<Vec<u8>, Error> {
     let (mut reader, mut output) = (Reader::new(&mut file)?, Vec::new());
     while let Some(item) = reader.next_item()? {
         let Item::Key(key) = item else { continue };
@@ -91,7 +91,7 @@ fn values_are_converted_between_the_products() {
         let file = recording(server, "rdb");
         let new = [
             header.as_bytes(),
-            &converted(&file, Format(target)).unwrap(),
+            &converted(&file, RdbVersion(target)).unwrap(),
             END,
         ]
         .concat();
@@ -118,7 +118,7 @@ fn hash_templates_are_resolved() {
             .eq(["a x, bb 7", "a y, bb z"])
     );
     assert_eq!(
-        converted(&file, Format(15)).unwrap(),
+        converted(&file, RdbVersion(15)).unwrap(),
         [
             b"\x1d\x01p\x01",
             fields,
@@ -130,7 +130,7 @@ fn hash_templates_are_resolved() {
         .concat()
     );
     assert!(
-        converted(&file, Format(80))
+        converted(&file, RdbVersion(80))
             .unwrap()
             .starts_with(b"\x04\x01p\x02\x01a\x01x\x02bb\x017")
     );

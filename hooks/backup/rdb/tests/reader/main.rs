@@ -7,7 +7,7 @@ mod decoding;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 
-use midships_rdb::{Error, Format, Item, MAX_STRING, Payload, Reader, Value};
+use midships_rdb::{DumpPayloadWriter, Error, Item, MAX_STRING, RdbVersion, Reader, ValueSummary};
 
 const SERVERS: [&str; 5] = [
     "redis-7.0",
@@ -35,16 +35,19 @@ fn payloads(source: &mut dyn Read) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> 
     while let Some(item) = reader.next_item()? {
         let Item::Key(key) = item else { continue };
         let mut bytes = Vec::new();
-        let mut payload = Payload::new(&mut bytes, key.kind)?;
+        let mut payload = DumpPayloadWriter::new(&mut bytes, key.kind)?;
         let value = reader.value(Some(&mut payload))?;
         payload.finish(reader.format())?;
-        assert_eq!(value.bytes + Payload::OVERHEAD, bytes.len() as u64);
+        assert_eq!(
+            value.bytes + DumpPayloadWriter::OVERHEAD,
+            bytes.len() as u64
+        );
         found.insert(reader.name().to_vec(), bytes);
     }
     Ok(found)
 }
 
-type Counted = (Value, Option<u64>);
+type Counted = (ValueSummary, Option<u64>);
 
 fn lengths(source: &mut dyn Read) -> Result<BTreeMap<Vec<u8>, Counted>, Error> {
     let (mut reader, mut found) = (Reader::new(source)?, BTreeMap::new());
@@ -174,7 +177,11 @@ fn redis_and_valkey_share_only_the_older_formats() {
         (80, 12, false),
         (14, 80, false),
     ] {
-        assert_eq!(Format(reader).reads(Format(file)), reads, "{reader} {file}");
+        assert_eq!(
+            RdbVersion(reader).reads(RdbVersion(file)),
+            reads,
+            "{reader} {file}"
+        );
     }
 }
 
@@ -212,7 +219,7 @@ fn fuzzed_files_never_panic_and_do_not_depend_on_buffer_boundaries() {
             lengths(&mut Trickle(&file)).ok(),
             "seed {seed}"
         );
-        let _ = decoding::converted(&file, Format(80));
+        let _ = decoding::converted(&file, RdbVersion(80));
         assert_eq!(
             payloads(&mut &file[..]).ok(),
             payloads(&mut Trickle(&file)).ok(),

@@ -1,12 +1,12 @@
 //! Reads the commands of a recorded replication log.
 
 use midships_backup::Result;
-use midships_backup::codec::{Identities, damaged};
+use midships_backup::codec::{DecryptionKeys, damaged};
 use midships_backup::continuous::{BaseBackup, Chain};
 use midships_engine::task::Control;
 
 use super::parser::{Command, Parser};
-use super::point::Point;
+use super::point::LogPosition;
 use crate::usage::detail;
 
 /// Receives the streams of all shards in the order of their arrival.
@@ -20,14 +20,14 @@ pub(super) trait CommandVisitor {
     fn word(&mut self, shard: usize, command: &Command);
 
     /// Called when the command is complete. `end` is its position in the log.
-    fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()>;
+    fn command(&mut self, shard: usize, end: LogPosition, command: &Command) -> Result<()>;
 }
 
 /// Passes the commands that were recorded after a base backup to the visitor, up to the time
 /// `until`.
 pub(super) fn read(
     control: &Control,
-    identities: &Identities,
+    identities: &DecryptionKeys,
     (chain, base): (&Chain, &BaseBackup),
     until: i64,
     visitor: &mut dyn CommandVisitor,
@@ -68,7 +68,7 @@ pub(super) fn read(
             if parser.command.is_complete() {
                 visitor.bytes(shard, &unvisited[..unvisited.len() - rest.len()])?;
                 unvisited = rest;
-                let end = Point::new(frame.time, *offset - rest.len() as u64);
+                let end = LogPosition::new(frame.time, *offset - rest.len() as u64);
                 visitor.command(shard, end, &parser.command)?;
             }
         }

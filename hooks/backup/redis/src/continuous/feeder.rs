@@ -26,7 +26,7 @@ fn lost(why: impl Display) -> Problem {
 }
 
 /// The master's end of a replication link.
-pub struct Feeder<'a, S> {
+pub struct ReplicaFeeder<'a, S> {
     control: &'a Control,
     link: BufReader<S>,
     parser: Parser,
@@ -39,8 +39,12 @@ pub struct Feeder<'a, S> {
     announced: String,
 }
 
-impl<'a, S: Read + Write> Feeder<'a, S> {
-    /// Handles a replica's handshake, up to its `PSYNC`. Continue with [`Feeder::send_base`] or [`Feeder::resume`].
+/// The former name of [`ReplicaFeeder`].
+pub use self::ReplicaFeeder as Feeder;
+
+impl<'a, S: Read + Write> ReplicaFeeder<'a, S> {
+    /// Handles a replica's handshake, up to its `PSYNC`. Continue with [`ReplicaFeeder::send_base`]
+    /// or [`ReplicaFeeder::resume`].
     ///
     /// `link` needs short read and write timeouts. They decide how soon a cancellation is noticed.
     ///
@@ -50,7 +54,7 @@ impl<'a, S: Read + Write> Feeder<'a, S> {
         Self::accept_any(control, link, &[password])
     }
 
-    /// Like [`Feeder::accept`], but accepts any of `passwords`. An empty list disables authentication.
+    /// Like [`ReplicaFeeder::accept`], but accepts any of `passwords`. An empty list disables authentication.
     pub(super) fn accept_any(control: &'a Control, link: S, passwords: &[&str]) -> Result<Self> {
         let mut feeder = Self {
             control,

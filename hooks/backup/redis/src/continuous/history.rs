@@ -14,7 +14,7 @@ pub use super::keys::KeyChangeKind;
 pub use super::keys::KeyChangeKind as Effect;
 use super::keys::{effect, flushes_slot};
 use super::parser::Command;
-use super::point::Point;
+use super::point::LogPosition;
 use crate::pattern;
 use crate::restore::TEMPORARY_PREFIX;
 
@@ -31,9 +31,9 @@ const MAX_KEY: usize = 1 << 10;
 /// A command's effect on a key or a database.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Event {
+pub struct KeyChangeEvent {
     /// The command's position in the log, which gives the event its ID and time.
-    pub point: Point,
+    pub point: LogPosition,
     /// Whether the command wrote, deleted or flushed data.
     pub effect: KeyChangeKind,
     /// The name of the command, as the server replicated it.
@@ -45,6 +45,9 @@ pub struct Event {
     /// The affected shards, numbered from 0 in slot order.
     pub shards: Vec<usize>,
 }
+
+/// The former name of [`KeyChangeEvent`].
+pub use self::KeyChangeEvent as Event;
 
 /// The criteria of a history search.
 #[derive(Clone, Debug)]
@@ -82,7 +85,11 @@ impl Recording {
     ///
     /// # Errors
     /// When a log is unreadable.
-    pub fn history(&self, control: &Control, search: &SearchCriteria) -> Result<Vec<Event>> {
+    pub fn history(
+        &self,
+        control: &Control,
+        search: &SearchCriteria,
+    ) -> Result<Vec<KeyChangeEvent>> {
         let since = search.since.map_or(i64::MIN, Timestamp::as_microsecond);
         let mut events = VecDeque::new();
         for (chain, _) in self.timeline.windows().rev() {
@@ -122,12 +129,12 @@ struct EventFinder<'a> {
     search: &'a SearchCriteria<'a>,
     after: i64,
     limit: usize,
-    events: VecDeque<Event>,
+    events: VecDeque<KeyChangeEvent>,
     /// For each shard, the last matching keys of its unfinished command.
     changes: Vec<VecDeque<(KeyChangeKind, Vec<u8>)>>,
     /// The flush events that have not reached every shard yet, each with the time at which it last
     /// flushed a shard.
-    flushes: Vec<(Event, i64)>,
+    flushes: Vec<(KeyChangeEvent, i64)>,
 }
 
 fn push_bounded<T>(list: &mut VecDeque<T>, item: T, limit: usize) {
@@ -138,7 +145,7 @@ fn push_bounded<T>(list: &mut VecDeque<T>, item: T, limit: usize) {
 }
 
 impl EventFinder<'_> {
-    fn is_partial(&self, flush: &Event) -> bool {
+    fn is_partial(&self, flush: &KeyChangeEvent) -> bool {
         flush.shards.len() < self.changes.len() || flush.command == FLUSH_SLOT
     }
 
@@ -153,11 +160,11 @@ impl EventFinder<'_> {
         })
     }
 
-    fn add_flush(&mut self, shard: usize, part: Event) {
+    fn add_flush(&mut self, shard: usize, part: KeyChangeEvent) {
         let time = part.point.time;
         self.flushes
             .retain(|(_, latest)| time.saturating_sub(*latest) < NEXT_SHARD);
-        let is_same = |(first, latest): &(Event, i64)| {
+        let is_same = |(first, latest): &(KeyChangeEvent, i64)| {
             first.command == part.command
                 && (first.database == part.database || part.command != "FLUSHDB")
                 && (!first.shards.contains(&shard) || time.saturating_sub(*latest) < SAME_SHARD)
@@ -197,8 +204,8 @@ impl CommandVisitor for EventFinder<'_> {
         }
     }
 
-    fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()> {
-        let event = |effect, key| Event {
+    fn command(&mut self, shard: usize, end: LogPosition, command: &Command) -> Result<()> {
+        let event = |effect, key| KeyChangeEvent {
             point: end,
             effect,
             command: if flushes_slot(command) {

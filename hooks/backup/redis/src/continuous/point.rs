@@ -9,12 +9,15 @@ use midships_backup::continuous::shown;
 ///
 /// Its `Display` form is the ID of the event that ends there.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct Point {
+pub struct LogPosition {
     pub(super) time: i64,
     pub(super) offset: u64,
 }
 
-impl Point {
+/// The former name of [`LogPosition`].
+pub use self::LogPosition as Point;
+
+impl LogPosition {
     pub(super) fn new(time: i64, offset: u64) -> Self {
         Self { time, offset }
     }
@@ -43,7 +46,7 @@ impl Point {
     }
 }
 
-impl fmt::Display for Point {
+impl fmt::Display for LogPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}-{}", self.time, self.offset)
     }
@@ -60,7 +63,7 @@ pub enum RecoveryTarget {
     /// A time within a recovery window.
     At(Timestamp),
     /// Just before an event.
-    Before(Point),
+    Before(LogPosition),
     /// Just before the last deletion or flush of a key that matches one of these patterns.
     BeforeDeletion(Vec<String>),
 }

@@ -14,8 +14,8 @@ use std::io;
 use std::path::Path;
 
 use midships_backup::Result;
-use midships_backup::codec::{Encoding, Identities, damaged};
-use midships_backup::draft::{Destination, Draft};
+use midships_backup::codec::{DecryptionKeys, Encoding, damaged};
+use midships_backup::draft::{BackupWriter, Destination};
 use midships_backup::manifest::{Contents, Object};
 use midships_backup::source::Source;
 use midships_backup::store::Store;
@@ -24,16 +24,16 @@ use midships_engine::task::Control;
 use tempfile::TempDir;
 
 use self::failures::FailedCommands;
-use self::replica::{BaseShard, Replica, with_exit_reason};
+use self::replica::{BaseShardSnapshot, ReplayServer, with_exit_reason};
 use self::script::{ReplayScript, ScriptWriter};
 use super::Recording;
 use super::commands::{self, CommandVisitor};
 use super::parser::Command;
-use super::point::Point;
+use super::point::LogPosition;
 use crate::backup;
 use crate::drill::{self, Release};
 use crate::snapshot::SnapshotRequest;
-use crate::temporary::{ServerHost, TemporaryServer};
+use crate::temporary::{ServerLaunchMethod, TemporaryServer};
 use crate::usage::{self, detail};
 
 /// The server program, scratch directory and server configuration for a replay.
@@ -91,7 +91,7 @@ fn no_room(error: io::Error) -> Problem {
 }
 
 /// Writes the replay script of each shard, up to the recovery point.
-struct ScriptWriters(Vec<ScriptWriter>, Point);
+struct ScriptWriters(Vec<ScriptWriter>, LogPosition);
 
 impl CommandVisitor for ScriptWriters {
     fn bytes(&mut self, shard: usize, bytes: &[u8]) -> Result<()> {
@@ -102,7 +102,7 @@ impl CommandVisitor for ScriptWriters {
         self.0[shard].word(command);
     }
 
-    fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()> {
+    fn command(&mut self, shard: usize, end: LogPosition, command: &Command) -> Result<()> {
         if end < self.1 {
             self.0[shard].command(command, end.time).map_err(no_room)?;
         }
@@ -118,7 +118,7 @@ impl Recording {
     pub fn replay(
         &self,
         control: &Control,
-        point: Point,
+        point: LogPosition,
         workshop: ReplayEnvironment,
     ) -> Result<ReplayedBackup> {
         self.replay_with(control, point, workshop, ReplayOptions::default())
@@ -131,7 +131,7 @@ impl Recording {
     pub fn replay_with(
         &self,
         control: &Control,
-        point: Point,
+        point: LogPosition,
         workshop: ReplayEnvironment,
         choices: ReplayOptions,
     ) -> Result<ReplayedBackup> {
@@ -144,9 +144,9 @@ impl Recording {
         let directory = tempfile::tempdir_in(workshop.scratch).map_err(no_room)?;
         let scripts = self.scripts(control, point, directory.path())?;
         let (host, working_directory) = match choices.sandbox {
-            Some(socket) => (ServerHost::Sandbox(socket), None),
+            Some(socket) => (ServerLaunchMethod::Sandbox(socket), None),
             None => (
-                ServerHost::Program(workshop.program),
+                ServerLaunchMethod::Program(workshop.program),
                 Some(directory.path()),
             ),
         };
@@ -161,14 +161,14 @@ impl Recording {
             let (mut objects, failures) = (Vec::new(), &mut *failures.borrow_mut());
             for (index, (object, script)) in source.objects.iter().zip(&scripts).enumerate() {
                 let settings = &settings(workshop, working_directory, object);
-                let shard = BaseShard {
+                let shard = BaseShardSnapshot {
                     source: &source,
                     object,
                     script,
                     host,
                     settings,
                 };
-                let replica = Replica::replay(control, shard, failures)?;
+                let replica = ReplayServer::replay(control, shard, failures)?;
                 script.file.set_len(0).map_err(no_room)?;
                 let saved = save(control, &replica.server, draft, index, object);
                 objects.push(
@@ -184,7 +184,7 @@ impl Recording {
             }
         })?;
         Ok(ReplayedBackup {
-            source: Source::backup(&destination.store, &manifest.id, Identities::default())?,
+            source: Source::backup(&destination.store, &manifest.id, DecryptionKeys::default())?,
             failures: failures.into_inner(),
             _directory: directory,
         })
@@ -193,7 +193,7 @@ impl Recording {
     fn scripts(
         &self,
         control: &Control,
-        point: Point,
+        point: LogPosition,
         directory: &Path,
     ) -> Result<Vec<ReplayScript>> {
         let (chain, base) = self.origin(point)?;
@@ -232,7 +232,7 @@ impl Recording {
 fn save(
     control: &Control,
     server: &TemporaryServer,
-    draft: &Draft,
+    draft: &BackupWriter,
     index: usize,
     base: &Object,
 ) -> Result<Object> {

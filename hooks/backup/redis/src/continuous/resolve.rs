@@ -7,22 +7,22 @@ use midships_engine::task::Control;
 
 use super::Recording;
 use super::history::{KeyChangeKind, SearchCriteria};
-use super::point::{Point, RecoveryTarget};
+use super::point::{LogPosition, RecoveryTarget};
 
 impl Recording {
     /// Finds the log position that corresponds to `moment`.
     ///
     /// # Errors
     /// When that moment cannot be restored. The message names the nearest times that can.
-    pub fn resolve(&self, control: &Control, moment: &RecoveryTarget) -> Result<Point> {
+    pub fn resolve(&self, control: &Control, moment: &RecoveryTarget) -> Result<LogPosition> {
         let Self {
             timeline, release, ..
         } = self;
         let point = match moment {
-            RecoveryTarget::Latest => Point::after(timeline.end_of_latest(control, release)?),
-            RecoveryTarget::EndOf(id) => Point::after(timeline.end_of(release, id)?),
+            RecoveryTarget::Latest => LogPosition::after(timeline.end_of_latest(control, release)?),
+            RecoveryTarget::EndOf(id) => LogPosition::after(timeline.end_of(release, id)?),
             RecoveryTarget::At(time) => {
-                Point::after(timeline.within_window(release, time.as_microsecond())?)
+                LogPosition::after(timeline.within_window(release, time.as_microsecond())?)
             }
             RecoveryTarget::Before(point) => *point,
             RecoveryTarget::BeforeDeletion(keys) => {
@@ -46,7 +46,7 @@ impl Recording {
     }
 
     /// The recording and its newest base backup from which a recovery point can be rebuilt.
-    pub(super) fn origin(&self, point: Point) -> Result<(&Chain, &BaseBackup)> {
+    pub(super) fn origin(&self, point: LogPosition) -> Result<(&Chain, &BaseBackup)> {
         self.timeline.origin(&self.release, point.time)
     }
 }

@@ -24,8 +24,8 @@ use midships_backup::continuous::{now, shown};
 use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::{Record, Status};
 
-use self::observation::{Observation, ObservedServer};
-use self::shared::{LinkInstructions, SharedState};
+use self::observation::{ObservedServer, StandbyObservation};
+use self::shared::{ReplicationInstructions, SharedState};
 /// The former name of [`ReplicaConnection`].
 pub use self::site::ReplicaConnection as Link;
 /// The former name of [`StandbyEnvironment`].
@@ -107,7 +107,7 @@ impl<'a> StandbyCoordinator<'a> {
             return;
         };
         let previous = self.shared.plan();
-        let seen = Observation {
+        let seen = StandbyObservation {
             site,
             now: now(),
             recording: &recording,
@@ -121,7 +121,7 @@ impl<'a> StandbyCoordinator<'a> {
             .as_ref()
             .is_some_and(|it| it.is_final && it.refusal.is_none());
         let plan = choice.chain.map(|chain| {
-            let mut plan = LinkInstructions::new(chain.clone(), choice.goal);
+            let mut plan = ReplicationInstructions::new(chain.clone(), choice.goal);
             if !is_frozen {
                 loads::assign(&seen, &mut plan);
             }

@@ -6,7 +6,7 @@ use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Format, Payload};
+use midships_rdb::{DumpPayloadWriter, RdbVersion};
 
 use super::tally::now;
 use super::target::Target;
@@ -50,8 +50,8 @@ pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
 }
 
 /// The RDB version to convert values to. Hash templates are kept only if the target accepts a sample; otherwise they become hashes.
-pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<Format> {
-    const WITHOUT_TEMPLATES: Format = Format(14);
+pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<RdbVersion> {
+    const WITHOUT_TEMPLATES: RdbVersion = RdbVersion(14);
     if !target.format.has_templates() {
         return Ok(target.format);
     }
@@ -69,9 +69,9 @@ pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<Fo
         .map_or(target.format, |_| WITHOUT_TEMPLATES))
 }
 
-pub(super) fn frame(format: Format, kind: u8, value: &[u8]) -> io::Result<Vec<u8>> {
+pub(super) fn frame(format: RdbVersion, kind: u8, value: &[u8]) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    let mut payload = Payload::new(&mut bytes, kind)?;
+    let mut payload = DumpPayloadWriter::new(&mut bytes, kind)?;
     payload.write_all(value)?;
     payload.finish(format)?;
     Ok(bytes)
@@ -104,7 +104,7 @@ impl<'a> DryRun<'a> {
     }
 
     /// Queues a serialized value.
-    pub fn add(&mut self, format: Format, kind: u8, value: &[u8]) -> Result<()> {
+    pub fn add(&mut self, format: RdbVersion, kind: u8, value: &[u8]) -> Result<()> {
         let bytes = frame(self.target.footer(format), kind, value)
             .map_err(|error| damaged(self.file, error))?;
         put_command(

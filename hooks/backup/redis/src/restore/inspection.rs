@@ -14,7 +14,9 @@ use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{DecodableType, Format, Item, Key, MAX_STRING, Payload, Reader, Value};
+use midships_rdb::{
+    DecodableType, DumpPayloadWriter, Item, Key, MAX_STRING, RdbVersion, Reader, ValueSummary,
+};
 
 use super::aof;
 use super::dry_run::{DryRun, conversion_format};
@@ -44,7 +46,7 @@ pub(super) struct InspectedFile {
     /// The master index, database and hash slot of each large value, including expired ones.
     pub large_places: BTreeSet<(usize, u64, u16)>,
     /// The RDB version that small values are converted to.
-    pub conversion: Format,
+    pub conversion: RdbVersion,
     created: Option<Timestamp>,
     pub checksum: Option<u64>,
     began: i64,
@@ -60,7 +62,7 @@ impl InspectedFile {
         &self,
         reader: &Reader,
         key: &Key,
-        value: &Value,
+        value: &ValueSummary,
         bytes: &[u8],
     ) -> bool {
         value
@@ -73,7 +75,7 @@ impl InspectedFile {
     }
 }
 
-pub(super) struct Inspection {
+pub(super) struct SourceInspection {
     pub files: Vec<InspectedFile>,
     pub functions: Vec<Vec<u8>>,
     pub tally: RestoreTotals,
@@ -84,7 +86,7 @@ pub(super) struct Inspection {
 }
 
 /// What the first pass of a restore has found so far in all RDB files together.
-struct SharedFindings {
+struct CombinedFileFindings {
     tally: RestoreTotals,
     functions: BTreeSet<Vec<u8>>,
     function_bytes: usize,
@@ -94,7 +96,7 @@ struct SharedFindings {
     unmatched: Vec<String>,
 }
 
-impl Inspection {
+impl SourceInspection {
     pub fn of(control: &Control, source: &Source, target: &Target) -> Result<Self> {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
@@ -111,7 +113,7 @@ impl Inspection {
         };
         control.begin(&format!("checking {name}"), passes * source.size_bytes());
         let empty = RestoreTotals::new(target.shards.len());
-        let shared = Mutex::new(SharedFindings {
+        let shared = Mutex::new(CombinedFileFindings {
             tally: empty.clone(),
             functions: BTreeSet::new(),
             function_bytes: 0,
@@ -133,7 +135,7 @@ impl Inspection {
                 .map(|text| text.parse::<Slots>())
                 .transpose();
             let slots = slots.map_err(|error| damaged(&object.file, error))?;
-            let mut inspector = Inspector {
+            let mut inspector = RdbFileInspector {
                 control,
                 target,
                 shared: &shared,
@@ -267,10 +269,10 @@ impl Write for BoundedBuffer {
     }
 }
 
-struct Inspector<'a> {
+struct RdbFileInspector<'a> {
     control: &'a Control,
     target: &'a Target<'a>,
-    shared: &'a Mutex<SharedFindings>,
+    shared: &'a Mutex<CombinedFileFindings>,
     file: InspectedFile,
     tally: RestoreTotals,
     /// The highest database that is known to exist.
@@ -287,7 +289,7 @@ struct Inspector<'a> {
     unmatched: Vec<String>,
 }
 
-impl Inspector<'_> {
+impl RdbFileInspector<'_> {
     fn refuse(&self, why: String, remedy: &str) -> Problem {
         Problem::new(&self.file.object.file, why, remedy)
     }
@@ -299,7 +301,7 @@ impl Inspector<'_> {
         )
     }
 
-    fn read(&mut self, content: &mut dyn Read) -> Result<Format> {
+    fn read(&mut self, content: &mut dyn Read) -> Result<RdbVersion> {
         let mut reader =
             Reader::new(content).map_err(|error| unreadable(&self.file.object, &error))?;
         let format = reader.format();
@@ -371,7 +373,7 @@ impl Inspector<'_> {
         };
         self.unmatched
             .retain(|pattern| !matches_any(std::slice::from_ref(pattern), name));
-        let is_large = (value.bytes + Payload::OVERHEAD).max(value.memory) > LARGE;
+        let is_large = (value.bytes + DumpPayloadWriter::OVERHEAD).max(value.memory) > LARGE;
         if is_large && self.require_database(key.database).is_ok() {
             self.file.large_places.insert((master, key.database, slot));
         }
@@ -509,7 +511,7 @@ impl Inspector<'_> {
     }
 
     /// The checks that must wait until the file's checksums are verified.
-    fn finish(mut self, format: Format) -> Result<InspectedFile> {
+    fn finish(mut self, format: RdbVersion) -> Result<InspectedFile> {
         check_count(&self.file.object, self.file.keys)?;
         self.dry_run.as_mut().map_or(Ok(()), DryRun::finish)?;
         for (module, value) in &self.samples {

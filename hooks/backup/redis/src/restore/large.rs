@@ -8,7 +8,9 @@ use midships_backup::manifest::Object;
 use midships_backup::source::Source;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{DecodableType, Element, Error, Item, Payload, Reader, StreamSkeleton};
+use midships_rdb::{
+    DecodableType, DumpPayloadWriter, Element, Error, Item, Reader, StreamSkeleton,
+};
 
 use super::dry_run::DryRun;
 use super::target::Target;
@@ -132,7 +134,7 @@ impl LargeValueChecker<'_> {
             decoded.map_err(|error| unconvertible(object, reader.name(), target, &error))?;
         }
         if large.shape.is_none() {
-            longest = large.bytes + Payload::OVERHEAD;
+            longest = large.bytes + DumpPayloadWriter::OVERHEAD;
             if !target.format.restores(reader.format(), kind) {
                 lacking = Some("a type or encoding that cannot be split");
             }

@@ -8,11 +8,11 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
-use super::inspection::Inspection;
+use super::inspection::SourceInspection;
 use super::target::{MORE_MEMORY, Target};
 use crate::connection::Connection;
 use crate::usage::MemoryUsage;
-use crate::{Servers, backlog, threads};
+use crate::{ServerEndpoints, backlog, threads};
 
 /// The allowance for client buffers during the restore.
 const BUFFERS: u64 = 4 << 20;
@@ -55,7 +55,7 @@ impl MemoryBudget {
     /// that the restore has already written.
     pub fn of(
         target: &Target,
-        inspection: &Inspection,
+        inspection: &SourceInspection,
         merged: Option<u64>,
         raised: &[MaxmemoryOverride],
     ) -> Self {
@@ -214,7 +214,7 @@ impl MemoryBudget {
 /// Resets these limits wherever they still apply. A master may have become a replica since.
 pub(super) fn reset_all(
     control: &Control,
-    servers: &Servers,
+    servers: &ServerEndpoints,
     raised: &[MaxmemoryOverride],
 ) -> Result<()> {
     if raised.is_empty() {
@@ -250,7 +250,7 @@ fn wait_for_memory(
 
 impl MaxmemoryOverride {
     /// Returns the number of keys that the server evicts to get below its original limit.
-    fn reset(self, control: &Control, servers: &Servers, address: &str) -> Result<u64> {
+    fn reset(self, control: &Control, servers: &ServerEndpoints, address: &str) -> Result<u64> {
         let Self { from, to } = self;
         let reset = Connection::open(&servers.client, address).and_then(|mut connection| {
             let before = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;

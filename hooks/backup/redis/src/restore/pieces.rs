@@ -43,7 +43,7 @@ pub(super) fn temporary_name(checksum: u64, slot: u16) -> Vec<u8> {
     .into_bytes()
 }
 
-pub(super) struct PiecewiseWriter<'p, 'a> {
+pub(super) struct LargeValueWriter<'p, 'a> {
     pipeline: &'p mut Pipeline<'a>,
     file: &'p InspectedFile,
     shape: DecodableType,
@@ -61,7 +61,7 @@ pub(super) struct PiecewiseWriter<'p, 'a> {
     expiring: u64,
 }
 
-impl<'p, 'a> PiecewiseWriter<'p, 'a> {
+impl<'p, 'a> LargeValueWriter<'p, 'a> {
     pub fn new(
         pipeline: &'p mut Pipeline<'a>,
         file: &'p InspectedFile,

@@ -8,12 +8,12 @@ use midships_backup::codec::damaged;
 use midships_backup::manifest::Object;
 use midships_backup::source::Source;
 use midships_engine::task::Control;
-use midships_rdb::{Error, Format, Item, Key, Payload, Reader, Value};
+use midships_rdb::{DumpPayloadWriter, Error, Item, Key, RdbVersion, Reader, ValueSummary};
 
 use super::dry_run::frame;
 use super::inspection::InspectedFile;
 use super::large::{LARGE, LargeValue};
-use super::pieces::{PiecewiseWriter, temporary_name};
+use super::pieces::{LargeValueWriter, temporary_name};
 use super::pipeline::Pipeline;
 use super::tally::now;
 use super::target::Target;
@@ -122,7 +122,7 @@ impl RdbFileRestorer<'_> {
             ..
         }) = large
         {
-            return PiecewiseWriter::new(pipeline, file, *shape, slot).write(
+            return LargeValueWriter::new(pipeline, file, *shape, slot).write(
                 self.target,
                 reader,
                 key,
@@ -131,10 +131,10 @@ impl RdbFileRestorer<'_> {
         }
         if let Some(&LargeValue { bytes: length, .. }) = large {
             let name = reader.name().to_vec();
-            return pipeline.restore(&name, key, length + Payload::OVERHEAD, |output| {
+            return pipeline.restore(&name, key, length + DumpPayloadWriter::OVERHEAD, |output| {
                 let mut output = LengthLimitedWriter {
                     output,
-                    room: length + Payload::OVERHEAD,
+                    room: length + DumpPayloadWriter::OVERHEAD,
                 };
                 payload(reader, key, footer, &mut output).map_err(failed)?;
                 if output.room == 0 {
@@ -152,7 +152,7 @@ impl RdbFileRestorer<'_> {
         self.value.clear();
         let mut output = LengthLimitedWriter {
             output: &mut self.value,
-            room: LARGE + Payload::OVERHEAD,
+            room: LARGE + DumpPayloadWriter::OVERHEAD,
         };
         if self.target.format.restores(reader.format(), key.kind) {
             let value = payload(reader, key, footer, &mut output).map_err(failed)?;
@@ -183,10 +183,10 @@ impl RdbFileRestorer<'_> {
 fn payload(
     reader: &mut Reader,
     key: &Key,
-    footer: Format,
+    footer: RdbVersion,
     output: &mut dyn Write,
-) -> std::result::Result<Value, Error> {
-    let mut payload = Payload::new(output, key.kind)?;
+) -> std::result::Result<ValueSummary, Error> {
+    let mut payload = DumpPayloadWriter::new(output, key.kind)?;
     let value = reader.value(Some(&mut payload))?;
     payload.finish(footer)?;
     Ok(value)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_rdb::{Key, Value, allocation};
+use midships_rdb::{Key, ValueSummary, allocation};
 
 /// Allowance for the difference between this clock and the servers'.
 const CLOCK_SKEW_MILLISECONDS: i64 = 60_000;
@@ -36,7 +36,7 @@ impl MemoryOverhead {
         }
     }
 
-    pub fn memory(self, name: &[u8], key: &Key, value: &Value) -> u64 {
+    pub fn memory(self, name: &[u8], key: &Key, value: &ValueSummary) -> u64 {
         let expiry = u64::from(key.expiry.is_some()) * self.entry.max(32);
         self.key
             + allocation(name.len() as u64)
@@ -47,7 +47,7 @@ impl MemoryOverhead {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct MasterTotals {
+pub(super) struct MasterKeyTotals {
     /// The estimated memory of the keys, in bytes.
     pub memory: u64,
     /// The length of the largest value that is sent in one piece.
@@ -56,7 +56,7 @@ pub(super) struct MasterTotals {
     counts: BTreeMap<(u64, i64), u64>,
 }
 
-impl MasterTotals {
+impl MasterKeyTotals {
     /// The number of keys that each database must have now.
     pub fn expected(&self) -> BTreeMap<u64, u64> {
         let (mut expected, horizon) = (BTreeMap::new(), now() + CLOCK_SKEW_MILLISECONDS);
@@ -74,7 +74,7 @@ pub(super) struct RestoreTotals {
     pub live: u64,
     pub expired: u64,
     /// The totals of each master of the target.
-    pub shares: Vec<MasterTotals>,
+    pub shares: Vec<MasterKeyTotals>,
 }
 
 impl RestoreTotals {
@@ -83,12 +83,12 @@ impl RestoreTotals {
             began: now(),
             live: 0,
             expired: 0,
-            shares: vec![MasterTotals::default(); masters],
+            shares: vec![MasterKeyTotals::default(); masters],
         }
     }
 
     /// Counts a key that has not expired.
-    pub fn add(&mut self, master: usize, key: &Key, value: &Value, memory: u64) {
+    pub fn add(&mut self, master: usize, key: &Key, value: &ValueSummary, memory: u64) {
         let until = match key.expiry.into_iter().chain(value.field_expiry).min() {
             // Round the TTL down to a power of two, which bounds the number of entries in `counts`.
             Some(expiry) => self.began + (1 << expiry.saturating_sub(self.began).max(1).ilog2()),

@@ -7,11 +7,11 @@ use midships_client_redis::{SLOTS, Slots, slot_of};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::Format;
+use midships_rdb::RdbVersion;
 
 use super::tally::{MemoryOverhead, RestoreTotals};
 use crate::connection::{Connection, put_command, unavailable};
-use crate::topology::{Server, Servers, Shard, key_counts};
+use crate::topology::{Server, ServerEndpoints, Shard, key_counts};
 use crate::{gate, pattern, threads};
 
 /// The advice in the error for a restore target that already has data.
@@ -21,12 +21,12 @@ pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or me
 /// The masters that a restore writes to, with their limits and capabilities.
 pub(super) struct Target<'a> {
     control: &'a Control,
-    pub servers: &'a Servers,
+    pub servers: &'a ServerEndpoints,
     pub shards: Vec<Shard>,
     /// The index of each slot's shard; empty without cluster mode.
     owners: Vec<usize>,
     /// The oldest RDB version among the masters.
-    pub format: Format,
+    pub format: RdbVersion,
     /// The longest argument that all masters accept.
     pub max_payload: u64,
     /// The longest string value, which may be built from several arguments.
@@ -44,7 +44,7 @@ pub(super) struct Target<'a> {
 }
 
 impl<'a> Target<'a> {
-    pub fn observe(control: &'a Control, servers: &'a Servers) -> Result<Self> {
+    pub fn observe(control: &'a Control, servers: &'a ServerEndpoints) -> Result<Self> {
         let shards = servers.shards(control)?;
         let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
         let (mut max_string, mut is_configurable) = (u64::MAX, true);
@@ -79,7 +79,7 @@ impl<'a> Target<'a> {
             servers,
             shards,
             owners,
-            format: Format(version),
+            format: RdbVersion(version),
             max_payload,
             max_string,
             is_configurable,
@@ -125,7 +125,7 @@ impl<'a> Target<'a> {
     }
 
     /// The RDB version for the footer of a file's `RESTORE` payloads. Servers reject a version that they do not know.
-    pub fn footer(&self, file: Format) -> Format {
+    pub fn footer(&self, file: RdbVersion) -> RdbVersion {
         if self.format.reads(file) {
             file
         } else {

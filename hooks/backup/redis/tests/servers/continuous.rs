@@ -11,7 +11,7 @@ mod standby;
 
 use midships_backup_redis::continuous::history::{Effect, Search};
 use midships_backup_redis::continuous::point::RecoveryTarget;
-use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 
 use self::recorder::Recorder;
 use crate::backup_of;

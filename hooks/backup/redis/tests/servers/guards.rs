@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 use midships_backup_redis::{drill, gate};
 use midships_engine::step::Problem;
 

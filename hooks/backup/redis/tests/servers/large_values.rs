@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 use midships_backup_redis::restore::{Position, Restore};
 
 use crate::backup_of;

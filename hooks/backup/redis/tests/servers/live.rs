@@ -6,7 +6,7 @@ use midships_backup::Result;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::live::LiveSource;
-use midships_backup_redis::restore::{Options, Overwrite, Restore};
+use midships_backup_redis::restore::{Options, OverwritePolicy, Restore};
 use midships_client_redis::Client;
 
 use crate::filled;
@@ -55,7 +55,7 @@ fn one_node_leads_to_a_whole_cluster_whose_settings_stay() {
     restore(
         &capture(&discover(&nodes[1], &target).unwrap(), &target),
         &target,
-        Overwrite::Never,
+        OverwritePolicy::Never,
     )
     .unwrap();
     assert_eq!(target.run("MGET a b"), "1 2");
@@ -106,7 +106,7 @@ fn an_interrupted_copy_continues_from_a_new_snapshot() {
                 control,
                 servers: &servers(&[&target]),
                 source: &files,
-                overwrite: Overwrite::Never,
+                overwrite: OverwritePolicy::Never,
                 save: &|position| {
                     *saved.lock().unwrap() = Some(position.clone());
                     Ok(())

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use midships_backup::source::Source;
 use midships_backup_redis::drill;
-use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 use midships_backup_redis::restore::{Position, Restore};
 use midships_engine::step::Problem;
 use support::{Server, back_up, cluster, in_task, major, plain, program, restore, servers, until};

@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use fastrand::Rng;
-use midships_backup_redis::restore::Overwrite::{Everything, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, Never};
 use midships_backup_redis::restore::{Position, Restore};
 
 use crate::backup_of;

@@ -7,13 +7,13 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::codec::{Encoding, Identities};
+use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::draft::Destination;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::connection::Connection;
-use midships_backup_redis::restore::{Options, Overwrite, Restore, RestoreCounts};
-use midships_backup_redis::{Servers, backup};
+use midships_backup_redis::restore::{Options, OverwritePolicy, Restore, RestoreCounts};
+use midships_backup_redis::{ServerEndpoints, backup};
 use midships_client_redis::{Client, Information};
 use midships_engine::task::{Control, Task};
 use tempfile::TempDir;
@@ -234,8 +234,8 @@ pub fn cluster(shards: usize) -> Vec<Server> {
     nodes
 }
 
-pub fn servers(list: &[&Server]) -> Servers {
-    Servers {
+pub fn servers(list: &[&Server]) -> ServerEndpoints {
+    ServerEndpoints {
         client: Client::default(),
         addresses: list.iter().map(|it| it.address()).collect(),
         patience: Duration::ZERO,
@@ -252,7 +252,7 @@ pub fn back_up(list: &[&Server], pause: Duration) -> Result<Source> {
         trigger: "manual",
     };
     let manifest = in_task(|control| backup::create(control, &servers(list), &to, pause))?;
-    Source::backup(&to.store, &manifest.id, Identities::default())
+    Source::backup(&to.store, &manifest.id, DecryptionKeys::default())
 }
 
 pub fn plain(path: &Path) -> Source {
@@ -260,19 +260,23 @@ pub fn plain(path: &Path) -> Source {
     Source::files(
         &Store::directory(path.parent().unwrap()).unwrap(),
         &[name],
-        Identities::default(),
+        DecryptionKeys::default(),
     )
     .unwrap()
 }
 
-pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result<RestoreCounts> {
+pub fn restore(
+    source: &Source,
+    target: &Server,
+    overwrite: OverwritePolicy,
+) -> Result<RestoreCounts> {
     restore_with(source, target, overwrite, |_| ())
 }
 
 pub fn restore_with<'a>(
     source: &Source,
     target: &Server,
-    overwrite: Overwrite,
+    overwrite: OverwritePolicy,
     choose: impl Fn(&mut Options<'a>) + Sync,
 ) -> Result<RestoreCounts> {
     in_task(|control| {

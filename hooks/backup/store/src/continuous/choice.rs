@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::{BaseBackup, Chain, Head, Timeline, now, shown};
+use super::{BaseBackup, Chain, RecordingMetadata, Timeline, now, shown};
 use crate::Result;
 use crate::store::Store;
 use crate::waiting::poll;
@@ -16,7 +16,7 @@ const STORED_WITHIN: Duration = Duration::from_secs(12);
 /// pause.
 const LONGEST_WAIT: Duration = Duration::from_mins(2);
 
-impl Head {
+impl RecordingMetadata {
     /// How long a recorder that is running may take to upload the recording's next state (its
     /// head).
     fn head_timeout(&self) -> Duration {

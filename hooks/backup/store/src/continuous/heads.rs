@@ -12,7 +12,9 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::segment::SegmentBuffer;
-use super::{Chain, FORMAT, HEAD, Head, MAX_HEAD, WRITE_ONCE_FORMAT, numbered, read_json};
+use super::{
+    Chain, FORMAT, HEAD, MAX_HEAD, RecordingMetadata, WRITE_ONCE_FORMAT, numbered, read_json,
+};
 use crate::Result;
 use crate::codec::{Encoding, damaged};
 
@@ -25,7 +27,7 @@ impl Chain {
     ///
     /// # Errors
     /// When it is unreadable or has a newer format.
-    pub fn read_head(&self) -> Result<Option<Head>> {
+    pub fn read_head(&self) -> Result<Option<RecordingMetadata>> {
         if self.head.is_write_once() && self.head.segments > 0 {
             let mut head = self.head.clone();
             while let Some(next) = self.head_in(head.segments)? {
@@ -33,7 +35,7 @@ impl Chain {
             }
             return Ok(Some(head));
         }
-        match read_json::<Head>(&self.store, HEAD)? {
+        match read_json::<RecordingMetadata>(&self.store, HEAD)? {
             Some(head) if head.format > WRITE_ONCE_FORMAT => Err(Problem::new(
                 &self.store,
                 format!(
@@ -51,7 +53,10 @@ impl Chain {
 
     /// Reads the stored state of the recording (its head), for a recorder that is about to store
     /// `next`. On write-once storage, this avoids listing the segments.
-    pub(super) fn read_head_before(&self, next: &Head) -> Result<Option<Head>> {
+    pub(super) fn read_head_before(
+        &self,
+        next: &RecordingMetadata,
+    ) -> Result<Option<RecordingMetadata>> {
         if !next.is_write_once() {
             return self.read_head();
         }
@@ -63,7 +68,7 @@ impl Chain {
 
     /// Reads the recording's state (its head) from the start of a segment, where write-once
     /// recordings store it.
-    fn head_in(&self, number: u64) -> Result<Option<Head>> {
+    fn head_in(&self, number: u64) -> Result<Option<RecordingMetadata>> {
         let file = numbered::file(number);
         let invalid = || damaged(self.store.child(&file), "it does not start with its head");
         for length in [FIRST_READ, MAX_HEAD] {
@@ -71,7 +76,7 @@ impl Chain {
                 return Ok(None);
             };
             if let Some(end) = start.iter().position(|byte| *byte == b'\n') {
-                let head = serde_json::from_slice::<Head>(&start[..end]).ok();
+                let head = serde_json::from_slice::<RecordingMetadata>(&start[..end]).ok();
                 let head = head.filter(|it| it.is_write_once() && it.segments == number + 1);
                 return head.map(Some).ok_or_else(invalid);
             }
@@ -83,12 +88,12 @@ impl Chain {
     ///
     /// # Errors
     /// When the store fails, or the chain is write-once.
-    pub fn write_head(&self, head: &Head) -> Result<()> {
+    pub fn write_head(&self, head: &RecordingMetadata) -> Result<()> {
         if head.is_write_once() || self.head.is_write_once() {
             let why = "the head of a write-once chain cannot be replaced";
             return Err(Problem::new(&self.store, why, "append a segment"));
         }
-        let head = Head {
+        let head = RecordingMetadata {
             format: FORMAT,
             ..head.clone()
         };
@@ -110,7 +115,7 @@ impl Chain {
         control: &Control,
         encoding: &Encoding,
         buffer: &SegmentBuffer,
-        head: &Head,
+        head: &RecordingMetadata,
     ) -> Result<()> {
         let number = head.segments.checked_sub(1);
         let number = number.ok_or_else(|| damaged(HEAD, "it counts no segment"))?;

@@ -2,7 +2,7 @@
 
 use midships_engine::step::Problem;
 
-use super::losses::{DataLoss, ReleasePart, losses};
+use super::losses::{DataLoss, DataLossScope, losses};
 use super::{Chain, Timeline};
 use crate::Result;
 use crate::catalog::Catalog;
@@ -43,10 +43,10 @@ fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<DataLo
     let compare = |&earlier: &&'a Chain| {
         let shards = earlier.shards().into_iter().filter_map(|then| {
             let same = now.iter().find(|it| it.slots == then.slots)?;
-            Some((ReleasePart::Shard(then.slots), then.peak, same.keys))
+            Some((DataLossScope::Shard(then.slots), then.peak, same.keys))
         });
         shards
-            .chain([(ReleasePart::Whole, earlier.peak(), newest.head.keys)])
+            .chain([(DataLossScope::Whole, earlier.peak(), newest.head.keys)])
             .map(move |(part, had, left)| DataLoss {
                 part,
                 earlier,
@@ -64,20 +64,20 @@ fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<DataLo
 fn describe(loss: &DataLoss, newest: &Chain) -> String {
     let (id, earlier, had, left) = (&newest.id, &loss.earlier.id, loss.had, loss.left);
     match loss.part {
-        ReleasePart::Group(group) => format!(
+        DataLossScope::Group(group) => format!(
             "the commit log of broker group {group} ends at {left} bytes in the newest window, {id}, but at {had} in window {earlier}"
         ),
-        ReleasePart::Whole if !newest.head.logs.is_empty() => format!(
+        DataLossScope::Whole if !newest.head.logs.is_empty() => format!(
             "the commit logs of the newest window, {id}, end at {left} bytes, but those of window {earlier} at {had}"
         ),
-        ReleasePart::Whole | ReleasePart::Shard(_) => describe_keys(loss, newest),
+        DataLossScope::Whole | DataLossScope::Shard(_) => describe_keys(loss, newest),
     }
 }
 
 fn describe_keys(loss: &DataLoss, newest: &Chain) -> String {
     let place = match loss.part {
-        ReleasePart::Shard(slots) => format!(" in the shard with the slots {slots}"),
-        ReleasePart::Whole | ReleasePart::Group(_) => String::new(),
+        DataLossScope::Shard(slots) => format!(" in the shard with the slots {slots}"),
+        DataLossScope::Whole | DataLossScope::Group(_) => String::new(),
     };
     format!(
         "the newest window, {}, ends with only {} of the {} keys that window {} had{place}",

@@ -12,7 +12,7 @@ const MIN_SHARD_KEYS: u64 = 10;
 
 /// The part of a release whose size is compared between recovery windows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum ReleasePart<'a> {
+pub(super) enum DataLossScope<'a> {
     Whole,
     /// A RocketMQ broker group, by number.
     Group(usize),
@@ -24,7 +24,7 @@ pub(super) enum ReleasePart<'a> {
 /// at the end of an earlier recovery window.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DataLoss<'a> {
-    pub part: ReleasePart<'a>,
+    pub part: DataLossScope<'a>,
     pub earlier: &'a Chain,
     pub had: u64,
     pub left: u64,
@@ -113,14 +113,15 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
                 let removal =
                     removal.filter(|it| it.ends_without(group) && !earlier.ends_without(group));
                 parts.extend(
-                    removal
-                        .and_then(|it| Some((ReleasePart::Group(group), had, it.log_end(group)?))),
+                    removal.and_then(|it| {
+                        Some((DataLossScope::Group(group), had, it.log_end(group)?))
+                    }),
                 );
             } else if let Some(left) = newest.log_end(group) {
-                parts.push((ReleasePart::Group(group), had, left));
+                parts.push((DataLossScope::Group(group), had, left));
             }
         }
-        parts.insert(0, (ReleasePart::Whole, whole, newest.head.keys));
+        parts.insert(0, (DataLossScope::Whole, whole, newest.head.keys));
         let (now, fall) = (newest.shards(), whole.saturating_sub(newest.head.keys));
         for then in earlier.shards() {
             // A shard's estimated key count is too high if hash tags leave the shard empty. So
@@ -133,7 +134,7 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
             };
             let same = now.iter().find(|it| it.slots == then.slots);
             let same = same.filter(|_| had >= MIN_SHARD_KEYS);
-            parts.extend(same.map(|now| (ReleasePart::Shard(then.slots), had, now.keys)));
+            parts.extend(same.map(|now| (DataLossScope::Shard(then.slots), had, now.keys)));
         }
         parts.retain(|(_, had, left)| has_collapsed(*left, *had));
         losses.extend(parts.into_iter().map(|(part, had, left)| DataLoss {

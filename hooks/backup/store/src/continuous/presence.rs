@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use midships_model::redis::other_site::Presence;
 
-use super::{Archive, numbered, read_json};
+use super::{RecordingDirectory, numbered, read_json};
 use crate::Result;
 use crate::codec::damaged;
 
@@ -16,7 +16,7 @@ fn encoded(presence: &Presence) -> Result<Vec<u8>> {
     serde_json::to_vec(presence).map_err(|error| damaged(FILE, error))
 }
 
-impl Archive {
+impl RecordingDirectory {
     /// The newest presence record that the release stored as the standby of a Redis Cluster.
     ///
     /// # Errors

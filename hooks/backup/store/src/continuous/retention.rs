@@ -2,11 +2,11 @@
 
 use super::losses::last_good;
 use super::numbered::{self, PER_DIRECTORY};
-use super::{Archive, Chain, HEAD};
+use super::{Chain, HEAD, RecordingDirectory};
 use crate::Result;
 use crate::manifest::FILE;
 
-impl Archive {
+impl RecordingDirectory {
     /// Deletes the data that is not needed to restore any time after `cutoff`, once the recording
     /// `current` has a restorable period.
     ///

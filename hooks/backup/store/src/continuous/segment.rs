@@ -17,7 +17,7 @@ use ring::digest::{Context, SHA256};
 use super::numbered::file;
 use super::{BaseBackup, Chain};
 use crate::Result;
-use crate::codec::{Encoding, Identities};
+use crate::codec::{DecryptionKeys, Encoding};
 use crate::upload::Upload;
 
 const MAGIC: [u8; 4] = *b"MSL1";
@@ -165,7 +165,7 @@ impl Chain {
     pub fn read_log(
         &self,
         control: &Control,
-        identities: &Identities,
+        identities: &DecryptionKeys,
         base: &BaseBackup,
         until: i64,
         visit: &mut dyn FnMut(Frame) -> Result<()>,

@@ -11,12 +11,12 @@ use midships_engine::step::Problem;
 use super::Chain;
 use super::segment::frames;
 use crate::Result;
-use crate::codec::{Identities, damaged};
+use crate::codec::{DecryptionKeys, damaged};
 
 /// The header of a frame, and its location in a [`VerifiedSegment`].
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-pub struct FramePlace {
+pub struct FrameLocation {
     /// The index of the shard.
     pub shard: usize,
     /// The arrival time.
@@ -32,13 +32,13 @@ pub struct FramePlace {
 #[derive(Debug)]
 pub struct VerifiedSegment {
     file: File,
-    frames: Vec<FramePlace>,
+    frames: Vec<FrameLocation>,
 }
 
 impl VerifiedSegment {
     /// Its frames, in the order of their arrival.
     #[must_use]
-    pub fn frames(&self) -> &[FramePlace] {
+    pub fn frames(&self) -> &[FrameLocation] {
         &self.frames
     }
 
@@ -54,7 +54,7 @@ impl VerifiedSegment {
     ///
     /// # Errors
     /// When the disk fails.
-    pub fn read(&self, frame: &FramePlace, buffer: &mut Vec<u8>) -> Result<()> {
+    pub fn read(&self, frame: &FrameLocation, buffer: &mut Vec<u8>) -> Result<()> {
         buffer.resize(frame.length, 0);
         self.file
             .read_exact_at(buffer, frame.position)
@@ -75,7 +75,7 @@ impl Chain {
     /// ahead of the iterator.
     pub fn download<'a>(
         &'a self,
-        identities: &'a Identities,
+        identities: &'a DecryptionKeys,
         numbers: Range<u64>,
         directory: &'a Path,
     ) -> impl Iterator<Item = Result<VerifiedSegment>> + 'a {
@@ -87,7 +87,7 @@ impl Chain {
                 &mut identities.decoder(&mut stored, &name)?,
                 number,
                 &mut |frame| {
-                    places.push(FramePlace {
+                    places.push(FrameLocation {
                         shard: frame.shard as usize,
                         time: frame.time,
                         offset: frame.offset,

@@ -1,6 +1,6 @@
 //! `latest` and the retention after one broker group or shard has lost its data. The heads have the keys of version 0.5.0, except `shards`.
 
-use midships_backup::continuous::{Archive, BaseBackup, Head};
+use midships_backup::continuous::{BaseBackup, RecordingDirectory, RecordingMetadata};
 use midships_backup::draft::Destination;
 use midships_backup::metadata::{self, Document, Export};
 use serde_json::{Value, json};
@@ -25,8 +25,8 @@ impl Release {
         destination(&self.directory.path().join("release"))
     }
 
-    fn archive(&self) -> Archive {
-        Archive::beside(&self.destination().store).unwrap()
+    fn archive(&self) -> RecordingDirectory {
+        RecordingDirectory::beside(&self.destination().store).unwrap()
     }
 
     /// Adds a window with one base, whose objects have these items.
@@ -35,7 +35,7 @@ impl Release {
         self.ids.push(format!("20260131T0{number}0000Z-000000"));
         let chain = self.archive().chain(self.ids.last().unwrap());
         (head["installation"], head["through"]) = ("a".into(), (10 * number + 5).into());
-        let head: Head = serde_json::from_value(head).unwrap();
+        let head: RecordingMetadata = serde_json::from_value(head).unwrap();
         chain.write_head(&head).unwrap();
         let document = |(index, items): (usize, &u64)| Document {
             name: format!("part-{index}"),
@@ -80,7 +80,8 @@ impl Release {
         let cursor =
             |shard| json!({"slots": format!("{shard}/{}", end.len()), "id": "", "offset": 0});
         let cursors: Value = (0..end.len()).map(cursor).collect();
-        let mut head: Head = serde_json::from_value(json!({"cursors": cursors})).unwrap();
+        let mut head: RecordingMetadata =
+            serde_json::from_value(json!({"cursors": cursors})).unwrap();
         if is_released {
             head.confirm(1, end.iter().sum(), 0);
         } else {

@@ -15,8 +15,8 @@ use std::sync::OnceLock;
 use age::secrecy::ExposeSecret;
 use midships_backup::Result;
 use midships_backup::catalog::Catalog;
-use midships_backup::codec::{Compression, Encoding, Identities};
-use midships_backup::draft::{Destination, Draft};
+use midships_backup::codec::{Compression, DecryptionKeys, Encoding};
+use midships_backup::draft::{BackupWriter, Destination};
 use midships_backup::manifest::{Contents, Manifest};
 use midships_backup::metadata::{self, Document, Export};
 use midships_backup::retention::Retention;
@@ -50,7 +50,7 @@ fn destination(path: &Path) -> Destination {
     }
 }
 
-fn write(draft: &Draft, content: &[u8]) -> Result<Contents> {
+fn write(draft: &BackupWriter, content: &[u8]) -> Result<Contents> {
     let documents = vec![Document {
         name: "data".to_owned(),
         content: content.to_vec(),
@@ -70,7 +70,7 @@ fn create(destination: &Destination, content: &[u8]) -> Manifest {
     in_task(|control| destination.create(control, &|draft| write(draft, content))).unwrap()
 }
 
-fn read(store: &Store, identities: Identities) -> Result<Vec<u8>> {
+fn read(store: &Store, identities: DecryptionKeys) -> Result<Vec<u8>> {
     let source = Source::backup(store, "latest", identities)?;
     Ok(in_task(|control| metadata::read(control, &source))?
         .remove(0)
@@ -78,12 +78,12 @@ fn read(store: &Store, identities: Identities) -> Result<Vec<u8>> {
 }
 
 #[allow(deprecated, reason = "the product uses X25519 keys")]
-fn key_pair() -> (String, Identities) {
+fn key_pair() -> (String, DecryptionKeys) {
     let key = age::x25519::Identity::generate();
     let file = format!("# comment\n{}\n", key.to_string().expose_secret());
     (
         key.to_public().to_string(),
-        Identities::parse(&file, "key").unwrap(),
+        DecryptionKeys::parse(&file, "key").unwrap(),
     )
 }
 
@@ -92,7 +92,7 @@ fn key_pair() -> (String, Identities) {
 fn format_1_is_read_and_written_unchanged() {
     let store = Store::directory(Path::new("tests/format-1")).unwrap();
     assert!(
-        read(&store, Identities::default())
+        read(&store, DecryptionKeys::default())
             .unwrap()
             .starts_with(b"REDIS0010")
     );
@@ -134,7 +134,7 @@ fn every_encoding_is_read_back_and_its_damage_is_named() {
             let refusal = |identities| read(&to.store, identities).unwrap_err().why;
             if manifest.encrypted {
                 assert!(refusal(key_pair().1).contains("a different key"));
-                assert!(refusal(Identities::default()).contains("no private key"));
+                assert!(refusal(DecryptionKeys::default()).contains("no private key"));
             }
             let path = directory
                 .path()
@@ -162,7 +162,7 @@ fn objects_around_the_part_size_are_complete() {
         };
         let content = &b"0123456".repeat(size / 7 + 1)[..size];
         create(&to, content);
-        assert!(read(&to.store, Identities::default()).is_ok_and(|found| found == content));
+        assert!(read(&to.store, DecryptionKeys::default()).is_ok_and(|found| found == content));
     }
 }
 
@@ -170,7 +170,7 @@ fn objects_around_the_part_size_are_complete() {
 fn a_partial_backup_is_never_listed_and_is_removed() {
     let directory = tempfile::tempdir().unwrap();
     let to = destination(directory.path());
-    let failing = |draft: &Draft| {
+    let failing = |draft: &BackupWriter| {
         write(draft, b"x")?;
         assert_eq!(Catalog::read(&to.store)?.ids().count(), 0);
         Err(Problem::new("server", "down", "retry"))
@@ -274,7 +274,7 @@ fn series(path: &Path, backups: &[(&'static str, Option<u64>)]) -> Vec<Manifest>
             trigger,
             ..destination(path)
         };
-        let produce = |draft: &Draft| {
+        let produce = |draft: &BackupWriter| {
             let mut contents = write(draft, b"x")?;
             contents.objects[0].items = items;
             Ok(contents)

@@ -5,11 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::codec::{Encoding, Identities};
+use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::continuous::recorder::{
     FullCopyBackoff, Host, Reporter, Settings, Status, Writer,
 };
-use midships_backup::continuous::{Archive, BaseBackup, Chain, Cursor, Head, now};
+use midships_backup::continuous::{
+    BaseBackup, Chain, RecordingDirectory, RecordingMetadata, StreamPosition, now,
+};
 use midships_backup::draft::Destination;
 use midships_backup::store::Store;
 use midships_engine::task::Control;
@@ -58,8 +60,8 @@ fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &Writer) +
     });
     let resumed = Writer::resume(&reporter, &mut FullCopyBackoff::new(Duration::ZERO)).unwrap();
     let writer = resumed.unwrap_or_else(|| {
-        let mut head = Head::default();
-        (head.installation, head.cursors) = ("a".to_owned(), vec![Cursor::default()]);
+        let mut head = RecordingMetadata::default();
+        (head.installation, head.cursors) = ("a".to_owned(), vec![StreamPosition::default()]);
         Writer::begin(&reporter, head).unwrap()
     });
     let confirm = || {
@@ -91,7 +93,10 @@ fn until(condition: impl Fn() -> bool) {
 }
 
 fn chains(store: &Store) -> Vec<Chain> {
-    let timeline = Archive::beside(store).unwrap().timeline().unwrap();
+    let timeline = RecordingDirectory::beside(store)
+        .unwrap()
+        .timeline()
+        .unwrap();
     assert_eq!(timeline.problems, []);
     timeline.chains
 }
@@ -116,7 +121,7 @@ fn send(writer: &Writer, bytes: &[u8]) {
 
 fn log(chain: &Chain) -> Vec<u8> {
     in_task(|control| {
-        let (keys, mut bytes) = (Identities::default(), Vec::new());
+        let (keys, mut bytes) = (DecryptionKeys::default(), Vec::new());
         let read = chain.read_log(control, &keys, &chain.bases[0], i64::MAX, &mut |frame| {
             bytes.extend(frame.bytes);
             Ok(())
@@ -261,7 +266,12 @@ fn a_time_in_an_idle_period_is_awaited_and_no_keepalive_is_lost() {
             let uploads = writer.queue.state().head.segments - before;
             assert!(u128::from(uploads) <= 2 + began.elapsed().as_millis() / 475);
 
-            let read = || Archive::beside(&store).unwrap().timeline().unwrap();
+            let read = || {
+                RecordingDirectory::beside(&store)
+                    .unwrap()
+                    .timeline()
+                    .unwrap()
+            };
             let time = now();
             read().await_writes(control, time).unwrap();
             assert_eq!(read().within_window(&store, time), Ok(time));
@@ -272,7 +282,7 @@ fn a_time_in_an_idle_period_is_awaited_and_no_keepalive_is_lost() {
 
 #[test]
 fn a_chain_is_stale_only_after_the_pause_that_its_head_announces() {
-    let mut chain = Archive::beside(&Bucket::start(false).1)
+    let mut chain = RecordingDirectory::beside(&Bucket::start(false).1)
         .unwrap()
         .chain("id");
     for (pause, age, expected) in [(0, 13, true), (27, 30, false), (27, 40, true)] {
@@ -286,7 +296,10 @@ fn a_chain_is_stale_only_after_the_pause_that_its_head_announces() {
 fn a_write_once_presence_supersedes_the_single_file_and_expires() {
     for is_locked in [false, true] {
         let (bucket, store) = Bucket::start(is_locked);
-        let (archive, mut presence) = (Archive::beside(&store).unwrap(), Presence::default());
+        let (archive, mut presence) = (
+            RecordingDirectory::beside(&store).unwrap(),
+            Presence::default(),
+        );
         presence.updated = 1;
         archive.write_presence(&presence).unwrap();
         for time in 2..15 {

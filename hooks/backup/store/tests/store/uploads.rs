@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::credentials::Credentials;
-use midships_backup::draft::{Destination, Draft};
+use midships_backup::draft::{BackupWriter, Destination};
 use midships_backup::manifest::Contents;
 use midships_backup::s3::Bucket;
 use midships_backup::store::Store;
@@ -124,7 +124,7 @@ fn a_stalled_store_does_not_hold_the_writer_back() {
     let content = b"0123456".repeat(7 << 20);
     let (early, late) = content.split_at(34 << 20);
     mock.is_stalled.store(true, Ordering::Relaxed);
-    let produce = |draft: &Draft| {
+    let produce = |draft: &BackupWriter| {
         let mut writer = draft.object("data", 0)?;
         writer.append(early)?;
         assert!(mock.parts.lock().unwrap().is_empty(), "the writer waited");

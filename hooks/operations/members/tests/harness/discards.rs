@@ -6,7 +6,7 @@ use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::{PlanningOutcome, Problem};
-use midships_operations_members::{Kind, Lineage, Member, MemberOperation, Request, Role};
+use midships_operations_members::{Kind, LogComparison, Member, MemberOperation, Request, Role};
 
 use crate::cases::{discard, once};
 use crate::simulator::Servers;
@@ -72,13 +72,13 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
         (
             Kind::Fixed,
             "b",
-            |it| it.member("b").lineage = Lineage::Diverged,
+            |it| it.member("b").lineage = LogComparison::Diverged,
             "diverged",
         ),
         (
             Kind::Coordinated,
             "b",
-            |it| it.member("b").lineage = Lineage::Unknown,
+            |it| it.member("b").lineage = LogComparison::Unknown,
             "nothing proves",
         ),
         (
@@ -115,7 +115,7 @@ fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
         (
             Kind::Elected,
             "b",
-            |it| it.member("b").lineage = Lineage::default(),
+            |it| it.member("b").lineage = LogComparison::default(),
             "nothing proves",
         ),
         (
@@ -150,7 +150,7 @@ fn consent_does_not_override_what_waiting_or_another_rebuild_would_solve() {
             Kind::Fixed,
             2,
             "a",
-            |it| it.member("b").lineage = Lineage::Diverged,
+            |it| it.member("b").lineage = LogComparison::Diverged,
             "diverged",
         ),
         (
@@ -238,7 +238,7 @@ fn members_that_are_down_are_rebuilt_together_and_also_under_an_open_plan() {
 fn a_failure_after_planning_keeps_the_volume_and_reopens_the_master() {
     let failures: [Change; 2] = [
         |it| it.member("a").eviction_refusal = Some("budget".to_owned()),
-        |it| it.member("b").lineage = Lineage::Diverged,
+        |it| it.member("b").lineage = LogComparison::Diverged,
     ];
     for failure in failures {
         let mut start = Servers::new(Kind::Fixed, 2);

@@ -4,7 +4,9 @@ use midships_client_kubernetes::Claim;
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Command, Group, Kind, Lineage, Member, Role, ServerInstruction};
+use midships_operations_members::{
+    Command, Group, Kind, LogComparison, Member, Role, ServerInstruction,
+};
 
 const REPLICA: Role = Role::Replica { is_in_sync: true };
 const TICK: Moment = 700;
@@ -44,7 +46,7 @@ impl Servers {
         for member in &mut group.members {
             (member.uid, member.is_ready, member.claim, member.offset) =
                 (Some("old".to_owned()), true, Some(claim("old")), Some(1));
-            (member.lineage, member.has_kept_writes) = (Lineage::Shared, true);
+            (member.lineage, member.has_kept_writes) = (LogComparison::Shared, true);
             if !matches!(kind, Kind::Voters | Kind::Peers) {
                 member.role = if member.pod == "a" {
                     Role::Master

@@ -9,7 +9,7 @@ use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::cluster::refuse;
 use crate::steps::credentials::AccessGranted;
 use crate::steps::definitions::DefinitionsApplied;
-use crate::topology::{self, StoredList, difference, is_pruned};
+use crate::topology::{self, RuntimeParameterList, difference, is_pruned};
 
 /// How many definitions one step handles, so that it fits into the journal even with the longest names.
 const STEP_SIZE: usize = 100;
@@ -62,7 +62,7 @@ pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
 fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let entry = context.cluster.entry()?;
     let found = entry.objects(wanted.keys().cloned())?;
-    let owned: BTreeSet<Id> = StoredList::OWNED
+    let owned: BTreeSet<Id> = RuntimeParameterList::OWNED
         .read(entry.bookkeeping()?)
         // If the list of definitions that the hook created is unreadable, delete nothing.
         .unwrap_or_default()

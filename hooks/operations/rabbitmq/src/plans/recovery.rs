@@ -8,7 +8,7 @@ use midships_model::rabbitmq::MAX_REPLICAS;
 use serde_json::{Value, json};
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::agent::{NodeMode, Report, Role, VolumeRecord};
+use crate::agent::{MembershipState, NodeMode, Report, VolumeRecord};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::listed;
 use crate::steps::classic::QueuesRestored;
@@ -72,8 +72,10 @@ fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
         })
     };
     cluster.matching(|Report { record, .. }| {
-        matches!(record.role, Role::Founding | Role::Member)
-            && cluster.lost_majority(&record.members)
+        matches!(
+            record.role,
+            MembershipState::Founding | MembershipState::Member
+        ) && cluster.lost_majority(&record.members)
             && !is_removed(record)
     })
 }
@@ -165,7 +167,8 @@ pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
 pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
     let mut reports = cluster.reports.values();
     reports.clone().any(|report| !report.has_data())
-        && reports.any(|report| report.record.role == Role::Member || report.may_have_joined())
+        && reports
+            .any(|report| report.record.role == MembershipState::Member || report.may_have_joined())
 }
 
 /// Returns the ordinals of the members with lost volumes to replace next, and whether replacing

@@ -14,7 +14,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::{BATCH, id};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::{listed, short};
-use crate::topology::StoredList;
+use crate::topology::RuntimeParameterList;
 use crate::{AdditionalPodCommand, Command, PodCommand};
 
 /// The advice to the user when a node's messages cannot be counted. If an interrupted scale-in has
@@ -138,7 +138,7 @@ fn is_restorable(queue: &Queue) -> bool {
 }
 
 fn displaced(definitions: &Definitions) -> Result<Definitions> {
-    let entries = StoredList::DISPLACED.read::<(Id, Value)>(definitions)?;
+    let entries = RuntimeParameterList::DISPLACED.read::<(Id, Value)>(definitions)?;
     Ok(entries.into_iter().collect())
 }
 
@@ -165,7 +165,11 @@ pub(crate) fn save<'a>(
     let mut saved = displaced(entry.bookkeeping()?)?;
     let known = saved.len();
     saved.extend(definitions_of(entry, queues)?);
-    Ok((saved.len() > known).then(|| StoredList::DISPLACED.write(saved).on(entry.ordinal)))
+    Ok((saved.len() > known).then(|| {
+        RuntimeParameterList::DISPLACED
+            .write(saved)
+            .on(entry.ordinal)
+    }))
 }
 
 /// The step that recreates, on other nodes, the empty and unused durable classic queues of the
@@ -270,7 +274,7 @@ impl Condition for QueuesRestored {
         let entry = cluster.entry()?;
         if !entry
             .bookkeeping()?
-            .contains_key(&StoredList::DISPLACED.id())
+            .contains_key(&RuntimeParameterList::DISPLACED.id())
         {
             return Ok(Verdict::Done);
         }
@@ -281,7 +285,7 @@ impl Condition for QueuesRestored {
             "confirming that all displaced queues exist"
         ));
         Ok(act(
-            [PodCommand::Delete(StoredList::DISPLACED.id()).on(entry.ordinal)],
+            [PodCommand::Delete(RuntimeParameterList::DISPLACED.id()).on(entry.ordinal)],
             "clearing the list of displaced queues",
         ))
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, require};
 use crate::agent::{AgentInstruction, Report};
-use crate::cli::Cli;
+use crate::cli::CliCommand;
 use crate::cluster::{Broker, Cluster};
 use crate::topology::{difference, full_access};
 use crate::{AdditionalPodQuery, PodCommand};
@@ -28,7 +28,7 @@ pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
         .len()
         < ACCESS_ATTEMPTS;
     Ok(act(
-        may_help.then(|| PodCommand::Cli(Cli::RestoreAccess).on(ordinal)),
+        may_help.then(|| PodCommand::Cli(CliCommand::RestoreAccess).on(ordinal)),
         format!("restoring the user `{INTERNAL_USER}`"),
     ))
 }

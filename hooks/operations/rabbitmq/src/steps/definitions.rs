@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition, require};
 use crate::PodCommand;
 use crate::cluster::Cluster;
 use crate::names::listed;
-use crate::topology::{StoredList, difference, is_pruned};
+use crate::topology::{RuntimeParameterList, difference, is_pruned};
 
 /// The step that creates or updates the `declared` definitions, and deletes the `removed` ones.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ impl Condition for DefinitionsApplied {
         // A definition is added to the list of hook-managed definitions before it is created, and
         // removed from the list after it is deleted. An interrupted run therefore leaves nothing
         // untracked.
-        let mut owned: BTreeSet<Id> = StoredList::OWNED
+        let mut owned: BTreeSet<Id> = RuntimeParameterList::OWNED
             .read(entry.bookkeeping()?)
             .unwrap_or_default()
             .into_iter()
@@ -50,7 +50,7 @@ impl Condition for DefinitionsApplied {
                 .map(|(id, _)| id.clone())
                 .filter(is_pruned),
         );
-        let claim = (owned.len() > known).then(|| StoredList::OWNED.write(&owned));
+        let claim = (owned.len() > known).then(|| RuntimeParameterList::OWNED.write(&owned));
         let differing = self.declared.iter().filter(|(id, wanted)| {
             found
                 .get(id)
@@ -65,7 +65,7 @@ impl Condition for DefinitionsApplied {
             format!("declaring {names}"),
         ));
         owned.retain(|id| !self.removed.contains(id));
-        let release = (owned.len() < known).then(|| StoredList::OWNED.write(&owned));
+        let release = (owned.len() < known).then(|| RuntimeParameterList::OWNED.write(&owned));
         let deletions = self
             .removed
             .iter()

@@ -10,8 +10,8 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::ReplicasAdded;
 use super::restart::stage;
-use crate::agent::{Report, Role, ServerView};
-use crate::cli::Cli;
+use crate::agent::{MembershipState, Report, ServerView};
+use crate::cli::CliCommand;
 use crate::cluster::{Cluster, PendingReason};
 use crate::{AdditionalPodQuery, PodCommand};
 
@@ -64,12 +64,13 @@ impl Condition for UnmanagedPodReplaced {
         require!(restore_user(cluster)?);
         // Do not wait for queues to gain another replica if that needs a lost member replaced or a
         // join verified. Both need the management API, so the wait would never end.
-        let joining = cluster.matching(|other| other.record.role == Role::Joining);
+        let joining = cluster.matching(|other| other.record.role == MembershipState::Joining);
         let third = third_node(cluster, members, &joining);
         // Detect a new pod that is waiting to join. It can join a cluster of two only once both
         // members confirm that they do not list it.
-        let is_newcomer =
-            |other: &Report| other.ordinal < cluster.replicas && other.record.role == Role::Blank;
+        let is_newcomer = |other: &Report| {
+            other.ordinal < cluster.replicas && other.record.role == MembershipState::Blank
+        };
         let blocks_repair = members.iter().any(|node| cluster.is_blank(node))
             || (members.len() == 2 && !cluster.matching(is_newcomer).is_empty())
             || (!joining.is_empty() && cluster.entry().is_err() && third.is_none());
@@ -104,10 +105,10 @@ impl Condition for UnmanagedPodReplaced {
         // the PodDisruptionBudget allows only unready pods to be evicted.
         let command = if pod.ready
             && !cluster
-                .matching(|other| other.record.role != Role::Member)
+                .matching(|other| other.record.role != MembershipState::Member)
                 .is_empty()
         {
-            PodCommand::Cli(Cli::StopApp).on(self.ordinal)
+            PodCommand::Cli(CliCommand::StopApp).on(self.ordinal)
         } else {
             Change::Evict(pod.clone()).into()
         };

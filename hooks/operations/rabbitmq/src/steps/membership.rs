@@ -10,7 +10,7 @@ use super::credentials::restore_user;
 use super::replicas::ReplicasRemoved;
 use super::restart::explain_critical;
 use crate::agent::{AgentInstruction, NodeMode};
-use crate::cli::Cli;
+use crate::cli::CliCommand;
 use crate::cluster::{Cluster, PendingReason};
 use crate::names::short;
 use crate::{Command, PodCommand, PodQuery};
@@ -110,7 +110,7 @@ impl Condition for NodeRemoved {
             }
             let writes = vec![
                 PodCommand::Order(AgentInstruction::Enter(NodeMode::Leaving)),
-                PodCommand::Cli(Cli::StopApp),
+                PodCommand::Cli(CliCommand::StopApp),
             ];
             return Ok(act(
                 record.into_iter().chain([Command::Pod(ordinal, writes)]),
@@ -120,9 +120,9 @@ impl Condition for NodeRemoved {
         // In a cluster of two, the remaining member has no quorum to remove the stopped one.
         // Forcing the removal is safe, because it has every committed Raft entry.
         let commands = is_last
-            .then_some(Cli::ForceStreamCoordinator)
+            .then_some(CliCommand::ForceStreamCoordinator)
             .into_iter()
-            .chain([Cli::Forget(node.clone())]);
+            .chain([CliCommand::Forget(node.clone())]);
         let command = Command::Pod(entry.ordinal, commands.map(PodCommand::Cli).collect());
         Ok(act(
             record.into_iter().chain([command]),
@@ -154,7 +154,7 @@ impl Condition for NodeForgotten {
             short(&node)
         );
         Ok(act(
-            [PodCommand::Cli(Cli::Forget(node)).on(entry.ordinal)],
+            [PodCommand::Cli(CliCommand::Forget(node)).on(entry.ordinal)],
             why,
         ))
     }

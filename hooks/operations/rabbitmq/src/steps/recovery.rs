@@ -11,7 +11,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
 use crate::agent::{AgentInstruction, NodeMode};
-use crate::cli::Cli;
+use crate::cli::CliCommand;
 use crate::cluster::{Broker, Cluster, PendingReason, Result, refuse};
 use crate::names::listed;
 use crate::{Command, PodCommand};
@@ -55,7 +55,7 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
         let lost = queue.members.iter().filter(|node| is_lost(node));
         let demotion =
             (queue.kind == QueueType::Stream && lost_quorum(queue, &is_lost)).then(|| {
-                PodCommand::Cli(Cli::DemoteStreamLeader(
+                PodCommand::Cli(CliCommand::DemoteStreamLeader(
                     queue.vhost.clone(),
                     queue.name.clone(),
                 ))
@@ -119,8 +119,10 @@ impl Condition for LostReplicasRemoved {
                 )));
             };
             if queue.kind == QueueType::Quorum {
-                let force =
-                    PodCommand::Cli(Cli::ForceQueue(queue.vhost.clone(), queue.name.clone()));
+                let force = PodCommand::Cli(CliCommand::ForceQueue(
+                    queue.vhost.clone(),
+                    queue.name.clone(),
+                ));
                 return Ok(act(
                     [force.on(survivor)],
                     format!("forcing {} to continue from one replica", id(queue)),
@@ -173,7 +175,7 @@ impl MajorityForced {
         )
     }
 
-    fn run(&self, commands: impl IntoIterator<Item = Cli>, why: &str) -> Verdict<Command> {
+    fn run(&self, commands: impl IntoIterator<Item = CliCommand>, why: &str) -> Verdict<Command> {
         act(
             [Command::Pod(
                 self.survivor,
@@ -200,14 +202,14 @@ impl MajorityForced {
             queue.kind == QueueType::Quorum && lost_quorum(queue, |other| *other != node)
         }) {
             return Ok(self.run(
-                [Cli::ForceLocalQueues],
+                [CliCommand::ForceLocalQueues],
                 "forcing quorum queues to continue from the survivor",
             ));
         }
         require!(purge(broker, |other| *other != node)?);
         if let Some(other) = broker.members().find(|other| **other != node) {
             return Ok(self.run(
-                [Cli::Forget(other.clone())],
+                [CliCommand::Forget(other.clone())],
                 "removing a lost node from the cluster",
             ));
         }
@@ -265,7 +267,7 @@ impl Condition for MajorityForced {
         let Ok(broker) = cluster.broker(self.survivor) else {
             require!(pause(cluster, 15, "the survivor is starting"));
             return Ok(self.run(
-                [Cli::ForceMetadata],
+                [CliCommand::ForceMetadata],
                 "forcing the metadata store to continue from the survivor",
             ));
         };
@@ -275,7 +277,7 @@ impl Condition for MajorityForced {
         if let Verdict::Act { commands, .. } = &mut verdict
             && let Some(Command::Pod(_, writes)) = commands.first_mut()
         {
-            writes.insert(0, PodCommand::Cli(Cli::ForceStreamCoordinator));
+            writes.insert(0, PodCommand::Cli(CliCommand::ForceStreamCoordinator));
         }
         Ok(verdict)
     }

@@ -10,7 +10,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
-use crate::cli::Cli;
+use crate::cli::CliCommand;
 use crate::cluster::{Broker, Cluster, PendingReason, prefetch};
 use crate::names::{listed, short};
 use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
@@ -29,7 +29,7 @@ pub(crate) fn id(queue: &Queue) -> Id {
 fn addition(queue: &Queue, node: &str) -> PodCommand {
     let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
     match queue.kind {
-        QueueType::Stream => PodCommand::Cli(Cli::AddStreamReplica(vhost, name, node)),
+        QueueType::Stream => PodCommand::Cli(CliCommand::AddStreamReplica(vhost, name, node)),
         _ => PodCommand::AddReplica(vhost, name, node),
     }
 }
@@ -37,7 +37,7 @@ fn addition(queue: &Queue, node: &str) -> PodCommand {
 pub(crate) fn removal(queue: &Queue, node: &str) -> PodCommand {
     let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
     match queue.kind {
-        QueueType::Stream => PodCommand::Cli(Cli::RemoveStreamReplica(vhost, name, node)),
+        QueueType::Stream => PodCommand::Cli(CliCommand::RemoveStreamReplica(vhost, name, node)),
         _ => PodCommand::RemoveReplica(vhost, name, node),
     }
 }

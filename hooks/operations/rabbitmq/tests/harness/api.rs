@@ -9,8 +9,8 @@ use midships_client_rabbitmq::{FeatureFlag, Queue, QueueType};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_rabbitmq::agent::Role;
-use midships_operations_rabbitmq::cli::Cli;
+use midships_operations_rabbitmq::agent::MembershipState;
+use midships_operations_rabbitmq::cli::CliCommand;
 use midships_operations_rabbitmq::{
     Action, Answer, Command, CommandActivity, Inspection, PodCommand, PodQuery, Query,
     StreamReplica,
@@ -162,9 +162,9 @@ impl Simulator {
     /// Whether stopping a node causes an outage that waiting could avoid.
     fn is_needed(&self, ordinal: u32) -> bool {
         let is_waiting = |member| {
-            self.disks
-                .get(member)
-                .is_none_or(|disk| disk.data.is_none() || disk.record.role == Role::Joining)
+            self.disks.get(member).is_none_or(|disk| {
+                disk.data.is_none() || disk.record.role == MembershipState::Joining
+            })
         };
         // A blank pod needs a confirmation from both of two members to join, and a locked-out member gives none.
         let blocks_join = self.members.len() == 2 && self.pods.keys().any(is_waiting);
@@ -302,13 +302,13 @@ impl Simulator {
         }
     }
 
-    fn run_cli(&mut self, ordinal: u32, command: &Cli) -> Result<(), Unanswered> {
+    fn run_cli(&mut self, ordinal: u32, command: &CliCommand) -> Result<(), Unanswered> {
         match command {
-            Cli::StopApp => {
+            CliCommand::StopApp => {
                 self.check_stop(ordinal, "a quorum-critical node was stopped");
                 self.pods.get_mut(&ordinal).unwrap().process = Process::AppStopped;
             }
-            Cli::Forget(node) => {
+            CliCommand::Forget(node) => {
                 let other = names().ordinal(node).unwrap();
                 ensure(
                     self.has_quorum(ordinal) || self.disabled_flags.contains("khepri_db"),
@@ -330,22 +330,22 @@ impl Simulator {
                     }
                 }
             }
-            Cli::AddStreamReplica(_, name, node) => self.add_replica(name, node)?,
-            Cli::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
-            Cli::DemoteStreamLeader(_, name) => drop(self.demoted.insert(name.clone())),
-            Cli::RestoreAccess => {
+            CliCommand::AddStreamReplica(_, name, node) => self.add_replica(name, node)?,
+            CliCommand::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
+            CliCommand::DemoteStreamLeader(_, name) => drop(self.demoted.insert(name.clone())),
+            CliCommand::RestoreAccess => {
                 self.is_locked_out = false;
                 self.access_attempts += 1;
             }
-            Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
+            CliCommand::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
                 let members = std::mem::replace(&mut self.members, [ordinal].into());
                 for other in &members {
                     self.stale_views.insert(*other, members.clone());
                 }
             }
-            Cli::ForceQueue(_, name) => self.force_queues(ordinal, Some(name)),
-            Cli::ForceLocalQueues => self.force_queues(ordinal, None),
-            Cli::ForceMetadata | Cli::ForceStreamCoordinator => {
+            CliCommand::ForceQueue(_, name) => self.force_queues(ordinal, Some(name)),
+            CliCommand::ForceLocalQueues => self.force_queues(ordinal, None),
+            CliCommand::ForceMetadata | CliCommand::ForceStreamCoordinator => {
                 let has_peer = self
                     .members
                     .iter()
@@ -355,7 +355,7 @@ impl Simulator {
                     "a Raft group was forced while another member was running",
                 );
             }
-            Cli::StreamStatus(..) => unreachable!("this is a query"),
+            CliCommand::StreamStatus(..) => unreachable!("this is a query"),
         }
         Ok(())
     }
@@ -363,7 +363,7 @@ impl Simulator {
     fn write(&mut self, ordinal: u32, write: &PodCommand) -> Result<(), Unanswered> {
         let needs_server = !matches!(
             write,
-            PodCommand::Order(_) | PodCommand::Cli(Cli::ForceMetadata)
+            PodCommand::Order(_) | PodCommand::Cli(CliCommand::ForceMetadata)
         );
         ensure(
             self.has_agent(ordinal) && (!needs_server || self.is_running(ordinal)),

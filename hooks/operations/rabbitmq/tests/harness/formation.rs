@@ -2,7 +2,7 @@
 
 use midships_client_rabbitmq::Node;
 use midships_model::rabbitmq::version::Version::V4_3;
-use midships_operations_rabbitmq::agent::{Role, Server};
+use midships_operations_rabbitmq::agent::{MembershipState, Server};
 use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 
 use crate::helm::Release;
@@ -47,10 +47,13 @@ fn a_joining_first_pod_waits_for_members_above_replicas() {
         cluster.pods.clear();
         cluster.members.remove(&0);
         let disk = cluster.disks.get_mut(&0).unwrap();
-        (disk.data, disk.record.role) = (None, Role::Joining);
+        (disk.data, disk.record.role) = (None, MembershipState::Joining);
         disk.record.version.clear();
     });
-    assert_eq!(release.cluster().disks[&0].record.role, Role::Joining);
+    assert_eq!(
+        release.cluster().disks[&0].record.role,
+        MembershipState::Joining
+    );
 }
 
 #[test]
@@ -82,7 +85,7 @@ fn a_volume_from_another_cluster_is_neither_erased_nor_served() {
 fn a_joining_node_that_comes_up_alone_starts_over() {
     let mut cluster = Release::running(3, V4_3).cluster();
     let mut own = cluster.report(1);
-    own.record.role = Role::Joining;
+    own.record.role = MembershipState::Joining;
     own.server = Some(Server {
         members: vec![Node {
             name: names().node(1),
@@ -99,7 +102,10 @@ fn a_joining_node_that_comes_up_alone_starts_over() {
         own: &own,
         peers: &peers,
     };
-    assert_eq!(situation.decide(), Decision::Become(Role::Removed));
+    assert_eq!(
+        situation.decide(),
+        Decision::Become(MembershipState::Removed)
+    );
 }
 
 #[test]

@@ -8,7 +8,7 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
-use midships_operations_rabbitmq::agent::{Mode, Record, Report, Role, Server};
+use midships_operations_rabbitmq::agent::{MembershipState, Mode, Record, Report, Server};
 use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
 use midships_operations_rabbitmq::{Names, compatibility};
 use serde_json::json;
@@ -282,7 +282,7 @@ impl Simulator {
     pub fn wipe_data(&mut self, ordinal: u32) {
         self.pods.remove(&ordinal);
         let disk = self.disks.get_mut(&ordinal).unwrap();
-        (disk.data, disk.record.role) = (None, Role::Removed);
+        (disk.data, disk.record.role) = (None, MembershipState::Removed);
     }
 
     pub fn pass(&mut self, until: Moment) {
@@ -427,7 +427,7 @@ impl Simulator {
                 written != version && lacks_flag,
                 "a node was upgraded without a required feature flag",
             );
-        } else if record.role == Role::Founding {
+        } else if record.role == MembershipState::Founding {
             let has_survivor = self.members.iter().any(|other| {
                 self.disks
                     .get(other)

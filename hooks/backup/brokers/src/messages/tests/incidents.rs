@@ -8,10 +8,10 @@ use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::json;
 
 use super::super::format::{
-    BaseDocument, BaseGroupState, DeletionCoverage, MasterSample, QueueEndsByTopic,
+    BaseBackupDocument, BaseBackupGroupState, MasterSample, QueueEndsByTopic, TopicDeletionCheck,
 };
-use super::super::tables::{OFFSETS, TOPICS, Tables};
-use super::super::watch::{DeletionWatcher, SampleInterval};
+use super::super::tables::{BrokerStateTables, OFFSETS, TOPICS};
+use super::super::watch::{DeletionWatcher, StateSinceLastSample};
 use super::{Broker, Frames, Queues, offsets, restore, restore_with_ledgers};
 use crate::block_on;
 
@@ -83,7 +83,7 @@ impl Source {
     }
 
     /// Ends a second with a sample.
-    fn tick(&mut self, interval: SampleInterval) {
+    fn tick(&mut self, interval: StateSinceLastSample) {
         let mut log = Splitter::new(self.broker.recorded as u64);
         log.push(&self.broker.log[self.broker.recorded..]);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
@@ -96,7 +96,7 @@ impl Source {
         let (whole, earlier) = (sample.clone(), self.last.take().map(|it| it.tables));
         sample.tables = whole
             .tables
-            .changes_since(&earlier.unwrap_or_else(Tables::default));
+            .changes_since(&earlier.unwrap_or_else(BrokerStateTables::default));
         let read = async |ends: &mut QueueEndsByTopic| {
             self.read(ends);
             Ok(())
@@ -110,7 +110,7 @@ impl Source {
         ));
         locked(&self.watch).accept(findings.unwrap());
         if self.is_old {
-            (sample.probes, sample.coverage) = (BTreeMap::new(), DeletionCoverage::Unknown);
+            (sample.probes, sample.coverage) = (BTreeMap::new(), TopicDeletionCheck::Unknown);
         }
         let second = self.time / 1_000;
         self.broker
@@ -129,16 +129,16 @@ impl Source {
         self.read(&mut ends);
         locked(&self.watch).learn(&ends);
         let time = self.frames.last().unwrap().1;
-        let group = BaseGroupState {
+        let group = BaseBackupGroupState {
             sampled: time,
             sample: self.last.clone().unwrap(),
             ends,
-            ..BaseGroupState::default()
+            ..BaseBackupGroupState::default()
         };
-        let origin = BaseDocument {
+        let origin = BaseBackupDocument {
             time,
             groups: vec![group],
-            ..BaseDocument::default()
+            ..BaseBackupDocument::default()
         };
         self.bases.push(json!(origin).to_string());
     }
@@ -152,12 +152,12 @@ impl Source {
         for topic in NAMES {
             source.create(topic);
         }
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.take_base();
         source
     }
 
-    fn base(&self) -> BaseDocument {
+    fn base(&self) -> BaseBackupDocument {
         serde_json::from_str(self.bases.last().unwrap()).unwrap()
     }
 
@@ -186,7 +186,7 @@ impl Source {
     }
 
     /// Draws the events of one second. `lost` are the topics that have lost a queue: later deletions of those would be ambiguous.
-    fn draw(&mut self, random: &mut fastrand::Rng, lost: &mut Vec<&str>) -> SampleInterval {
+    fn draw(&mut self, random: &mut fastrand::Rng, lost: &mut Vec<&str>) -> StateSinceLastSample {
         let (topic, queue) = (NAMES[random.usize(..NAMES.len())], random.u32(..QUEUES));
         self.unconfirmed = None;
         if !self.broker.topics.contains_key(topic) {
@@ -208,7 +208,7 @@ impl Source {
                     .retain(|(name, id), _| name != topic || (*id != queue && !is_whole));
                 lost.push(topic);
                 (0..random.u8(..3)).for_each(|_| self.change());
-                return SampleInterval::Restart;
+                return StateSinceLastSample::Restart;
             }
             4 => {
                 self.send(topic, queue);
@@ -218,11 +218,11 @@ impl Source {
             6 => {
                 self.version.2 += 1;
                 self.change();
-                return SampleInterval::Failover;
+                return StateSinceLastSample::Failover;
             }
             _ => self.send_some(topic, random),
         }
-        SampleInterval::Ordinary
+        StateSinceLastSample::Ordinary
     }
 }
 
@@ -266,14 +266,14 @@ fn a_recording_without_probes_keeps_the_messages_of_lost_queues() {
     ] {
         let mut source = Source::start(true);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.broker.queues.retain(|(_, id), _| !lost.contains(id));
         source.create("unrelated");
         if is_written_again {
             source.send("orders", 0);
         }
-        source.tick(SampleInterval::Restart);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Restart);
+        source.tick(StateSinceLastSample::Ordinary);
         source.take_base();
         assert_eq!(
             source.restored(),
@@ -288,19 +288,19 @@ fn the_other_queues_show_a_loss_across_any_number_of_elections() {
     for (elections, is_written_again) in (1..3).flat_map(|count| [(count, false), (count, true)]) {
         let mut source = Source::start(true);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.delete("audit");
         source.create("audit");
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.broker.queues.retain(|(_, id), _| *id != 0);
         for _ in 0..elections {
             source.version.2 += 1;
             source.change();
-            source.tick(SampleInterval::Failover);
+            source.tick(StateSinceLastSample::Failover);
         }
         if is_written_again {
             source.send("orders", 0);
-            source.tick(SampleInterval::Ordinary);
+            source.tick(StateSinceLastSample::Ordinary);
         }
         source.take_base();
         assert_eq!(
@@ -316,16 +316,16 @@ fn a_lost_topic_is_kept_when_the_first_table_is_no_longer_read() {
     for is_written_again in [false, true] {
         let mut source = Source::start(false);
         source.frames.clear();
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.send("orders", 0);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.broker.queues.clear();
-        source.tick(SampleInterval::Restart);
+        source.tick(StateSinceLastSample::Restart);
         source.create("unrelated");
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         if is_written_again {
             source.send("orders", 0);
-            source.tick(SampleInterval::Ordinary);
+            source.tick(StateSinceLastSample::Ordinary);
         }
         source.take_base();
         assert_eq!(source.restored(), source.sent);
@@ -337,15 +337,15 @@ fn a_recreated_topic_stays_empty_when_a_replica_with_its_old_queues_is_elected()
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         (0..9).for_each(|number| source.send("orders", number % QUEUES));
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         let stale = source.broker.queues.clone();
         source.delete("orders");
         source.create("orders");
         source.send("orders", 0);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         (source.broker.queues, source.version.2) = (stale, 1);
         source.change();
-        source.tick(SampleInterval::Failover);
+        source.tick(StateSinceLastSample::Failover);
         source.take_base();
         assert_eq!(source.restored(), source.sent);
     }
@@ -356,13 +356,13 @@ fn a_topic_that_a_restored_master_has_forgotten_keeps_its_messages_when_it_retur
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         source.send("orders", 1);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.broker.topics.remove("orders");
         source.change();
-        source.tick(SampleInterval::Restart);
+        source.tick(StateSinceLastSample::Restart);
         source.create("orders");
         source.send("orders", 1);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         assert_eq!(source.restored(), source.sent);
     }
 }
@@ -372,11 +372,11 @@ fn a_topic_that_a_new_master_does_not_know_is_restored() {
     for is_old in [false, true] {
         let mut source = Source::start(is_old);
         source.send("orders", 1);
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
         source.broker.topics.remove("orders");
         source.version.2 += 1;
         source.change();
-        source.tick(SampleInterval::Failover);
+        source.tick(StateSinceLastSample::Failover);
         source.take_base();
         assert_eq!(source.restored(), source.sent);
         let (plan, _) = restore(source.base(), &source.frames, 3).unwrap().remove(0);
@@ -390,24 +390,24 @@ fn an_empty_topic_is_restored_unless_a_master_has_deleted_it() {
         source.broker.topics.remove("idle");
         source.version.2 += 1;
         source.change();
-        source.tick(SampleInterval::Failover);
+        source.tick(StateSinceLastSample::Failover);
     };
     let delete = |source: &mut Source| {
         source.delete("idle");
-        source.tick(SampleInterval::Ordinary);
+        source.tick(StateSinceLastSample::Ordinary);
     };
     for is_old in [false, true] {
         for (is_forgotten, is_deleted) in [(true, false), (false, true), (true, true)] {
             let mut source = Source::start(is_old);
             source.send("orders", 1);
             source.create("idle");
-            source.tick(SampleInterval::Ordinary);
+            source.tick(StateSinceLastSample::Ordinary);
             if is_forgotten {
                 forget(&mut source);
             }
             if is_deleted {
                 source.create("idle");
-                source.tick(SampleInterval::Ordinary);
+                source.tick(StateSinceLastSample::Ordinary);
                 delete(&mut source);
             }
             let last = source.time / 1_000 - 1;
@@ -446,7 +446,7 @@ fn consumers_skip_nothing_in_a_queue_whose_offsets_jumped() {
             .tables
             .0
             .insert(OFFSETS.to_owned(), table(committed));
-        source.tick(SampleInterval::Restart);
+        source.tick(StateSinceLastSample::Restart);
         assert_eq!(source.restored(), source.sent);
         let (plan, _) = restore(source.base(), &source.frames, 2).unwrap().remove(0);
         assert_eq!(offsets(&plan), table(expected));
@@ -457,7 +457,7 @@ fn consumers_skip_nothing_in_a_queue_whose_offsets_jumped() {
 fn a_sample_whose_messages_were_lost_in_a_failover_holds_up_no_later_one() {
     let mut source = Source::start(false);
     source.send("orders", 0);
-    source.tick(SampleInterval::Ordinary);
+    source.tick(StateSinceLastSample::Ordinary);
     let ahead = MasterSample {
         end: 9_999,
         ..source.last.clone().unwrap()
@@ -466,6 +466,6 @@ fn a_sample_whose_messages_were_lost_in_a_failover_holds_up_no_later_one() {
         .broker
         .record_sample(&ahead, 0, 2, &mut source.frames);
     source.delete("orders");
-    source.tick(SampleInterval::Failover);
+    source.tick(StateSinceLastSample::Failover);
     assert_eq!(source.restored(), Bodies::new());
 }

@@ -24,7 +24,7 @@ fn events(search: &SearchCriteria, log: &[(i64, usize, &str)]) -> Vec<(i64, Vec<
             finder.word(shard, &parser.command);
         }
         finder
-            .command(shard, Point::new(second * SECOND, 0), &parser.command)
+            .command(shard, LogPosition::new(second * SECOND, 0), &parser.command)
             .unwrap();
     }
     finder

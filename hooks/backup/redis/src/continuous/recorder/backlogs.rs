@@ -6,7 +6,7 @@ use super::site::Reporter;
 use super::tap::PATIENCE;
 use crate::backlog;
 use crate::connection::Connection;
-use crate::topology::{Server, Servers};
+use crate::topology::{Server, ServerEndpoints};
 
 pub(super) fn adjust_all(reporter: &Reporter) -> Result<()> {
     let servers = reporter.site.servers()?;
@@ -15,7 +15,7 @@ pub(super) fn adjust_all(reporter: &Reporter) -> Result<()> {
 }
 
 /// Resizes the backlogs of the servers in `found`. A failure is reported, and does not interrupt the recording.
-pub(super) fn adjust(reporter: &Reporter, servers: &Servers, found: &[Server]) {
+pub(super) fn adjust(reporter: &Reporter, servers: &ServerEndpoints, found: &[Server]) {
     let changes = found
         .iter()
         .filter_map(|server| Some((server, backlog::next_size(server)?)));

@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_backup::continuous::recorder::{
     FullCopyBackoff, RetentionSchedule, Writer, microseconds,
 };
-use midships_backup::continuous::{BaseBackup, Cursor, now};
+use midships_backup::continuous::{BaseBackup, StreamPosition, now};
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
 
@@ -123,7 +123,7 @@ impl BaseBackupTaker<'_> {
                 "recording was interrupted while it was taken, so the recorder takes another",
             ));
         }
-        let includes = |(cursor, object): (&Cursor, &Object)| {
+        let includes = |(cursor, object): (&StreamPosition, &Object)| {
             object.details.get("slots") == cursor.slots.as_ref()
                 && object.details.get("replicationId") == Some(&cursor.id)
                 && detail(object, "replicationOffset") <= Some(cursor.offset)

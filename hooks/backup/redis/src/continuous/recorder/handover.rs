@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::Handover;
-use midships_backup::continuous::{Archive, Buffer, now};
+use midships_backup::continuous::{Buffer, RecordingDirectory, now};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis::other_site::Presence;
@@ -79,7 +79,7 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
         // Forget the last stored heartbeat first, because a write that fails may still have
         // replaced the file.
         *last = None;
-        let archive = Archive::beside(&reporter.destination()?.store)?;
+        let archive = RecordingDirectory::beside(&reporter.destination()?.store)?;
         match reporter.settings() {
             settings if settings.is_write_once() => {
                 archive.append_presence(presence, settings.retention)?;
@@ -95,7 +95,7 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
 /// standby.
 fn mark_chain_demoted(control: &Control, reporter: &Reporter) -> Result<()> {
     let destination = reporter.destination()?;
-    let newest = Archive::beside(&destination.store)?
+    let newest = RecordingDirectory::beside(&destination.store)?
         .timeline()?
         .chains
         .pop();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{FullCopyBackoff, Writer, microseconds};
-use midships_backup::continuous::{Cursor, Head, now};
+use midships_backup::continuous::{RecordingMetadata, StreamPosition, now};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
@@ -30,8 +30,8 @@ pub(super) struct ReplicationSession<'a> {
     pub writer: Writer<'a>,
 }
 
-fn cursor(shard: &Shard) -> Cursor {
-    Cursor {
+fn cursor(shard: &Shard) -> StreamPosition {
+    StreamPosition {
         slots: shard.slots.as_ref().map(ToString::to_string),
         id: shard.head.text("master_replid").to_owned(),
         offset: shard.head.offset(),
@@ -85,7 +85,7 @@ impl<'a> ReplicationSession<'a> {
                 "the server does not allow PSYNC",
             ));
         }
-        let mut head = Head::default();
+        let mut head = RecordingMetadata::default();
         (head.installation, head.cursors) = (installation, shards.iter().map(cursor).collect());
         head.site_mut().origin = reporter.site.origin();
         let writer = Writer::begin(reporter, head)?;

@@ -7,7 +7,7 @@ use midships_backup::continuous::recorder::{self, Host, Settings, Status};
 use midships_backup::draft::Destination;
 use midships_model::redis::cluster_standby::Record;
 
-use crate::Servers;
+use crate::ServerEndpoints;
 
 /// The recorder's environment. Its methods are called repeatedly, so that rotated credentials and new servers take effect.
 pub trait RecorderEnvironment: Sync {
@@ -18,7 +18,7 @@ pub trait RecorderEnvironment: Sync {
     ///
     /// # Errors
     /// When their credentials are unreadable.
-    fn servers(&self) -> Result<Servers>;
+    fn servers(&self) -> Result<ServerEndpoints>;
 
     /// The release's directory and the encoding.
     ///

@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::Queue;
-use midships_backup::continuous::{Cursor, Frame};
+use midships_backup::continuous::{Frame, StreamPosition};
 use midships_client_redis::Information;
 
 use super::keepalive::is_keepalive;
 use super::site::Reporter;
 use crate::connection::{Connection, put_command, unavailable};
 use crate::threads::locked;
-use crate::topology::{GOOD_REPLICAS, Server, Servers, Shard, status};
+use crate::topology::{GOOD_REPLICAS, Server, ServerEndpoints, Shard, status};
 
 /// A server that does not respond within this time is skipped.
 pub(super) const PATIENCE: Duration = Duration::from_millis(1_500);
@@ -29,7 +29,7 @@ const ACK_INTERVAL: Duration = Duration::from_millis(500);
 const MAX_LAG: u64 = 16 << 20;
 
 /// Whether a server can continue the stream from the cursor: the replication ID matches, and the backlog reaches back far enough.
-fn has_history(info: &Information, cursor: &Cursor) -> bool {
+fn has_history(info: &Information, cursor: &StreamPosition) -> bool {
     let (next, id) = (Some(cursor.offset + 1), Some(cursor.id.as_str()));
     let is_same = info.text("master_replid") == id
         || (info.text("master_replid2") == id && next <= info.value("second_repl_offset"));
@@ -65,7 +65,7 @@ fn send(connection: &mut Connection, words: &[&str]) -> Result<()> {
 
 /// Requests a full sync, to make a master create its replication backlog and a new replication ID.
 /// A master does so only when its first replica requests a full sync.
-pub(super) fn create_backlog(servers: &Servers, master: &Server) -> Result<()> {
+pub(super) fn create_backlog(servers: &ServerEndpoints, master: &Server) -> Result<()> {
     let mut connection = servers.connect(master)?;
     let _ = connection.try_call(&["REPLCONF", "rdb-only", "1"])?;
     request(&mut connection, "?", "-1")?;
@@ -74,7 +74,7 @@ pub(super) fn create_backlog(servers: &Servers, master: &Server) -> Result<()> {
 }
 
 #[derive(Default)]
-struct SourceSelection {
+struct ReplicationSourceSelection {
     /// The addresses to try, replicas first.
     candidates: Vec<String>,
     /// The run ID of the server that is being replicated from. Clearing it makes the recorder
@@ -90,7 +90,7 @@ pub(super) struct ShardRecorder<'a> {
     reporter: &'a Reporter<'a>,
     queue: &'a Queue,
     shard: usize,
-    link: Mutex<SourceSelection>,
+    link: Mutex<ReplicationSourceSelection>,
 }
 
 impl<'a> ShardRecorder<'a> {
@@ -103,7 +103,7 @@ impl<'a> ShardRecorder<'a> {
         }
     }
 
-    fn cursor(&self) -> Cursor {
+    fn cursor(&self) -> StreamPosition {
         self.queue.state().head.cursors[self.shard].clone()
     }
 
@@ -131,7 +131,7 @@ impl<'a> ShardRecorder<'a> {
     ///
     /// Returns `false` if no server can continue from `before`, which is the recorded stream
     /// position from before the shard was polled.
-    pub fn review(&self, shard: &Shard, before: &Cursor) -> bool {
+    pub fn review(&self, shard: &Shard, before: &StreamPosition) -> bool {
         let (cursor, mut link) = (self.cursor(), locked(&self.link));
         let has_replica = shard
             .replicas

@@ -20,10 +20,10 @@ use midships_engine::task::Control;
 use super::failures::{FailedCommands, MAX_KEYS};
 use super::script::{CommandBatch, ReplayScript};
 use crate::connection::{Connection, put_command, random_word};
-use crate::continuous::feeder::{Feeder, REPLICA};
+use crate::continuous::feeder::{REPLICA, ReplicaFeeder};
 use crate::continuous::keys;
 use crate::continuous::parser::Parser;
-use crate::temporary::{ServerHost, TemporaryServer};
+use crate::temporary::{ServerLaunchMethod, TemporaryServer};
 use crate::threads;
 
 const POLL: Duration = Duration::from_millis(250);
@@ -41,28 +41,28 @@ fn unusable(error: io::Error) -> Problem {
 
 /// One shard's snapshot in the base backup from which a replay starts.
 #[derive(Clone, Copy)]
-pub(super) struct BaseShard<'a> {
+pub(super) struct BaseShardSnapshot<'a> {
     pub source: &'a Source,
     pub object: &'a Object,
     pub script: &'a ReplayScript,
-    pub host: ServerHost<'a>,
+    pub host: ServerLaunchMethod<'a>,
     pub settings: &'a [String],
 }
 
 /// A temporary server and its replication link. The server provides a snapshot only while the link is up.
-pub(super) struct Replica<'a> {
+pub(super) struct ReplayServer<'a> {
     control: &'a Control,
     pub server: TemporaryServer,
-    feeder: Feeder<'a, TcpStream>,
+    feeder: ReplicaFeeder<'a, TcpStream>,
     admin: Connection,
     errors: u64,
 }
 
-impl<'a> Replica<'a> {
+impl<'a> ReplayServer<'a> {
     /// Returns a server that has applied the whole script.
     pub fn replay(
         control: &'a Control,
-        shard: BaseShard,
+        shard: BaseShardSnapshot,
         failures: &mut FailedCommands,
     ) -> Result<Self> {
         let mut suspects = BTreeSet::new();
@@ -87,7 +87,7 @@ impl<'a> Replica<'a> {
         }
     }
 
-    fn load(control: &'a Control, shard: BaseShard) -> Result<Self> {
+    fn load(control: &'a Control, shard: BaseShardSnapshot) -> Result<Self> {
         let (listener, password) = (
             TcpListener::bind("127.0.0.1:0").map_err(unusable)?,
             random_word().map_err(unusable)?,
@@ -107,7 +107,7 @@ impl<'a> Replica<'a> {
         let mut admin = Connection::open(&server.servers.client, &server.servers.addresses[0])?;
         admin.call(&["REPLICAOF", "127.0.0.1", &port])?;
         let loaded = accept(control, &listener).and_then(|link| {
-            let mut feeder = Feeder::accept(control, link, &password)?;
+            let mut feeder = ReplicaFeeder::accept(control, link, &password)?;
             shard.source.read(control, shard.object, |file| {
                 feeder.send_base(STREAM, 0, file)
             })?;

@@ -8,7 +8,7 @@ use midships_backup::manifest::Object;
 use midships_client_redis::size::Size;
 use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
 
-use super::observation::{DatasetState, Observation};
+use super::observation::{DatasetState, StandbyObservation};
 use crate::backup::PERMANENT_KEYS;
 use crate::usage::{MemoryUsage, detail};
 
@@ -16,7 +16,7 @@ use crate::usage::{MemoryUsage, detail};
 const LIVE: i64 = 60_000_000;
 
 #[derive(Default)]
-pub(super) struct ChainChoice<'a> {
+pub(super) struct SelectedRecording<'a> {
     pub chain: Option<&'a Arc<Chain>>,
     /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
@@ -36,7 +36,7 @@ pub(super) fn end(chain: &Chain) -> i64 {
     }
 }
 
-pub(super) fn is_live(seen: &Observation, chain: &Chain) -> bool {
+pub(super) fn is_live(seen: &StandbyObservation, chain: &Chain) -> bool {
     chain.head.ended.is_empty() && seen.now - chain.head.until < LIVE
 }
 
@@ -50,9 +50,9 @@ pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
 
 /// Chooses the newest acceptable recording that has started by `limit`, or else the one whose data
 /// the servers already hold.
-pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> {
+pub(super) fn choose<'a>(seen: &StandbyObservation<'a>, limit: i64) -> SelectedRecording<'a> {
     let held = seen.held().map(|stream| stream.chain.as_str());
-    let mut choice = ChainChoice::default();
+    let mut choice = SelectedRecording::default();
     for chain in seen.recording.chains.iter().rev() {
         let Some((start, _)) = chain.window().filter(|_| held <= Some(&chain.id)) else {
             continue;
@@ -65,16 +65,16 @@ pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> 
                 continue;
             }
             if seen.approved != Some(&chain.id) {
-                match base_at(chain, goal)
-                    .map_or(BaseVerdict::Irrelevant, |base| check(seen, chain, base))
-                {
-                    BaseVerdict::Passed => {}
-                    BaseVerdict::Irrelevant => continue,
-                    BaseVerdict::Undecided => {
+                match base_at(chain, goal).map_or(BaseBackupVerdict::Irrelevant, |base| {
+                    check(seen, chain, base)
+                }) {
+                    BaseBackupVerdict::Passed => {}
+                    BaseBackupVerdict::Irrelevant => continue,
+                    BaseBackupVerdict::Undecided => {
                         choice.is_undecided = true;
                         continue;
                     }
-                    BaseVerdict::Failed(trouble) => {
+                    BaseBackupVerdict::Failed(trouble) => {
                         choice.declined.get_or_insert(trouble);
                         if held.is_none() {
                             break;
@@ -90,7 +90,7 @@ pub(super) fn choose<'a>(seen: &Observation<'a>, limit: i64) -> ChainChoice<'a> 
     choice
 }
 
-enum BaseVerdict {
+enum BaseBackupVerdict {
     Passed,
     Irrelevant,
     Undecided,
@@ -101,7 +101,7 @@ enum BaseVerdict {
 ///
 /// Data is discarded without the user's consent only if the primary has not lost data, and the
 /// servers have no writes of their own or the primary's recording continues from those writes.
-fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
+fn check(seen: &StandbyObservation, chain: &Chain, base: &BaseBackup) -> BaseBackupVerdict {
     let held = seen.held();
     let best = |shard| {
         let all = seen
@@ -123,7 +123,7 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     let Some(copy) =
         copy.filter(|_| held.is_some() || seen.servers.iter().all(|it| it.data.is_some()))
     else {
-        return BaseVerdict::Undecided;
+        return BaseBackupVerdict::Undecided;
     };
     let has_local_data = held.is_none()
         && seen
@@ -139,17 +139,17 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     // Ignore a recording that has stopped and does not continue this site's data. It dates from
     // before this site was the primary, and must not replace the site's newer data.
     if (has_local_data || handover.is_some()) && !continues && !is_live(seen, chain) {
-        return BaseVerdict::Irrelevant;
+        return BaseBackupVerdict::Irrelevant;
     }
     let is_first_sync = held.is_none() && !has_local_data && handover.is_none();
     if let Some(trouble) = base_incompatibility(seen, base, is_first_sync) {
-        return BaseVerdict::Failed(trouble);
+        return BaseBackupVerdict::Failed(trouble);
     }
     let accepted = seen.record.accepted.as_deref();
     let (why, keep) =
         if accepted == Some(&chain.id) || (accepted == Some(ANY_CHAIN) && held.is_none()) {
             // The user has agreed to the loss with `replication.discardLocalData`.
-            return BaseVerdict::Passed;
+            return BaseBackupVerdict::Passed;
         } else if has_local_data && !continues {
             (
                 "the servers may have writes that the primary lacks, so the sync was declined"
@@ -162,7 +162,7 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
                 "To keep this copy",
             )
         } else {
-            return BaseVerdict::Passed;
+            return BaseBackupVerdict::Passed;
         };
     let again = if seen.record.accepted.is_some() {
         "false, and in a second upgrade to "
@@ -175,13 +175,13 @@ fn check(seen: &Observation, chain: &Chain, base: &BaseBackup) -> BaseVerdict {
     );
     let mut trouble = StandbyProblem::new(Cause::Declined, "replication", why, remedy);
     trouble.chain.clone_from(&chain.id);
-    BaseVerdict::Failed(trouble)
+    BaseBackupVerdict::Failed(trouble)
 }
 
 /// Returns the reason why the servers cannot load a base backup, if any: its mode, its shard count
 /// or its version.
 fn base_incompatibility(
-    seen: &Observation,
+    seen: &StandbyObservation,
     base: &BaseBackup,
     is_first_sync: bool,
 ) -> Option<StandbyProblem> {
@@ -237,7 +237,7 @@ fn size_of(object: &Object) -> Size {
 /// Returns evidence that a base backup of the primary lacks data that the standby has.
 ///
 /// The totals can hide one empty shard among many, so single shards are compared too, unless their slots have moved.
-fn loss(seen: &Observation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {
+fn loss(seen: &StandbyObservation, copy: &[&DatasetState], base: &BaseBackup) -> Option<String> {
     let objects = &base.manifest.contents.objects;
     let total: Size = copy.iter().map(|data| data.size).sum();
     total

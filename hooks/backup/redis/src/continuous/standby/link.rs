@@ -14,10 +14,12 @@ use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::Stream;
 use secrecy::ExposeSecret;
 
-use super::shared::{AppliedPosition, LinkInstructions, LinkProgress, SharedState, offset_in};
+use super::shared::{
+    AppliedPosition, ReplicationInstructions, ReplicationLinkState, SharedState, offset_in,
+};
 use super::site::{ReplicaConnection, StandbyServer};
 use crate::connection::Connection;
-use crate::continuous::feeder::{Feeder, REPLICA};
+use crate::continuous::feeder::{REPLICA, ReplicaFeeder};
 use crate::continuous::parser::Parser;
 use crate::threads::locked;
 
@@ -36,7 +38,7 @@ fn closed(why: impl std::fmt::Display) -> Problem {
 /// Serves a connection until it fails, or the server needs a different stream. The server then reconnects.
 pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) {
     let settings = shared.site.settings();
-    let mut session = match LinkSession::accept(control, shared, socket) {
+    let mut session = match ReplicationLinkSession::accept(control, shared, socket) {
         Ok(session) => session,
         Err(problem) => return (settings.log)(&format!("rejected a connection: {}", problem.why)),
     };
@@ -51,10 +53,10 @@ pub(super) fn serve(control: &Control, shared: &SharedState, socket: TcpStream) 
     });
 }
 
-struct LinkSession<'a> {
+struct ReplicationLinkSession<'a> {
     control: &'a Control,
     shared: &'a SharedState<'a>,
-    feeder: Feeder<'a, Box<dyn ReplicaConnection>>,
+    feeder: ReplicaFeeder<'a, Box<dyn ReplicaConnection>>,
     socket: Arc<TcpStream>,
     index: usize,
     member: &'a StandbyServer,
@@ -91,7 +93,7 @@ impl LogCursor {
     }
 }
 
-impl<'a> LinkSession<'a> {
+impl<'a> ReplicationLinkSession<'a> {
     fn accept(
         control: &'a Control,
         shared: &'a SharedState<'a>,
@@ -109,7 +111,7 @@ impl<'a> LinkSession<'a> {
             .iter()
             .flat_map(|it| it.previous.iter().chain([&it.password]));
         let passwords: Vec<&str> = passwords.map(ExposeSecret::expose_secret).collect();
-        let feeder = Feeder::accept_any(control, link, &passwords)?;
+        let feeder = ReplicaFeeder::accept_any(control, link, &passwords)?;
         let mut members = shared.site.settings().members.iter().enumerate();
         let (index, member) = members
             .find(|(_, member)| member.pod == feeder.announced())
@@ -137,7 +139,7 @@ impl<'a> LinkSession<'a> {
 
     /// Accesses the state of this server's replication connection, unless a newer connection of the
     /// server has replaced this one.
-    fn update<T>(&self, change: impl FnOnce(&mut LinkProgress) -> T) -> Option<T> {
+    fn update<T>(&self, change: impl FnOnce(&mut ReplicationLinkState) -> T) -> Option<T> {
         let link = &mut locked(&self.shared.links)[self.index];
         let is_current = link
             .socket
@@ -147,7 +149,7 @@ impl<'a> LinkSession<'a> {
     }
 
     /// The coordinator's current instructions, if they include this server's shard.
-    fn plan(&self) -> Result<Option<Arc<LinkInstructions>>> {
+    fn plan(&self) -> Result<Option<Arc<ReplicationInstructions>>> {
         self.update(|_| ())
             .ok_or_else(|| closed("it was replaced"))?;
         Ok(self
@@ -156,7 +158,7 @@ impl<'a> LinkSession<'a> {
             .filter(|plan| self.member.shard < plan.shards()))
     }
 
-    fn stream(&self, plan: &LinkInstructions) -> String {
+    fn stream(&self, plan: &ReplicationInstructions) -> String {
         let source = &self.shared.site.settings().source;
         Stream::new(source, &plan.chain.id, self.member.shard, plan.shards()).id()
     }
@@ -311,7 +313,7 @@ impl<'a> LinkSession<'a> {
 
     /// Sends recorded commands for a few ticks at most, and returns whether the server has been
     /// sent everything up to the target time.
-    fn send(&mut self, plan: &LinkInstructions, cursor: &mut LogCursor) -> Result<bool> {
+    fn send(&mut self, plan: &ReplicationInstructions, cursor: &mut LogCursor) -> Result<bool> {
         let (chain, shard, log) = (&plan.chain, self.member.shard, &self.shared.log);
         let (identities, began, mut bytes) = (self.shared.identities(), Instant::now(), Vec::new());
         let broken = |why: &str| {

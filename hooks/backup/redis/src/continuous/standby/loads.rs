@@ -8,8 +8,8 @@
 use midships_backup::continuous::BaseBackup;
 
 use super::choice::base_at;
-use super::observation::{Observation, ObservedServer};
-use super::shared::{LinkInstructions, offset_in};
+use super::observation::{ObservedServer, StandbyObservation};
+use super::shared::{ReplicationInstructions, offset_in};
 
 /// How many ticks a log segment must stay unreadable before the server skips it by loading a later
 /// base backup.
@@ -19,8 +19,8 @@ const STUCK: u32 = 10;
 /// or it is stuck at an unreadable part of the log before the base, or has diverged from the
 /// primary by rejecting a command.
 fn needs(
-    seen: &Observation,
-    plan: &LinkInstructions,
+    seen: &StandbyObservation,
+    plan: &ReplicationInstructions,
     base: &BaseBackup,
     server: &ObservedServer,
 ) -> bool {
@@ -38,7 +38,7 @@ fn needs(
 
 /// Decides which servers receive a base backup at this tick, and which of them may drop their old
 /// data.
-pub(super) fn assign(seen: &Observation, plan: &mut LinkInstructions) {
+pub(super) fn assign(seen: &StandbyObservation, plan: &mut ReplicationInstructions) {
     let chain = plan.chain.clone();
     let Some(base) = base_at(&chain, plan.goal).filter(|_| seen.recording.problem.is_none()) else {
         return;

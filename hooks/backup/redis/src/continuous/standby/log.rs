@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use midships_backup::Result;
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::{Chain, VerifiedSegment};
 
 use crate::threads::locked;
@@ -38,7 +38,7 @@ impl SegmentCache {
     pub fn segment(
         &self,
         chain: &Chain,
-        identities: &Identities,
+        identities: &DecryptionKeys,
         number: u64,
     ) -> Result<Arc<VerifiedSegment>> {
         self.fetch(chain, identities, number, MAX_SEGMENTS as u64 / 4)
@@ -47,7 +47,7 @@ impl SegmentCache {
     fn fetch(
         &self,
         chain: &Chain,
-        identities: &Identities,
+        identities: &DecryptionKeys,
         number: u64,
         count: u64,
     ) -> Result<Arc<VerifiedSegment>> {
@@ -97,7 +97,7 @@ impl SegmentCache {
     pub fn locate(
         &self,
         chain: &Chain,
-        identities: &Identities,
+        identities: &DecryptionKeys,
         shard: usize,
         offset: u64,
         first: u64,

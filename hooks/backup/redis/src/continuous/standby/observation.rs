@@ -8,7 +8,7 @@ use midships_client_redis::size::Size;
 use midships_client_redis::{Client, Information};
 use midships_model::redis::cluster_standby::{Record, Status, Stream};
 
-use super::shared::{AppliedPosition, LinkProgress, RecordingState, SharedState};
+use super::shared::{AppliedPosition, RecordingState, ReplicationLinkState, SharedState};
 use super::site::{Settings, StandbyEnvironment, StandbyServer};
 use crate::connection::Connection;
 use crate::threads::{self, locked};
@@ -34,7 +34,7 @@ pub(super) struct ObservedServer<'a> {
     pub member: &'a StandbyServer,
     /// The server's data; `None` while the server is down, is loading, or runs in cluster mode.
     pub data: Option<DatasetState>,
-    pub link: LinkProgress,
+    pub link: ReplicationLinkState,
 }
 
 impl<'a> ObservedServer<'a> {
@@ -116,7 +116,7 @@ fn query(shared: &SharedState, client: &Client, index: usize) -> Result<Option<D
     }))
 }
 
-pub(super) struct Observation<'a> {
+pub(super) struct StandbyObservation<'a> {
     pub site: &'a dyn StandbyEnvironment,
     pub now: i64,
     pub recording: &'a RecordingState,
@@ -129,7 +129,7 @@ pub(super) struct Observation<'a> {
     pub status: &'a Status,
 }
 
-impl<'a> Observation<'a> {
+impl<'a> StandbyObservation<'a> {
     pub fn settings(&self) -> &'a Settings {
         self.site.settings()
     }

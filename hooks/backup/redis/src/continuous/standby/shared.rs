@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::{BaseBackup, Chain};
 use midships_engine::step::Problem;
 use midships_model::redis::other_site::Presence;
@@ -22,7 +22,7 @@ pub(super) struct RecordingState {
     /// The primary's chains, oldest first.
     pub chains: Vec<Arc<Chain>>,
     pub presence: Option<Presence>,
-    pub identities: Identities,
+    pub identities: DecryptionKeys,
     /// When the last successful listing of all chains began.
     pub listed: Option<Instant>,
     /// Why the last attempt to read the recording failed.
@@ -41,7 +41,7 @@ pub(super) fn offset_in(base: &BaseBackup, shard: usize) -> u64 {
 
 /// The coordinator's instructions for one tick to the threads that send data to the standby
 /// servers.
-pub(super) struct LinkInstructions {
+pub(super) struct ReplicationInstructions {
     pub chain: Arc<Chain>,
     /// The standby servers are sent the recorded writes up to this time.
     pub goal: i64,
@@ -51,7 +51,7 @@ pub(super) struct LinkInstructions {
     pub commits: BTreeSet<usize>,
 }
 
-impl LinkInstructions {
+impl ReplicationInstructions {
     pub fn new(chain: Arc<Chain>, goal: i64) -> Self {
         Self {
             chain,
@@ -76,7 +76,7 @@ pub(super) struct AppliedPosition {
 
 /// The state of one standby server's replication connection.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LinkProgress {
+pub(super) struct ReplicationLinkState {
     /// The server's replication connection; `None` while the server is not connected.
     pub socket: Option<Arc<TcpStream>>,
     /// Since when the server has been disconnected.
@@ -100,8 +100,8 @@ pub(super) struct SharedState<'a> {
     /// The primary's recording; `None` until the first attempt to read it has ended.
     pub recording: Mutex<Option<Arc<RecordingState>>>,
     /// The state of each standby server's link, by member index.
-    pub links: Mutex<Vec<LinkProgress>>,
-    plan: Mutex<Option<Arc<LinkInstructions>>>,
+    pub links: Mutex<Vec<ReplicationLinkState>>,
+    plan: Mutex<Option<Arc<ReplicationInstructions>>>,
     wants_listing: AtomicBool,
 }
 
@@ -112,20 +112,23 @@ impl<'a> SharedState<'a> {
             site,
             log: SegmentCache::new(settings.directory.clone()),
             recording: Mutex::default(),
-            links: Mutex::new(vec![LinkProgress::default(); settings.members.len()]),
+            links: Mutex::new(vec![
+                ReplicationLinkState::default();
+                settings.members.len()
+            ]),
             plan: Mutex::default(),
             wants_listing: AtomicBool::new(false),
         }
     }
 
-    pub fn plan(&self) -> Option<Arc<LinkInstructions>> {
+    pub fn plan(&self) -> Option<Arc<ReplicationInstructions>> {
         locked(&self.plan).clone()
     }
 
     /// Publishes the coordinator's instructions. All permissions to load a base backup take effect
     /// under one lock, so that later instructions cannot stop some shards after others have dropped
     /// their data.
-    pub fn publish(&self, plan: Option<LinkInstructions>) {
+    pub fn publish(&self, plan: Option<ReplicationInstructions>) {
         let mut links = locked(&self.links);
         for (&server, base) in plan.iter().flat_map(|plan| {
             plan.loads
@@ -137,7 +140,7 @@ impl<'a> SharedState<'a> {
         *locked(&self.plan) = plan.map(Arc::new);
     }
 
-    pub fn identities(&self) -> Identities {
+    pub fn identities(&self) -> DecryptionKeys {
         locked(&self.recording)
             .as_ref()
             .map(|it| it.identities.clone())

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::store::Store;
 use midships_client_redis::{Client, Information};
 use midships_model::redis::cluster_standby::{Record, Status};
@@ -109,7 +109,7 @@ pub trait StandbyEnvironment: Sync {
     ///
     /// # Errors
     /// When the store cannot be opened.
-    fn source(&self) -> Result<(Store, Identities)>;
+    fn source(&self) -> Result<(Store, DecryptionKeys)>;
 
     /// Adds TLS to the connection of a server, if the release uses it.
     ///

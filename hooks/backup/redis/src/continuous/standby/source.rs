@@ -5,7 +5,7 @@ use std::thread::sleep;
 use std::time::Instant;
 
 use midships_backup::Result;
-use midships_backup::continuous::Archive;
+use midships_backup::continuous::RecordingDirectory;
 
 use super::shared::{RecordingState, SharedState};
 use crate::threads::locked;
@@ -51,7 +51,7 @@ pub(super) fn watch(shared: &SharedState) {
 
 fn list(shared: &SharedState, recording: &mut RecordingState) -> Result<()> {
     let (began, (store, identities)) = (Instant::now(), shared.site.source()?);
-    let archive = Archive::beside(&store)?;
+    let archive = RecordingDirectory::beside(&store)?;
     // Read the other site's standby heartbeat (its presence) before listing its recordings. If that
     // site is promoted and demoted in between, the listing then shows its new recording.
     recording.presence = archive.presence()?;

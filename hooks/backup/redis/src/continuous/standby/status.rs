@@ -1,13 +1,13 @@
 //! Describes the standby, and names the most important reason why it is not a current copy.
 
-use midships_backup::continuous::{Archive, Chain, shown};
+use midships_backup::continuous::{Chain, RecordingDirectory, shown};
 use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Status};
 use midships_model::redis::other_site::CHECK_SOURCE;
 
-use super::choice::{ChainChoice, end, is_live};
-use super::observation::Observation;
-use super::shared::{LinkInstructions, offset_in};
+use super::choice::{SelectedRecording, end, is_live};
+use super::observation::StandbyObservation;
+use super::shared::{ReplicationInstructions, offset_in};
 
 /// A recording whose last data is older than this many microseconds has stopped. The margin allows for clock skew between sites.
 const STOPPED: i64 = 30_000_000;
@@ -20,9 +20,9 @@ const SOURCE: &str = "replication.source";
 const KEEPS: &str = "The standby keeps its data";
 
 pub(super) fn of(
-    seen: &Observation,
-    choice: &ChainChoice,
-    plan: Option<&LinkInstructions>,
+    seen: &StandbyObservation,
+    choice: &SelectedRecording,
+    plan: Option<&ReplicationInstructions>,
 ) -> Status {
     let mut status = Status::default();
     status
@@ -80,7 +80,7 @@ pub(super) fn of(
 
 /// The time in the recording that every shard has applied. While a shard has no connected server,
 /// the last known time is returned.
-pub(super) fn applied(seen: &Observation, chain: &str) -> Option<i64> {
+pub(super) fn applied(seen: &StandbyObservation, chain: &str) -> Option<i64> {
     let shards = seen
         .streams()
         .find(|it| it.chain == chain)
@@ -90,7 +90,7 @@ pub(super) fn applied(seen: &Observation, chain: &str) -> Option<i64> {
     confirmed.or(seen.status.applied.filter(|_| !chain.is_empty()))
 }
 
-fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<StandbyProblem> {
+fn trouble(seen: &StandbyObservation, choice: &SelectedRecording) -> Option<StandbyProblem> {
     if seen.recording.problem.is_some() {
         return Some(unreadable(seen));
     }
@@ -110,7 +110,7 @@ fn trouble(seen: &Observation, choice: &ChainChoice) -> Option<StandbyProblem> {
 
 /// Whether the configured source directory holds the other site's recording or standby heartbeat.
 /// An empty directory does not count, because its path may be mistyped.
-fn sees_other_site(seen: &Observation) -> bool {
+fn sees_other_site(seen: &StandbyObservation) -> bool {
     (seen.recording.presence.is_some() || !seen.recording.chains.is_empty())
         && !is_own(seen)
         && !is_unrelated(seen)
@@ -118,14 +118,14 @@ fn sees_other_site(seen: &Observation) -> bool {
 
 /// Whether the other site is a standby of a different recording, so that it could not continue from
 /// this site's last write.
-fn is_unrelated(seen: &Observation) -> bool {
+fn is_unrelated(seen: &StandbyObservation) -> bool {
     let presence = seen.recording.presence.as_ref();
     presence.is_some_and(|other| other.follows_another(seen.record))
 }
 
 /// Whether the configured source directory is this site's own: the one in which it recorded its
 /// demotion.
-fn is_own(seen: &Observation) -> bool {
+fn is_own(seen: &StandbyObservation) -> bool {
     let own = seen.record.handover.as_ref().map(|it| &it.chain);
     seen.recording.chains.iter().any(|it| Some(&it.id) == own)
 }
@@ -134,7 +134,7 @@ fn interrupted(object: &str, why: String, remedy: &str) -> StandbyProblem {
     StandbyProblem::new(Cause::Interrupted, object, why, remedy)
 }
 
-pub(super) fn unreadable(seen: &Observation) -> StandbyProblem {
+pub(super) fn unreadable(seen: &StandbyObservation) -> StandbyProblem {
     match &seen.recording.problem {
         Some(Problem {
             object,
@@ -155,7 +155,7 @@ pub(super) fn unreadable(seen: &Observation) -> StandbyProblem {
 }
 
 /// Why the standby has no recording of the primary to follow.
-pub(super) fn without_chain(seen: &Observation) -> StandbyProblem {
+pub(super) fn without_chain(seen: &StandbyObservation) -> StandbyProblem {
     let misconfigured =
         |why: String, remedy: &str| StandbyProblem::new(Cause::Misconfigured, SOURCE, why, remedy);
     if let Some(Problem {
@@ -202,7 +202,7 @@ pub(super) fn without_chain(seen: &Observation) -> StandbyProblem {
 }
 
 /// Why the recording cannot be sent to a standby server.
-pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
+pub(super) fn failure(seen: &StandbyObservation, chain: &Chain) -> Option<StandbyProblem> {
     let (server, problem) = seen
         .servers
         .iter()
@@ -246,7 +246,7 @@ pub(super) fn failure(seen: &Observation, chain: &Chain) -> Option<StandbyProble
     })
 }
 
-pub(super) fn diverged(seen: &Observation) -> Option<StandbyProblem> {
+pub(super) fn diverged(seen: &StandbyObservation) -> Option<StandbyProblem> {
     let server = seen.servers.iter().find(|it| it.link.diverged.is_some())?;
     Some(interrupted(
         &format!("pod {}", server.member.pod),
@@ -256,10 +256,11 @@ pub(super) fn diverged(seen: &Observation) -> Option<StandbyProblem> {
     ))
 }
 
-fn ended(seen: &Observation, chain: &Chain) -> Option<StandbyProblem> {
+fn ended(seen: &StandbyObservation, chain: &Chain) -> Option<StandbyProblem> {
     let (start, _) = chain.window()?;
     if start > seen.delayed()
-        && Archive::start_of(&chain.id).is_some_and(|began| began < seen.delayed() - FIRST_BASE)
+        && RecordingDirectory::start_of(&chain.id)
+            .is_some_and(|began| began < seen.delayed() - FIRST_BASE)
     {
         let why = "the primary's retention is shorter than the delay, so the standby is less behind than configured".to_owned();
         return Some(interrupted(

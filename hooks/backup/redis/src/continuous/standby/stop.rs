@@ -8,8 +8,8 @@ use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Stop, StopResponse};
 use midships_model::redis::other_site::{self, Following};
 
-use super::choice::{ChainChoice, choose, end};
-use super::observation::Observation;
+use super::choice::{SelectedRecording, choose, end};
+use super::observation::StandbyObservation;
 use super::status;
 
 /// How many ticks a request to stop replication for a promotion waits for the store, or for a
@@ -18,12 +18,12 @@ const PATIENCE: u32 = 5;
 const FORCE: &str =
     "If the other site is lost, cut it off from clients and set replication.forcePromotion to true";
 
-enum StopDecision<'a> {
+enum PromotionStopDecision<'a> {
     /// The stop request cannot be decided yet.
     Waiting,
     /// The request is accepted, and the shards must first apply this recording up to the chosen
     /// stop time.
-    Approaching(ChainChoice<'a>),
+    Approaching(SelectedRecording<'a>),
     /// The servers are promoted with the data that they have now.
     AsTheyAre,
 }
@@ -35,9 +35,9 @@ fn refusal(field: &str, why: String, remedy: &str) -> StandbyProblem {
 /// Returns the recording that the servers follow at this tick, and the response to the stop
 /// request, which was first seen at `since`.
 pub(super) fn decide<'a>(
-    seen: &Observation<'a>,
+    seen: &StandbyObservation<'a>,
     since: Option<Instant>,
-) -> (ChainChoice<'a>, Option<StopResponse>) {
+) -> (SelectedRecording<'a>, Option<StopResponse>) {
     let Some((stop, since)) = seen.record.stop.as_ref().zip(since) else {
         return (choose(seen, seen.delayed()), None);
     };
@@ -45,15 +45,17 @@ pub(super) fn decide<'a>(
     stopped.id = stop.id;
     if !stopped.is_final {
         match respond(seen, stop, stopped.time, since) {
-            Ok(StopDecision::Waiting) => return (ChainChoice::default(), Some(stopped)),
-            Ok(StopDecision::Approaching(choice)) => {
+            Ok(PromotionStopDecision::Waiting) => {
+                return (SelectedRecording::default(), Some(stopped));
+            }
+            Ok(PromotionStopDecision::Approaching(choice)) => {
                 stopped.time = Some(choice.goal);
                 complete_at_goal(seen, &choice, &mut stopped);
                 if !stopped.is_final {
                     return (choice, Some(stopped));
                 }
             }
-            Ok(StopDecision::AsTheyAre) => {
+            Ok(PromotionStopDecision::AsTheyAre) => {
                 (stopped.is_final, stopped.time) =
                     (true, status::applied(seen, &seen.status.chain));
             }
@@ -64,14 +66,14 @@ pub(super) fn decide<'a>(
         (Some(_), _) => choose(seen, seen.delayed()),
         // Keep following the recording up to the promotion's stop time, so that every server of a
         // shard catches up, in case the one chosen for promotion fails.
-        (None, time) => ChainChoice {
+        (None, time) => SelectedRecording {
             chain: seen
                 .recording
                 .chains
                 .iter()
                 .find(|chain| chain.id == stopped.chain),
             goal: time.unwrap_or(0),
-            ..ChainChoice::default()
+            ..SelectedRecording::default()
         },
     };
     (choice, Some(stopped))
@@ -80,11 +82,11 @@ pub(super) fn decide<'a>(
 /// Evaluates a request to stop replication for a promotion. `pinned` is the stop time from an
 /// earlier tick, which must stay fixed even if the primary keeps writing.
 fn respond<'a>(
-    seen: &Observation<'a>,
+    seen: &StandbyObservation<'a>,
     stop: &Stop,
     pinned: Option<i64>,
     since: Instant,
-) -> Result<StopDecision<'a>, StandbyProblem> {
+) -> Result<PromotionStopDecision<'a>, StandbyProblem> {
     let invalid = |error: jiff::Error| {
         refusal(
             "replication.promoteAt",
@@ -101,7 +103,7 @@ fn respond<'a>(
     let unless_forced = |mut trouble: StandbyProblem| {
         // A forced promotion accepts the loss of unreplicated writes, but a requested time must be reached exactly.
         if stop.is_forced && named.is_none() {
-            return Ok(StopDecision::AsTheyAre);
+            return Ok(PromotionStopDecision::AsTheyAre);
         }
         if trouble.cause != Cause::Declined {
             let way_out = if stop.is_forced {
@@ -117,7 +119,7 @@ fn respond<'a>(
         return if is_late {
             unless_forced(status::unreadable(seen))
         } else {
-            Ok(StopDecision::Waiting)
+            Ok(PromotionStopDecision::Waiting)
         };
     }
     // Choose the recording without the replication delay, and run all checks below before accepting
@@ -130,12 +132,12 @@ fn respond<'a>(
         }
     }
     if choice.is_undecided && !(is_late && stop.is_forced) {
-        return Ok(StopDecision::Waiting);
+        return Ok(PromotionStopDecision::Waiting);
     }
     let Some(chain) = choice.chain else {
         let is_demoted = seen.record.handover.is_some() && seen.held().is_none();
         return if is_demoted && named.is_none() {
-            Ok(StopDecision::AsTheyAre)
+            Ok(PromotionStopDecision::AsTheyAre)
         } else {
             unless_forced(status::without_chain(seen))
         };
@@ -159,13 +161,16 @@ fn respond<'a>(
                 "check its pods",
             )
         })),
-        None => Ok(StopDecision::Approaching(choice)),
+        None => Ok(PromotionStopDecision::Approaching(choice)),
     }
 }
 
 /// Refuses the promotion unless the other site is a standby, and the chosen recording has all of
 /// its writes.
-fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), StandbyProblem> {
+fn check_demoted(
+    seen: &StandbyObservation,
+    choice: &SelectedRecording,
+) -> Result<(), StandbyProblem> {
     let recording = seen.recording;
     let newest = recording.chains.last();
     let is_whole = |chain: &Chain| {
@@ -207,10 +212,10 @@ fn check_demoted(seen: &Observation, choice: &ChainChoice) -> Result<(), Standby
 }
 
 fn check_time(
-    seen: &Observation,
+    seen: &StandbyObservation,
     chain: &Chain,
     time: i64,
-    choice: &ChainChoice,
+    choice: &SelectedRecording,
 ) -> Result<(), StandbyProblem> {
     let reached = seen
         .servers
@@ -239,7 +244,11 @@ fn check_time(
 
 /// Completes the response to a promotion's stop request, once each shard has a server that has
 /// applied the recording up to the stop time.
-fn complete_at_goal(seen: &Observation, choice: &ChainChoice, stopped: &mut StopResponse) {
+fn complete_at_goal(
+    seen: &StandbyObservation,
+    choice: &SelectedRecording,
+    stopped: &mut StopResponse,
+) {
     let Some(chain) = choice.chain else {
         return;
     };

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use midships_backup::continuous::{Archive, shown};
+use midships_backup::continuous::{RecordingDirectory, shown};
 use midships_backup::retention::Retention;
 use midships_backup_redis::backup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
@@ -168,7 +168,7 @@ fn retention_keeps_the_window_and_other_installations() {
     let RecoveryTarget::At(time) = kept else {
         unreachable!()
     };
-    Archive::beside(&destination.store)
+    RecordingDirectory::beside(&destination.store)
         .unwrap()
         .trim(&current, time.as_microsecond())
         .unwrap();
@@ -222,7 +222,7 @@ fn an_expired_chain_stays_while_the_servers_lack_its_data() {
     recorder.await_gap("restarted");
     let chains_after_trim = || {
         let current = recorder.recording().timeline().chains[1].id.clone();
-        Archive::beside(&recorder.site.destination().unwrap().store)
+        RecordingDirectory::beside(&recorder.site.destination().unwrap().store)
             .unwrap()
             .trim(&current, i64::MAX)
             .unwrap();

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::time::Duration;
 
-use midships_backup_redis::continuous::feeder::Feeder;
+use midships_backup_redis::continuous::feeder::ReplicaFeeder;
 
 use crate::support::{Server, in_task};
 
@@ -23,7 +23,7 @@ fn a_replica_resumes_within_a_command_and_applies_each_once() {
             let link = listener.accept().unwrap().0;
             link.set_read_timeout(Some(Duration::from_millis(100)))
                 .unwrap();
-            Feeder::accept(control, link, password)
+            ReplicaFeeder::accept(control, link, password)
         };
         assert!(accept("other").err().unwrap().why.contains("password"));
         let mut first = accept("word").unwrap();

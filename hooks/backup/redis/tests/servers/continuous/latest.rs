@@ -7,7 +7,7 @@ use midships_backup_redis::backup;
 use midships_backup_redis::continuous::history::Search;
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::continuous::recorder::Site;
-use midships_backup_redis::restore::Overwrite::MatchingKeys;
+use midships_backup_redis::restore::OverwritePolicy::MatchingKeys;
 
 use super::patterns;
 use super::recorder::Recorder;

@@ -9,24 +9,24 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use midships_backup::Result;
-use midships_backup::codec::{Encoding, Identities};
+use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::continuous::now;
 use midships_backup::draft::Destination;
 use midships_backup::store::Store;
-use midships_backup_redis::Servers;
+use midships_backup_redis::ServerEndpoints;
 use midships_backup_redis::continuous::Recording;
 use midships_backup_redis::continuous::point::RecoveryTarget;
 use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
 use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, ReplayedBackup};
 use midships_backup_redis::drill::Release;
-use midships_backup_redis::restore::Overwrite::Never;
+use midships_backup_redis::restore::OverwritePolicy::Never;
 use midships_model::redis::cluster_standby::Record;
 use tempfile::TempDir;
 
 use crate::support::{Server, in_task, major, program, restore, servers, until};
 
 pub struct Surroundings {
-    servers: Servers,
+    servers: ServerEndpoints,
     settings: Settings,
     pub destination: Mutex<Destination>,
     pub status: Mutex<Status>,
@@ -39,7 +39,7 @@ impl Site for Surroundings {
         &self.settings
     }
 
-    fn servers(&self) -> Result<Servers> {
+    fn servers(&self) -> Result<ServerEndpoints> {
         Ok(self.servers.clone())
     }
 
@@ -181,7 +181,7 @@ impl Recorder {
     pub fn recording(&self) -> Recording {
         Recording::read(
             &self.site.destination().unwrap().store,
-            Identities::default(),
+            DecryptionKeys::default(),
         )
         .unwrap()
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use midships_backup_redis::continuous::replay::ReplayOptions;
-use midships_backup_redis::restore::Overwrite::{Everything, Never};
+use midships_backup_redis::restore::OverwritePolicy::{Everything, Never};
 use midships_backup_redis::sandbox;
 
 use super::patterns;

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use super::reporter::Settings;
 use super::schedule::UploadSchedule;
-use crate::continuous::{Frame, Head, SegmentBuffer, now};
+use crate::continuous::{Frame, RecordingMetadata, SegmentBuffer, now};
 use crate::waiting::locked;
 
 /// While uploads lag, a segment grows to this size before it is sealed. That limits the number of
@@ -20,7 +20,7 @@ const MAX_LATE_PERIODS: usize = 200;
 pub struct QueueState {
     /// The recording's state, as it will be stored with the open segment. Its segment count does
     /// not include that segment yet.
-    pub head: Head,
+    pub head: RecordingMetadata,
     /// Whether the recorder may have lagged, and so timestamped writes late, since the time
     /// `head.through`.
     pub is_late: bool,
@@ -31,7 +31,7 @@ pub struct QueueState {
     /// The bytes appended since the caller last reset this counter for a new base backup.
     pub bytes_since_base: u64,
     /// The completed segments that await upload, each with the recording's state to store with it.
-    pub(super) sealed: VecDeque<(SegmentBuffer, Head)>,
+    pub(super) sealed: VecDeque<(SegmentBuffer, RecordingMetadata)>,
     /// The size of the open segment and of those that are not stored yet.
     pub(super) buffered: u64,
     pub(super) schedule: UploadSchedule,
@@ -129,7 +129,11 @@ pub struct Queue {
 }
 
 impl Queue {
-    pub(super) fn new(settings: &Settings, head: Head, ready: Option<i64>) -> io::Result<Self> {
+    pub(super) fn new(
+        settings: &Settings,
+        head: RecordingMetadata,
+        ready: Option<i64>,
+    ) -> io::Result<Self> {
         let state = QueueState {
             is_late: head.segments > 0,
             head,

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use super::reporter::Settings;
-use crate::continuous::{Head, SiteState};
+use crate::continuous::{RecordingMetadata, SiteState};
 
 /// The ticks (polling intervals) between uploads while there are no writes. By default that is 30
 /// seconds, well below the age at which the alert and `doctor` report a stale recording.
@@ -57,7 +57,7 @@ impl UploadSchedule {
     }
 
     /// The time from the last upload to the next.
-    fn interval(&self, head: &Head) -> Duration {
+    fn interval(&self, head: &RecordingMetadata) -> Duration {
         let is_cluster = head.cursors.iter().any(|cursor| cursor.slots.is_some());
         let idle = if is_cluster {
             CLUSTER_IDLE_TICKS
@@ -74,7 +74,7 @@ impl UploadSchedule {
     /// Whether to queue the open segment for upload now. A role change and the start of the first
     /// recovery window are uploaded without delay. `ready` is the earliest time that can be
     /// restored from a base backup.
-    pub fn is_due(&self, now: Instant, head: &Head, ready: Option<i64>) -> bool {
+    pub fn is_due(&self, now: Instant, head: &RecordingMetadata, ready: Option<i64>) -> bool {
         self.last.as_ref().is_none_or(|last| {
             let interval = self.interval(head);
             (&last.site, last.ready) != (head.site(), ready)
@@ -85,7 +85,7 @@ impl UploadSchedule {
 
     /// Records that a segment is sealed, and writes into its head when readers can expect the next
     /// one.
-    pub fn note_upload(&mut self, now: Instant, head: &mut Head, ready: Option<i64>) {
+    pub fn note_upload(&mut self, now: Instant, head: &mut RecordingMetadata, ready: Option<i64>) {
         self.last = Some(SealedSegment {
             time: now,
             through: head.through,
@@ -101,22 +101,26 @@ impl UploadSchedule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::continuous::Cursor;
+    use crate::continuous::StreamPosition;
 
     const DAY: u32 = 86_400 / 3;
 
     /// The ticks of a day that upload, each with its head. A write arrives just after the start of each tick that `writes` selects.
-    fn day(seconds: u32, slots: Option<&str>, writes: &dyn Fn(u32) -> bool) -> Vec<(u32, Head)> {
+    fn day(
+        seconds: u32,
+        slots: Option<&str>,
+        writes: &dyn Fn(u32) -> bool,
+    ) -> Vec<(u32, RecordingMetadata)> {
         let mut settings = Settings::new(".".into(), |_| ());
         settings.interval_ticks = seconds / 3;
         let (mut schedule, start, mut head) = (
             UploadSchedule::new(&settings),
             Instant::now(),
-            Head::default(),
+            RecordingMetadata::default(),
         );
-        head.cursors.push(Cursor {
+        head.cursors.push(StreamPosition {
             slots: slots.map(str::to_owned),
-            ..Cursor::default()
+            ..StreamPosition::default()
         });
         let upload = |tick: u32| {
             let now = start + settings.tick * tick;

@@ -7,7 +7,7 @@ use midships_engine::task::Control;
 
 use super::writer::Writer;
 use crate::Result;
-use crate::continuous::{Archive, Head, SegmentBuffer};
+use crate::continuous::{RecordingDirectory, RecordingMetadata, SegmentBuffer};
 use crate::draft::Destination;
 
 const POLL: Duration = Duration::from_millis(20);
@@ -64,7 +64,7 @@ impl Writer<'_> {
         control: &Control,
         kept: &mut Option<Destination>,
         buffer: &SegmentBuffer,
-        head: &Head,
+        head: &RecordingMetadata,
     ) -> Result<bool> {
         // A failure leaves `kept` empty, so the next attempt reopens the store with current
         // credentials.
@@ -72,10 +72,10 @@ impl Writer<'_> {
             .take()
             .map_or_else(|| self.reporter.destination(), Ok)?;
         let (chain, number) = (
-            Archive::beside(&destination.store)?.chain(&self.chain),
+            RecordingDirectory::beside(&destination.store)?.chain(&self.chain),
             head.segments - 1,
         );
-        let is_own = |stored: &Head| {
+        let is_own = |stored: &RecordingMetadata| {
             stored.writer == head.writer
                 || (stored.writer == self.predecessor && stored.segments == number)
         };

@@ -10,8 +10,8 @@ use super::pacing::{FullCopyBackoff, microseconds};
 use super::queue::Queue;
 use super::reporter::Reporter;
 use crate::Result;
-use crate::continuous::{Archive, FORMAT, Head, WRITE_ONCE_FORMAT, now};
-use crate::draft::{Destination, Draft};
+use crate::continuous::{FORMAT, RecordingDirectory, RecordingMetadata, WRITE_ONCE_FORMAT, now};
+use crate::draft::{BackupWriter, Destination};
 use crate::manifest::{Contents, Manifest};
 use crate::waiting::poll;
 
@@ -43,13 +43,13 @@ impl<'a> Writer<'a> {
     ///
     /// # Errors
     /// When the local disk fails.
-    pub fn begin(reporter: &'a Reporter, mut head: Head) -> Result<Self> {
+    pub fn begin(reporter: &'a Reporter, mut head: RecordingMetadata) -> Result<Self> {
         head.format = if reporter.settings().is_write_once() {
             WRITE_ONCE_FORMAT
         } else {
             FORMAT
         };
-        let id = Archive::new_id();
+        let id = RecordingDirectory::new_id();
         reporter.log(&format!("starting recording {id}"));
         Self::new(reporter, id, head, &[])
     }
@@ -64,15 +64,15 @@ impl<'a> Writer<'a> {
     /// When the store or the local disk fails.
     pub fn resume(reporter: &'a Reporter, pacing: &mut FullCopyBackoff) -> Result<Option<Self>> {
         let destination = reporter.destination()?;
-        let mut timeline = Archive::beside(&destination.store)?.timeline()?;
+        let mut timeline = RecordingDirectory::beside(&destination.store)?.timeline()?;
         reporter.timeline(&timeline);
-        let is_own = |head: &Head| head.installation == destination.installation;
+        let is_own = |head: &RecordingMetadata| head.installation == destination.installation;
         *pacing = FullCopyBackoff::new(reporter.settings().tick);
         let own = timeline.chains.iter().filter(|chain| is_own(&chain.head));
         for base in own.filter_map(|chain| chain.bases.first()) {
             pacing.note(base.ready);
         }
-        let is_open = |head: &Head| is_own(head) && head.ended.is_empty();
+        let is_open = |head: &RecordingMetadata| is_own(head) && head.ended.is_empty();
         let Some(mut chain) = timeline.chains.pop().filter(|chain| is_open(&chain.head)) else {
             return Ok(None);
         };
@@ -113,9 +113,14 @@ impl<'a> Writer<'a> {
         Self::new(reporter, chain.id, chain.head, &usable).map(Some)
     }
 
-    fn new(reporter: &'a Reporter, chain: String, mut head: Head, bases: &[i64]) -> Result<Self> {
+    fn new(
+        reporter: &'a Reporter,
+        chain: String,
+        mut head: RecordingMetadata,
+        bases: &[i64],
+    ) -> Result<Self> {
         let settings = reporter.settings();
-        let predecessor = std::mem::replace(&mut head.writer, Archive::new_id());
+        let predecessor = std::mem::replace(&mut head.writer, RecordingDirectory::new_id());
         let queue = Queue::new(settings, head, bases.first().copied()).map_err(|error| {
             Problem::new(
                 settings.directory.display(),
@@ -176,8 +181,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    fn archive(&self) -> Result<Archive> {
-        Archive::beside(&self.reporter.destination()?.store)
+    fn archive(&self) -> Result<RecordingDirectory> {
+        RecordingDirectory::beside(&self.reporter.destination()?.store)
     }
 
     /// Stores a base backup. `produce` must record the backup's place in the log with
@@ -188,10 +193,10 @@ impl<'a> Writer<'a> {
     pub fn create_base(
         &self,
         control: &Control,
-        produce: &dyn Fn(&Draft) -> Result<Contents>,
+        produce: &dyn Fn(&BackupWriter) -> Result<Contents>,
     ) -> Result<Manifest> {
         let destination = self.reporter.destination()?;
-        let store = Archive::beside(&destination.store)?
+        let store = RecordingDirectory::beside(&destination.store)?
             .chain(&self.chain)
             .base_store();
         let manifest = Destination {

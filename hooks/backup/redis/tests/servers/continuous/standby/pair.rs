@@ -8,7 +8,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::codec::Identities;
+use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::now;
 use midships_backup::store::Store;
 use midships_backup_redis::continuous::standby::{self, Link, Member, Settings, Site};
@@ -34,8 +34,8 @@ impl Site for Surroundings {
         Ok(Client::default())
     }
 
-    fn source(&self) -> Result<(Store, Identities)> {
-        Ok((self.store.clone(), Identities::default()))
+    fn source(&self) -> Result<(Store, DecryptionKeys)> {
+        Ok((self.store.clone(), DecryptionKeys::default()))
     }
 
     fn secure(&self, socket: TcpStream) -> Result<Box<dyn Link>> {
