@@ -97,7 +97,7 @@ fn logs(details: &Details) -> Vec<LogSelector> {
 }
 
 /// An archive that is streamed while it is built, so that it is never held in memory as a whole.
-struct Archive {
+struct LogArchiveStream {
     shared: SharedState,
     caller: Caller,
     which: ReleasePath,
@@ -106,7 +106,7 @@ struct Archive {
     _place: StreamPermit,
 }
 
-impl Archive {
+impl LogArchiveStream {
     fn add(&mut self, name: &str, content: &[u8]) -> std::io::Result<()> {
         let mut header = Header::new_gnu();
         header.set_size(content.len() as u64);
@@ -211,7 +211,7 @@ pub async fn archive(
     let current = logs(&found).into_iter().map(PendingArchiveEntry::Log);
     let older = sources(&found, which.namespace.as_str()).into_iter();
     let parts = std::iter::once(PendingArchiveEntry::About(about)).chain(current);
-    let archive = Archive {
+    let archive = LogArchiveStream {
         builder: Builder::new(GzEncoder::new(Vec::new(), Compression::default())),
         left: parts.chain(older.map(PendingArchiveEntry::Older)).collect(),
         shared,

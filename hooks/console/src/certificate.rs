@@ -44,12 +44,12 @@ struct LoadedCertificate {
 }
 
 #[derive(Debug)]
-struct Certificate {
+struct CertificateReloader {
     directory: PathBuf,
     shown: Mutex<LoadedCertificate>,
 }
 
-impl ResolvesServerCert for Certificate {
+impl ResolvesServerCert for CertificateReloader {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         // Even after a panic in another thread, the mutex holds the last valid certificate.
         let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
@@ -82,7 +82,7 @@ pub fn configuration(directory: &Path) -> Result<Arc<ServerConfig>, Error> {
         key: Arc::new(read(directory)?),
         read: Instant::now(),
     };
-    let certificate = Certificate {
+    let certificate = CertificateReloader {
         directory: directory.to_owned(),
         shown: Mutex::new(shown),
     };

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use jiff::Timestamp;
 use midships_actions::rocketmq::resend::Resend;
 use midships_questions_rocketmq::dead_letters::DeadLetters;
-use midships_questions_rocketmq::search::{Messages, Search};
+use midships_questions_rocketmq::search::{SearchCriteria, SearchResult};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -44,7 +44,7 @@ pub(crate) struct MessageSearch {
 }
 
 impl MessageSearch {
-    fn search(&self) -> Result<Search> {
+    fn search(&self) -> Result<SearchCriteria> {
         let time = |field: &str, text: Option<&str>| {
             let time = text.map(|text| text.parse().map(Timestamp::as_millisecond));
             time.transpose().map_err(|_| {
@@ -53,7 +53,7 @@ impl MessageSearch {
                 ))
             })
         };
-        let mut search = Search::default();
+        let mut search = SearchCriteria::default();
         (search.since, search.until) = (
             time("since", self.since.as_deref())?,
             time("until", self.until.as_deref())?,
@@ -83,7 +83,8 @@ pub(crate) async fn find(
     let (pods, mut scope) = brokers(&shared, &caller, &which).await?;
     let search = asked.search()?;
     scope.topic = asked.topic;
-    let found = on_own_thread(move || async move { Messages::ask(&pods, &scope, &search).await });
+    let found =
+        on_own_thread(move || async move { SearchResult::ask(&pods, &scope, &search).await });
     Ok(Json(json!(found.await?)))
 }
 

@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::ReleasePath;
 use crate::request::{JsonBody, Label, Name, PathParameters, QueryParameters};
-use crate::starting::{ManualOperation, OperationJobs, OperationResponse};
+use crate::starting::{ManualOperation, OperationJobManager, OperationResponse};
 use crate::state::SharedState;
 
 /// The API group of StatefulSets and Deployments.
@@ -144,7 +144,7 @@ pub async fn restart(
     let (sets, deployments, work) = futures::join!(
         place.objects::<StatefulSet>(&api),
         place.objects::<Deployment>(&api),
-        OperationJobs::of(cluster, &caller, place.clone(), ManualOperation::BringAbout),
+        OperationJobManager::of(cluster, &caller, place.clone(), ManualOperation::BringAbout),
     );
     let work = work?;
     work.check_idle()?;

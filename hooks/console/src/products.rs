@@ -42,7 +42,7 @@ pub(crate) async fn brokers(
     shared: &SharedState,
     caller: &Caller,
     which: &ReleasePath,
-) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
+) -> Result<(RocketmqPods, of_rocketmq::QueryScope)> {
     match servers(shared, caller, which).await? {
         Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
         Servers::Redis(..) => Err(Problem::absent(
@@ -54,7 +54,7 @@ pub(crate) async fn brokers(
 /// Runs a query on RocketMQ servers. Fails for a Redis or Valkey release.
 async fn rocketmq<T, F>(
     servers: Servers,
-    question: impl FnOnce(RocketmqPods, of_rocketmq::Scope) -> F + Send + 'static,
+    question: impl FnOnce(RocketmqPods, of_rocketmq::QueryScope) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
     T: Serialize,
@@ -71,7 +71,7 @@ where
 /// Runs a query on Redis or Valkey servers. Fails for a RocketMQ release.
 async fn redis<T, F>(
     servers: Servers,
-    question: impl FnOnce(RedisPods, of_redis::Scope) -> F + Send + 'static,
+    question: impl FnOnce(RedisPods, of_redis::TargetServers) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
     T: Serialize,
@@ -317,12 +317,12 @@ pub async fn keys(
         pattern: asked.pattern.map(|pattern| pattern.0),
         kind: None,
         limit: asked.limit.map_or(100, |limit| limit.0 as usize),
-        rate: of_redis::Rate::of(KEYS_A_SECOND),
+        rate: of_redis::ScanRateLimit::of(KEYS_A_SECOND),
         time: KEYS_SOUGHT,
     };
     let servers = servers(&shared, &caller, &which).await?;
     redis(servers, |servers, scope| async move {
-        of_redis::Keys::ask(&servers, &scope, &wanted, &|_| ()).await
+        of_redis::KeyListing::ask(&servers, &scope, &wanted, &|_| ()).await
     })
     .await
 }

@@ -49,11 +49,11 @@ struct AlertList {
 
 #[derive(Deserialize)]
 struct RangeQueryResult {
-    result: Vec<Series>,
+    result: Vec<TimeSeries>,
 }
 
 #[derive(Deserialize)]
-struct Series {
+struct TimeSeries {
     values: Vec<(f64, String)>,
 }
 

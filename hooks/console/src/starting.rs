@@ -215,7 +215,7 @@ pub async fn order(
     PathParameters(whose): PathParameters<OperationPath>,
     JsonBody(order): JsonBody<OperationRequest>,
 ) -> Result<Json<OperationResponse>> {
-    let work = OperationJobs::find(shared.cluster(), &caller, whose).await?;
+    let work = OperationJobManager::find(shared.cluster(), &caller, whose).await?;
     let carried = match order.act {
         OperationAction::Plan => work.plan(order.values).await,
         OperationAction::Start => work.start(order.values).await,
@@ -226,7 +226,7 @@ pub async fn order(
 }
 
 /// Manages the Job of one operation of a release, with the caller's token.
-pub(crate) struct OperationJobs<'a> {
+pub(crate) struct OperationJobManager<'a> {
     cluster: &'a Cluster,
     caller: &'a Caller,
     place: ReleaseRef,
@@ -236,7 +236,7 @@ pub(crate) struct OperationJobs<'a> {
     job: Option<Job>,
 }
 
-impl<'a> OperationJobs<'a> {
+impl<'a> OperationJobManager<'a> {
     async fn find(cluster: &'a Cluster, caller: &'a Caller, whose: OperationPath) -> Result<Self> {
         let place = ReleaseRef {
             namespace: whose.namespace.to_string(),
@@ -303,7 +303,7 @@ impl<'a> OperationJobs<'a> {
 
     /// Validates the requested values, and returns the Job's input and deadline. `None` if the operation uses the release's own
     /// values.
-    async fn input(&self, values: Map<String, Value>) -> Result<Option<TransferInput>> {
+    async fn input(&self, values: Map<String, Value>) -> Result<Option<TopicTransferInput>> {
         match self.operation {
             ManualOperation::BringAbout if values.is_empty() => Ok(None),
             ManualOperation::BringAbout => Err(Problem::malformed(
@@ -323,7 +323,7 @@ impl<'a> OperationJobs<'a> {
     }
 
     /// Deletes the previous Job, if any, and creates a new one with the same name.
-    async fn begin(&self, input: Option<TransferInput>) -> Result<OperationResponse> {
+    async fn begin(&self, input: Option<TopicTransferInput>) -> Result<OperationResponse> {
         if let Some(last) = &self.job {
             self.delete(last).await?;
         }
@@ -465,12 +465,12 @@ impl<'a> OperationJobs<'a> {
     }
 
     /// Builds a Job from the `CronJob` template, as `kubectl create job --from` does, and adds the requested values.
-    fn job_from_template(&self, name: String, input: Option<TransferInput>) -> Job {
+    fn job_from_template(&self, name: String, input: Option<TopicTransferInput>) -> Job {
         // Do not make the CronJob the controller of this Job. Its history limits would then delete
         // this Job, with its log or its failure, whenever a self-healing Job finishes.
         let mut job = jobs::from_template(&self.template, name, false);
         let spec = job.spec.get_or_insert_default();
-        if let Some(TransferInput { desired, seconds }) = input {
+        if let Some(TopicTransferInput { desired, seconds }) = input {
             spec.active_deadline_seconds = Some(seconds.into());
             let metadata = spec.template.metadata.get_or_insert_default();
             let annotations = metadata.annotations.get_or_insert_default();
@@ -504,7 +504,7 @@ fn requested_values(job: &Job) -> Option<Desired<Value>> {
 
 /// A validated topic transfer request.
 #[derive(Debug)]
-struct TransferInput {
+struct TopicTransferInput {
     desired: Desired<transfer::Values>,
     /// The Job's `activeDeadlineSeconds`.
     seconds: u32,
@@ -563,7 +563,7 @@ fn transfer_input(
     release: Desired<Value>,
     full_name: String,
     values: Map<String, Value>,
-) -> Result<TransferInput> {
+) -> Result<TopicTransferInput> {
     let mut wanted = Value::Object(values);
     merge_into(&mut wanted, fixed_values(&release)?);
     let text = wanted.to_string();
@@ -579,7 +579,7 @@ fn transfer_input(
     }
     let values = midships_generate::merged(transfer::CHART, &text).map_err(Problem::bug)?;
     let values: transfer::Values = serde_json::from_value(values).map_err(Problem::bug)?;
-    Ok(TransferInput {
+    Ok(TopicTransferInput {
         seconds: values.deadline_seconds(),
         desired: Desired {
             format: FORMAT,
@@ -613,7 +613,7 @@ mod tests {
         }
     }
 
-    fn asked(values: &Value) -> Result<TransferInput> {
+    fn asked(values: &Value) -> Result<TopicTransferInput> {
         let Value::Object(values) = values.clone() else {
             panic!("no object");
         };

@@ -4,7 +4,7 @@
 //! `install` also runs Helm and kubectl.
 //!
 //! Start with `arguments::Command`, which declares the subcommands and their help, and then read the subcommand's module in `commands`. Its
-//! `run` function writes through a `Printer`, and returns a `Verdict` or a `commands::Error`. `main` maps those to exit codes:
+//! `run` function writes through a `Printer`, and returns a `CommandOutcome` or a `commands::Error`. `main` maps those to exit codes:
 //!
 //! - 0: success
 //! - 1: refused input, differences found, or another failure such as a failed push
@@ -25,8 +25,8 @@ use clap::Parser;
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
-    Verdict, change, check, completions, form, generate, image, import, index, install, offering,
-    package, post_render, publish,
+    CommandOutcome, change, check, completions, form, generate, image, import, index, install,
+    offering, package, post_render, publish,
 };
 use crate::printer::Printer;
 
@@ -57,8 +57,8 @@ fn main() -> ExitCode {
         Command::Completions(options) => completions::run(options, &mut printer),
     };
     match result {
-        Ok(Verdict::Done) => ExitCode::SUCCESS,
-        Ok(Verdict::Refused) => ExitCode::FAILURE,
+        Ok(CommandOutcome::Done) => ExitCode::SUCCESS,
+        Ok(CommandOutcome::Refused) => ExitCode::FAILURE,
         Err(error) => {
             printer.note(format_args!("error: {error}"));
             match arguments.command {

@@ -25,7 +25,7 @@ enum PathSegment {
 
 /// One `KEY=VALUE` pair from a `--set`, `--set-string` or `--set-json` flag.
 #[derive(Debug)]
-pub struct Setting {
+pub struct SetFlagAssignment {
     path: Vec<PathSegment>,
     value: Value,
 }
@@ -34,12 +34,12 @@ pub struct Setting {
 ///
 /// # Errors
 /// When the argument is malformed. The message gives the fix, and does not quote values, which may be secret.
-pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<Setting>, String> {
+pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<SetFlagAssignment>, String> {
     let mut settings = Vec::new();
     if syntax == ValueSyntax::Json && text.trim_start().starts_with('{') {
         let object: Map<String, Value> =
             serde_json::from_str(text).map_err(|error| format!("invalid JSON: {error}"))?;
-        let setting = |(key, value)| Setting {
+        let setting = |(key, value)| SetFlagAssignment {
             path: vec![PathSegment::Key(key)],
             value,
         };
@@ -48,7 +48,7 @@ pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<Setting>, String
     while !text.is_empty() {
         let path = path(&mut text)?;
         let value = value(&mut text, syntax)?;
-        settings.push(Setting { path, value });
+        settings.push(SetFlagAssignment { path, value });
     }
     Ok(settings)
 }
@@ -139,7 +139,7 @@ fn scalar(text: String, syntax: ValueSyntax) -> Value {
     }
 }
 
-impl Setting {
+impl SetFlagAssignment {
     /// The dotted path up to the first list index.
     pub fn field(&self) -> String {
         self.keys().collect::<Vec<_>>().join(".")
@@ -154,7 +154,7 @@ impl Setting {
 }
 
 /// Builds a values document that applies the settings when it is merged over `files`. A list index changes one item of the list in `files`.
-pub fn layer(settings: &[Setting], files: &Value) -> Value {
+pub fn layer(settings: &[SetFlagAssignment], files: &Value) -> Value {
     let mut layer = json!({});
     for setting in settings {
         let (mut place, mut below) = (&mut layer, files);

@@ -215,7 +215,7 @@ const PRESETS: [(&str, [&str; 4]); 7] = [
 ];
 
 /// The Helm release that is being imported.
-pub(crate) struct Release<'a> {
+pub(crate) struct ImportedRelease<'a> {
     pub context: &'a ImportContext<'a>,
     /// The prefix of the release's object names. It contains the placeholder `RELEASE` if the
     /// release name is unknown.
@@ -225,7 +225,7 @@ pub(crate) struct Release<'a> {
     has_presets: bool,
 }
 
-impl<'a> Release<'a> {
+impl<'a> ImportedRelease<'a> {
     /// Describes a release of a Bitnami chart, and sets the server `version` in the generated
     /// values. If the input states no version, the fallback is `assumed`, which callers pass when
     /// the keys reveal an old chart, or else the last version that the chart shipped.

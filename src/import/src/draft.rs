@@ -14,7 +14,7 @@ use crate::report::{DefaultEntry, KeyEntry, Status};
 
 /// One value for one field. A later assignment to the same field overrides an earlier one.
 #[derive(Clone)]
-pub(crate) struct Assignment {
+pub(crate) struct FieldAssignment {
     /// `a.b` is a field, `a.b/KEY` an entry of a map, and `a.b[]` a new item of a list.
     pub field: String,
     pub value: Value,
@@ -25,7 +25,7 @@ pub(crate) struct Assignment {
     pub is_deferred: bool,
 }
 
-impl Assignment {
+impl FieldAssignment {
     /// The field's name in reports.
     pub fn label(&self) -> String {
         printable(&self.field.trim_end_matches("[]").replacen('/', ".", 1))
@@ -67,7 +67,7 @@ pub(crate) struct ValuesDraft {
     pub chart: &'static str,
     /// The name of the imported release or resource, or else of the chart.
     pub name: String,
-    pub assignments: Vec<Assignment>,
+    pub assignments: Vec<FieldAssignment>,
     /// Default settings of the imported chart or operator that have no equivalent here. They are
     /// reported like input keys.
     pub lost: Vec<KeyEntry>,
@@ -127,7 +127,7 @@ impl ValuesDraft {
     }
 
     fn push(&mut self, field: &str, value: Value, key: &Key, note: &str, is_deferred: bool) {
-        let assignment = Assignment {
+        let assignment = FieldAssignment {
             field: field.to_owned(),
             value,
             key: key.clone(),
@@ -189,7 +189,7 @@ impl ValuesDraft {
         at(self.description.defaults(), field).unwrap_or(&Value::Null)
     }
 
-    pub fn assigned(&self, field: &str) -> Option<&Assignment> {
+    pub fn assigned(&self, field: &str) -> Option<&FieldAssignment> {
         self.assignments
             .iter()
             .rfind(|assignment| assignment.field == field)
@@ -244,7 +244,7 @@ impl ValuesDraft {
 
     /// The effective assignments and their indexes: the last one for each field, and list items
     /// without duplicates.
-    pub fn visible(&self) -> Vec<(usize, &Assignment)> {
+    pub fn visible(&self) -> Vec<(usize, &FieldAssignment)> {
         let mut seen = HashSet::new();
         let mut visible: Vec<_> = self.assignments.iter().enumerate().rev().collect();
         visible.retain(|(_, one)| {

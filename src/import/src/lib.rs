@@ -43,7 +43,7 @@ pub use options::{Options, Source};
 pub use report::{DefaultEntry, KeyEntry, Report, Status};
 
 use deployment::ImportContext;
-use input::Input;
+use input::ParsedInput;
 
 /// The result of an import.
 #[derive(Debug)]
@@ -64,7 +64,7 @@ pub use self::ImportResult as Imported;
 /// When a file cannot be parsed, an option is invalid, or there is nothing to import. Errors never
 /// quote a file's content, which may hold passwords.
 pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportResult, Error> {
-    let input = Input::read(files, options)?;
+    let input = ParsedInput::read(files, options)?;
     let deployment = input.select(options)?;
     snafu::ensure!(
         !deployment.is_disabled() || options.key.is_some() || deployment.id.is_empty(),
@@ -96,7 +96,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
     }?;
     table::finish(&deployment.root);
     let intended = protection::IntendedAuthentication::of(&draft);
-    repair::remove_unsafe_values(&mut draft, &secrets::Passwords::of(&input.documents));
+    repair::remove_unsafe_values(&mut draft, &secrets::InputPasswords::of(&input.documents));
     protection::inspect(&mut draft, deployment, &input);
     input.finish(options);
     repair::until_valid(&mut draft)?;
@@ -125,6 +125,6 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
 #[must_use]
 pub fn recognize(content: &[u8]) -> Option<Source> {
     let options = Options::default();
-    let input = Input::read(&[(String::new(), content.to_vec())], &options).ok()?;
+    let input = ParsedInput::read(&[(String::new(), content.to_vec())], &options).ok()?;
     Some(input.select(&options).ok()?.source)
 }

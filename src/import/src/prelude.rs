@@ -6,7 +6,7 @@ pub(crate) use crate::deployment::ImportContext;
 pub(crate) use crate::draft::ValuesDraft;
 pub(crate) use crate::error::Error;
 pub(crate) use crate::key::Key;
-pub(crate) use crate::table::Rule::{
+pub(crate) use crate::table::MappingRule::{
     Changed, Choice, Group, NotNeeded, Only, Optional, To, Unsupported, With,
 };
 pub(crate) use crate::table::{NO_EQUIVALENT, Table, apply, finish, is_one_of};

@@ -10,7 +10,7 @@ use crate::deployment::{NOT_IN_INPUT, SourceDeployment};
 use crate::directives::{self, TEMPLATED};
 use crate::draft::ValuesDraft;
 use crate::error::{Error, IncompleteSnafu};
-use crate::input::Input;
+use crate::input::ParsedInput;
 use crate::key::{Key, UNKNOWN};
 use crate::table::is_one_of;
 
@@ -66,7 +66,7 @@ fn hides_settings(key: &Key, note: &str) -> bool {
 
 /// Looks for signs that the imported deployment requires authentication although no password was
 /// mapped. Call it before the keys of other deployments in the input get their report status.
-pub(crate) fn inspect(draft: &mut ValuesDraft, deployment: &SourceDeployment, input: &Input) {
+pub(crate) fn inspect(draft: &mut ValuesDraft, deployment: &SourceDeployment, input: &ParsedInput) {
     let open = draft.assigned(SOURCE).filter(|one| one.value == "None");
     let Some(switch) = open.map(|one| one.key.clone()) else {
         return;

@@ -12,7 +12,7 @@ use crate::error::{Error, IncompleteSnafu};
 use crate::key::Key;
 use crate::rabbitmq::definitions::TOO_LARGE;
 use crate::report::Status;
-use crate::secrets::Passwords;
+use crate::secrets::InputPasswords;
 use crate::table::{NO_EQUIVALENT, is_one_of};
 use crate::units::{mebibytes, quantity};
 
@@ -25,7 +25,7 @@ const ADVISORIES: &str =
     "configuration-key-is-known configuration-value-parses image-matches-version values-fit-helm";
 
 /// Removes the values that may hold a password, or that only the source's tooling can evaluate.
-pub(crate) fn remove_unsafe_values(draft: &mut ValuesDraft, passwords: &Passwords) {
+pub(crate) fn remove_unsafe_values(draft: &mut ValuesDraft, passwords: &InputPasswords) {
     let mut steps = Vec::new();
     draft.assignments.retain(|assignment| {
         // Do not treat these variables as unresolved placeholders: RabbitMQ expands them itself in

@@ -89,9 +89,9 @@ fn mentions_credential(text: &str) -> bool {
 }
 
 /// The passwords in the input, collected so that copies under other keys can be recognized.
-pub(crate) struct Passwords(BTreeSet<String>);
+pub(crate) struct InputPasswords(BTreeSet<String>);
 
-impl Passwords {
+impl InputPasswords {
     pub fn of(documents: &[Key]) -> Self {
         let mut found = BTreeSet::new();
         let mut pending = documents.to_vec();

@@ -9,11 +9,11 @@ use crate::key::{Key, UNKNOWN};
 /// Paths are separated by spaces, and `.` is the key that the table is applied to. A path segment
 /// may begin or end with `*`. A field that begins with `.` is relative to the `group` argument of
 /// `apply`, a path in the chart's values such as `server`.
-pub(crate) type Table = &'static [(&'static str, Rule)];
+pub(crate) type Table = &'static [(&'static str, MappingRule)];
 
 /// How a row of a mapping table imports an input key.
 #[derive(Clone, Copy)]
-pub(crate) enum Rule {
+pub(crate) enum MappingRule {
     /// Copy the value to a field.
     To(&'static str),
     /// Set a field by looking up the value in `(source, target)` pairs, ignoring case.
@@ -90,7 +90,7 @@ pub(crate) fn finish(root: &Key) {
     root.not_needed("empty");
 }
 
-impl Rule {
+impl MappingRule {
     fn apply(self, draft: &mut ValuesDraft, key: &Key, group: &str) {
         let resolve = |field: &str| {
             let prefix = if field.starts_with('.') { group } else { "" };

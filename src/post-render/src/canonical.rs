@@ -269,10 +269,10 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::document::Reader;
+    use crate::document::DocumentReader;
 
     fn anew(text: &str) -> Result<String, String> {
-        let document = Reader::new(text).next_document().unwrap().unwrap();
+        let document = DocumentReader::new(text).next_document().unwrap().unwrap();
         write(&document, MergePrecedence::Helm).map_err(|error| error.to_string())
     }
 

@@ -4,9 +4,9 @@ use serde_json::{Map, Value, json};
 
 use crate::deny::RuleFailure;
 use crate::document::{Document, NodeId};
-use crate::edit::{Editor, UneditableLayout};
-use crate::image::Reference;
-use crate::lock::Lock;
+use crate::edit::{DocumentEditor, UneditableLayout};
+use crate::image::ImageReference;
+use crate::lock::ImageLockFile;
 use crate::object::{Object, SelectorAttributes};
 use crate::policy::{Policy, Selector, UnlockedImagePolicy};
 
@@ -19,11 +19,11 @@ const DIGEST_RULE: &str = "images.digests";
 /// pinned but has no digest.
 pub(crate) fn change(
     policy: &Policy,
-    lock: Option<&Lock>,
+    lock: Option<&ImageLockFile>,
     namespace: Option<&str>,
     document: &Document<'_>,
     object: &Object<'_>,
-    editor: &mut Editor<'_, '_>,
+    editor: &mut DocumentEditor<'_, '_>,
 ) -> Result<Vec<RuleFailure>, UneditableLayout> {
     let patch = object.with_selector_attributes(document, namespace, |identity| {
         patch(policy, document, object, identity)
@@ -188,10 +188,10 @@ fn put(patch: &mut Map<String, Value>, keys: &[&str], key: &str, value: Value) {
 
 fn images(
     policy: &Policy,
-    lock: Option<&Lock>,
+    lock: Option<&ImageLockFile>,
     document: &Document<'_>,
     object: &Object<'_>,
-    editor: &mut Editor<'_, '_>,
+    editor: &mut DocumentEditor<'_, '_>,
 ) -> Result<Vec<RuleFailure>, UneditableLayout> {
     let mut faults = Vec::new();
     let refuse = policy.images.digests.unlocked == UnlockedImagePolicy::Refuse;
@@ -203,7 +203,7 @@ fn images(
         let Some(text) = document.text(place.id) else {
             continue;
         };
-        let written = Reference::read(text);
+        let written = ImageReference::read(text);
         let mirrored = written.mirrored(&policy.images.mirrors);
         let mut result = mirrored.clone();
         if written.digest.is_none() {
@@ -212,7 +212,7 @@ fn images(
                 direct.or_else(|| lock.digest(mirrored.as_ref()?))
             });
             if let Some(digest) = digest {
-                let mut pinned = mirrored.unwrap_or_else(|| Reference::as_written(text));
+                let mut pinned = mirrored.unwrap_or_else(|| ImageReference::as_written(text));
                 pinned.digest = Some(digest.to_owned());
                 result = Some(pinned);
             } else if refuse {

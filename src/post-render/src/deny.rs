@@ -5,8 +5,8 @@ use std::fmt;
 use serde_json::Value;
 
 use crate::document::{Document, NodeId};
-use crate::field::Field;
-use crate::image::Reference;
+use crate::field::FieldPath;
+use crate::image::ImageReference;
 use crate::object::Object;
 use crate::policy::{DenyRule, FieldCheck, ImageCheck, Policy};
 
@@ -129,7 +129,7 @@ fn check_images(
 
 /// Returns one message for each way in which an image fails the check.
 pub(crate) fn image_faults(check: &ImageCheck, image: &str) -> Vec<String> {
-    let reference = Reference::read(image);
+    let reference = ImageReference::read(image);
     let image = reference.full();
     let mut faults = Vec::new();
     for pattern in &check.forbidden {
@@ -195,7 +195,7 @@ pub(crate) fn places(
     object: &Object<'_>,
 ) -> Vec<(String, Option<NodeId>)> {
     // `Policy::read` has already rejected invalid paths.
-    let field = Field::read(&check.path);
+    let field = FieldPath::read(&check.path);
     let found = field
         .map(|field| field.find(document, object))
         .unwrap_or_default();

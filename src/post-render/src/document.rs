@@ -238,15 +238,15 @@ impl<'t> Document<'t> {
     }
 
     /// The children of a node, in source order.
-    pub(crate) fn children(&self, id: NodeId) -> Children<'_, 't> {
-        Children {
+    pub(crate) fn children(&self, id: NodeId) -> ChildNodes<'_, 't> {
+        ChildNodes {
             document: self,
             next: self.node(id).and_then(|node| node.first),
         }
     }
 
     /// The keys and values of a mapping. Empty for other nodes.
-    pub(crate) fn entries(&self, id: NodeId) -> Entries<'_, 't> {
+    pub(crate) fn entries(&self, id: NodeId) -> MappingEntries<'_, 't> {
         let mapping = matches!(
             self.node(id).map(|node| &node.content),
             Some(NodeContent::Mapping { .. })
@@ -255,11 +255,11 @@ impl<'t> Document<'t> {
         if !mapping {
             children.next = None;
         }
-        Entries(children)
+        MappingEntries(children)
     }
 
     /// The items of a sequence. Empty for other nodes.
-    pub(crate) fn items(&self, id: NodeId) -> Children<'_, 't> {
+    pub(crate) fn items(&self, id: NodeId) -> ChildNodes<'_, 't> {
         let mut children = self.children(id);
         if !self.is_sequence(id) {
             children.next = None;
@@ -335,12 +335,12 @@ impl<'t> Document<'t> {
 }
 
 /// An iterator over the children of a node.
-pub(crate) struct Children<'d, 't> {
+pub(crate) struct ChildNodes<'d, 't> {
     document: &'d Document<'t>,
     next: Option<NodeId>,
 }
 
-impl Iterator for Children<'_, '_> {
+impl Iterator for ChildNodes<'_, '_> {
     type Item = NodeId;
 
     fn next(&mut self) -> Option<NodeId> {
@@ -351,9 +351,9 @@ impl Iterator for Children<'_, '_> {
 }
 
 /// An iterator over the key-value pairs of a mapping.
-pub(crate) struct Entries<'d, 't>(Children<'d, 't>);
+pub(crate) struct MappingEntries<'d, 't>(ChildNodes<'d, 't>);
 
-impl Iterator for Entries<'_, '_> {
+impl Iterator for MappingEntries<'_, '_> {
     type Item = (NodeId, NodeId);
 
     fn next(&mut self) -> Option<(NodeId, NodeId)> {
@@ -362,7 +362,7 @@ impl Iterator for Entries<'_, '_> {
 }
 
 /// Reads documents one at a time with the full YAML parser.
-pub(crate) struct Reader<'t> {
+pub(crate) struct DocumentReader<'t> {
     text: &'t str,
     parser: Parser<'t, StrInput<'t>>,
     spare: Document<'t>,
@@ -370,7 +370,7 @@ pub(crate) struct Reader<'t> {
     open: Vec<(NodeId, Option<NodeId>)>,
 }
 
-impl<'t> Reader<'t> {
+impl<'t> DocumentReader<'t> {
     pub(crate) fn new(text: &'t str) -> Self {
         let options = granit_parser::options! {
             emit_comments: false,
@@ -584,7 +584,7 @@ mod tests {
     use serde_json::json;
 
     fn only(text: &str) -> Document<'_> {
-        let mut reader = Reader::new(text);
+        let mut reader = DocumentReader::new(text);
         let document = reader.next_document().unwrap().unwrap();
         assert!(reader.next_document().unwrap().is_none());
         document

@@ -38,14 +38,14 @@ pub(crate) fn apply(text: &str, base: usize, edits: &mut [Edit], output: &mut St
 }
 
 /// Collects the edits of one document.
-pub(crate) struct Editor<'d, 't> {
+pub(crate) struct DocumentEditor<'d, 't> {
     /// The source text that the nodes' offsets refer to.
     text: &'t str,
     document: &'d Document<'t>,
     pub(crate) edits: Vec<Edit>,
 }
 
-impl<'d, 't> Editor<'d, 't> {
+impl<'d, 't> DocumentEditor<'d, 't> {
     pub(crate) fn new(text: &'t str, document: &'d Document<'t>) -> Self {
         Self {
             text,
@@ -363,12 +363,12 @@ fn write_indent(indent: usize, output: &mut String) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::Reader;
+    use crate::document::DocumentReader;
     use serde_json::json;
 
     fn merged(text: &str, patch: &Value) -> Result<String, UneditableLayout> {
-        let document = Reader::new(text).next_document().unwrap().unwrap();
-        let mut editor = Editor::new(text, &document);
+        let document = DocumentReader::new(text).next_document().unwrap().unwrap();
+        let mut editor = DocumentEditor::new(text, &document);
         editor.merge(document.root().unwrap(), patch.as_object().unwrap())?;
         let mut output = String::new();
         apply(text, 0, &mut editor.edits, &mut output);

@@ -24,7 +24,7 @@ pub(crate) enum PathRoot {
 
 /// A parsed field path.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Field {
+pub(crate) struct FieldPath {
     pub start: PathRoot,
     pub parts: Vec<PathSegment>,
 }
@@ -38,7 +38,7 @@ pub(crate) struct ResolvedField {
     pub(crate) value: Option<NodeId>,
 }
 
-impl Field {
+impl FieldPath {
     /// Parses a path. Returns `None` if it is invalid.
     pub(crate) fn read(text: &str) -> Option<Self> {
         let mut parts = Vec::new();
@@ -180,12 +180,12 @@ mod tests {
             "pod",
             "[\"a\"]",
         ] {
-            assert!(Field::read(good).is_some(), "{good}");
+            assert!(FieldPath::read(good).is_some(), "{good}");
         }
         for bad in [
             "", ".", "a.", "a..b", ".a", "a[", "a[x]", "a[\"\"]", "a[-1]", "a b", "a]",
         ] {
-            assert!(Field::read(bad).is_none(), "{bad}");
+            assert!(FieldPath::read(bad).is_none(), "{bad}");
         }
     }
 }

@@ -26,7 +26,7 @@ pub struct Mirror {
 
 /// An image reference, split into name, tag and digest.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Reference {
+pub(crate) struct ImageReference {
     /// Registry and repository: `docker.io/library/nginx`.
     pub(crate) name: String,
     /// The tag, if the reference has an explicit one.
@@ -35,7 +35,7 @@ pub(crate) struct Reference {
     pub(crate) digest: Option<String>,
 }
 
-impl Reference {
+impl ImageReference {
     /// Parses a reference and normalizes its name. This never fails: invalid text becomes a name
     /// that no registry has.
     pub(crate) fn read(text: &str) -> Self {
@@ -202,7 +202,7 @@ mod tests {
             ("quay.io/a@sha256:1", "quay.io/a@sha256:1"),
             ("quay.io/a:2@sha256:1", "quay.io/a:2@sha256:1"),
         ] {
-            assert_eq!(Reference::read(text).full(), full);
+            assert_eq!(ImageReference::read(text).full(), full);
         }
     }
 
@@ -231,17 +231,17 @@ mod tests {
             for image in spellings(image) {
                 for pattern in spellings(pattern) {
                     assert_eq!(
-                        Reference::read(&image).matches(&pattern),
+                        ImageReference::read(&image).matches(&pattern),
                         expected,
                         "{pattern} {image}"
                     );
                 }
             }
         }
-        assert!(Reference::read("vendor/app:7").matches("*/app"));
-        assert!(!Reference::read("quay.io/vendor/app").matches("vendor/*"));
-        assert!(Reference::read("nginx:1@sha256:1").names_tag_of("nginx:1"));
-        assert!(!Reference::read("nginx@sha256:1").names_tag_of("nginx:latest"));
+        assert!(ImageReference::read("vendor/app:7").matches("*/app"));
+        assert!(!ImageReference::read("quay.io/vendor/app").matches("vendor/*"));
+        assert!(ImageReference::read("nginx:1@sha256:1").names_tag_of("nginx:1"));
+        assert!(!ImageReference::read("nginx@sha256:1").names_tag_of("nginx:latest"));
     }
 
     #[test]
@@ -263,7 +263,7 @@ mod tests {
             ("mirror.test/a", Some("mirror.test/own/a")),
             ("docker.io.test/a", None),
         ] {
-            let mirrored = Reference::read(text).mirrored(&mirrors);
+            let mirrored = ImageReference::read(text).mirrored(&mirrors);
             assert_eq!(mirrored.map(|image| image.short()).as_deref(), short);
         }
     }

@@ -12,7 +12,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::de::value::{MapDeserializer, SeqDeserializer};
 use serde::de::{self, DeserializeOwned, Deserializer, IntoDeserializer, Visitor};
 
-use crate::field::{Field, PathRoot, PathSegment};
+use crate::field::{FieldPath, PathRoot, PathSegment};
 use crate::pattern::{matches_any, nearest};
 use crate::policy::Selector;
 
@@ -73,7 +73,7 @@ pub(crate) struct PathMismatch {
 
 /// Suggests a fix if a deny rule's field path cannot exist in any kind of object that the rule
 /// selects.
-pub(crate) fn correction(field: &Field, selector: &Selector) -> Option<String> {
+pub(crate) fn correction(field: &FieldPath, selector: &Selector) -> Option<String> {
     let mismatch = match field.start {
         PathRoot::Pod => in_pod(&field.parts),
         PathRoot::Container => in_container(&field.parts),
@@ -125,23 +125,23 @@ fn in_object(selector: &Selector, parts: &[PathSegment]) -> Option<PathMismatch>
 }
 
 fn follow<T: DeserializeOwned>(parts: &[PathSegment]) -> Option<PathMismatch> {
-    T::deserialize(PathProbe(parts)).err()?.0
+    T::deserialize(PathCheckDeserializer(parts)).err()?.0
 }
 
 /// The error with which the path-checking deserializer always stops. It holds `None` if the whole
 /// field path exists in the type.
 #[derive(Debug)]
-struct ProbeEnd(Option<PathMismatch>);
+struct PathCheckOutcome(Option<PathMismatch>);
 
-impl fmt::Display for ProbeEnd {
+impl fmt::Display for PathCheckOutcome {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("end of the path")
     }
 }
 
-impl std::error::Error for ProbeEnd {}
+impl std::error::Error for PathCheckOutcome {}
 
-impl de::Error for ProbeEnd {
+impl de::Error for PathCheckOutcome {
     fn custom<T: fmt::Display>(_: T) -> Self {
         Self(None)
     }
@@ -150,11 +150,11 @@ impl de::Error for ProbeEnd {
 /// A deserializer that checks a field path against a Kubernetes type, by presenting a value that
 /// contains only the remaining path segments.
 #[derive(Clone, Copy)]
-struct PathProbe<'a>(&'a [PathSegment]);
+struct PathCheckDeserializer<'a>(&'a [PathSegment]);
 
-impl PathProbe<'_> {
-    fn mismatch(self, advice: String, is_typo: bool) -> ProbeEnd {
-        ProbeEnd(Some(PathMismatch {
+impl PathCheckDeserializer<'_> {
+    fn mismatch(self, advice: String, is_typo: bool) -> PathCheckOutcome {
+        PathCheckOutcome(Some(PathMismatch {
             advice,
             left: self.0.len(),
             is_typo,
@@ -162,7 +162,7 @@ impl PathProbe<'_> {
     }
 }
 
-impl IntoDeserializer<'_, ProbeEnd> for PathProbe<'_> {
+impl IntoDeserializer<'_, PathCheckOutcome> for PathCheckDeserializer<'_> {
     type Deserializer = Self;
 
     fn into_deserializer(self) -> Self {
@@ -170,12 +170,12 @@ impl IntoDeserializer<'_, ProbeEnd> for PathProbe<'_> {
     }
 }
 
-impl<'de> Deserializer<'de> for PathProbe<'_> {
-    type Error = ProbeEnd;
+impl<'de> Deserializer<'de> for PathCheckDeserializer<'_> {
+    type Error = PathCheckOutcome;
 
-    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, ProbeEnd> {
+    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, PathCheckOutcome> {
         let advice = match self.0.first() {
-            None => return Err(ProbeEnd(None)),
+            None => return Err(PathCheckOutcome(None)),
             Some(PathSegment::Name(name)) => format!(
                 "the value before `{name}` has no fields; write a key with dots as `[\"a.b/c\"]`"
             ),
@@ -184,25 +184,29 @@ impl<'de> Deserializer<'de> for PathProbe<'_> {
         Err(self.mismatch(advice, false))
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, PathCheckOutcome> {
         visitor.visit_some(self)
     }
 
-    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, PathCheckOutcome> {
         // A field name that follows a list in the path applies to each item of the list.
         let item = match self.0 {
-            [PathSegment::Item(_) | PathSegment::EveryItem, rest @ ..] => PathProbe(rest),
+            [PathSegment::Item(_) | PathSegment::EveryItem, rest @ ..] => {
+                PathCheckDeserializer(rest)
+            }
             _ => self,
         };
-        visitor.visit_seq(SeqDeserializer::<_, ProbeEnd>::new(iter::once(item)))
+        visitor.visit_seq(SeqDeserializer::<_, PathCheckOutcome>::new(iter::once(
+            item,
+        )))
     }
 
-    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ProbeEnd> {
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, PathCheckOutcome> {
         let [PathSegment::Name(name), rest @ ..] = self.0 else {
             return self.deserialize_any(visitor);
         };
-        let entry = iter::once((name.as_str(), PathProbe(rest)));
-        visitor.visit_map(MapDeserializer::<_, ProbeEnd>::new(entry))
+        let entry = iter::once((name.as_str(), PathCheckDeserializer(rest)));
+        visitor.visit_map(MapDeserializer::<_, PathCheckOutcome>::new(entry))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -210,7 +214,7 @@ impl<'de> Deserializer<'de> for PathProbe<'_> {
         owner: &'static str,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, ProbeEnd> {
+    ) -> Result<V::Value, PathCheckOutcome> {
         match self.0.first() {
             Some(PathSegment::Name(name)) if !fields.contains(&name.as_str()) => {
                 let near = nearest(name, fields.iter().copied());

@@ -1,7 +1,7 @@
 //! A Helm post-renderer that rewrites the manifests of any chart according to a typed policy, and
 //! rejects those that break its deny rules.
 //!
-//! [`Policy::read`] parses the policy, and [`Lock::read`] an optional file of image digests.
+//! [`Policy::read`] parses the policy, and [`ImageLockFile::read`] an optional file of image digests.
 //! [`PostRenderer::render`] takes a stream of YAML documents, and returns the new stream or a
 //! [`Refusal`], which lists each [`Violation`] or names an invalid document. The crate does no I/O.
 //!
@@ -39,7 +39,9 @@ mod yaml;
 
 pub use deny::Violation;
 pub use image::Mirror;
-pub use lock::{Lock, LockError};
+/// The former name of [`ImageLockFile`].
+pub use lock::ImageLockFile as Lock;
+pub use lock::{ImageLockFile, LockError};
 /// The former name of [`DenyRule`].
 pub use policy::DenyRule as Deny;
 /// The former name of [`DigestPinning`].

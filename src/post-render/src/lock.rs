@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use snafu::{Snafu, ensure};
 
-use crate::image::Reference;
+use crate::image::ImageReference;
 use crate::yaml;
 
 const DIGEST_PREFIX: &str = "sha256:";
@@ -46,24 +46,24 @@ pub enum LockError {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct File {
+struct RawLockFile {
     images: BTreeMap<String, String>,
 }
 
 /// A parsed lock file: digests, keyed by fully qualified image reference.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Lock {
+pub struct ImageLockFile {
     digests: BTreeMap<String, String>,
 }
 
-impl Lock {
+impl ImageLockFile {
     /// Parses a lock file.
     ///
     /// # Errors
     /// When the text is malformed, lists an image twice, has a digest in a key, or has an invalid
     /// digest.
     pub fn read(text: &str) -> Result<Self, LockError> {
-        let file: File = yaml::read(text).map_err(|message| LockError::Form { message })?;
+        let file: RawLockFile = yaml::read(text).map_err(|message| LockError::Form { message })?;
         let mut digests = BTreeMap::new();
         for (image, digest) in file.images {
             let letters = digest.strip_prefix(DIGEST_PREFIX).unwrap_or_default();
@@ -74,7 +74,7 @@ impl Lock {
                 good && letters.len() == DIGEST_LETTERS,
                 DigestSnafu { image, digest }
             );
-            let reference = Reference::read(&image);
+            let reference = ImageReference::read(&image);
             ensure!(reference.digest.is_none(), PinnedSnafu { image });
             let full = reference.full();
             ensure!(
@@ -86,7 +86,7 @@ impl Lock {
     }
 
     /// The locked digest of an image, if the file lists it.
-    pub(crate) fn digest(&self, image: &Reference) -> Option<&str> {
+    pub(crate) fn digest(&self, image: &ImageReference) -> Option<&str> {
         self.digests.get(&image.full()).map(String::as_str)
     }
 }
@@ -98,16 +98,16 @@ mod tests {
     #[test]
     fn an_image_is_found_however_it_is_written() {
         let digest = format!("sha256:{}", "0a".repeat(32));
-        let lock = Lock::read(&format!("images:\n  nginx: {digest}\n")).unwrap();
-        let found = lock.digest(&Reference::read("docker.io/library/nginx:latest"));
+        let lock = ImageLockFile::read(&format!("images:\n  nginx: {digest}\n")).unwrap();
+        let found = lock.digest(&ImageReference::read("docker.io/library/nginx:latest"));
         assert_eq!(found, Some(digest.as_str()));
-        assert_eq!(lock.digest(&Reference::read("nginx:1")), None);
+        assert_eq!(lock.digest(&ImageReference::read("nginx:1")), None);
     }
 
     #[test]
     fn a_lock_file_with_a_mistake_is_refused() {
         let digest = format!("sha256:{}", "0a".repeat(32));
-        let refused = |text: &str| Lock::read(text).unwrap_err().to_string();
+        let refused = |text: &str| ImageLockFile::read(text).unwrap_err().to_string();
         insta::assert_snapshot!(refused("images:\n  nginx: sha256:1\n"), @"`images`: the digest of `nginx` is `sha256:1`; allowed: `sha256:` followed by 64 lowercase hex digits");
         let pinned = format!("images:\n  nginx@{digest}: {digest}\n");
         assert!(refused(&pinned).ends_with("already includes a digest; use NAME:TAG as the key"));
@@ -116,6 +116,6 @@ mod tests {
         let expected =
             "`images`: duplicate entries for `docker.io/library/nginx:latest`; remove one of them";
         assert_eq!(refused(&twice), expected);
-        assert!(Lock::read("digests: {}\n").is_err());
+        assert!(ImageLockFile::read("digests: {}\n").is_err());
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use snafu::{OptionExt, Snafu, ensure};
 
-use crate::field::Field;
+use crate::field::FieldPath;
 use crate::image::{Mirror, has_registry, rest};
 use crate::object::SelectorAttributes;
 use crate::pattern::{matches, matches_any};
@@ -294,7 +294,7 @@ impl Policy {
             ensure!(names.insert(&rule.name), RuleSnafu { name: &rule.name });
             for check in rule.forbidden.iter().chain(&rule.required) {
                 let (rule, path) = (&rule.name, &check.path);
-                Field::read(path).context(PathSnafu { rule, path })?;
+                FieldPath::read(path).context(PathSnafu { rule, path })?;
             }
         }
         Ok(policy)

@@ -21,7 +21,7 @@ const MOST_KEY_BYTES: usize = 512;
 /// Parses a single document into `document`. Returns `None` if the text is outside the subset.
 pub(crate) fn read<'t>(text: &'t str, document: &mut Document<'t>) -> Option<()> {
     let mut reader = FastReader {
-        lines: Lines { text, position: 0 },
+        lines: LineCursor { text, position: 0 },
         document,
         levels: Vec::with_capacity(16),
     };
@@ -29,7 +29,7 @@ pub(crate) fn read<'t>(text: &'t str, document: &mut Document<'t>) -> Option<()>
 }
 
 /// A cursor over the remaining lines.
-struct Lines<'t> {
+struct LineCursor<'t> {
     text: &'t str,
     position: usize,
 }
@@ -41,7 +41,7 @@ struct Line<'t> {
     text: &'t str,
 }
 
-impl<'t> Lines<'t> {
+impl<'t> LineCursor<'t> {
     fn peek(&self) -> Option<Line<'t>> {
         let rest = self
             .text
@@ -70,7 +70,7 @@ struct OpenCollection {
 }
 
 struct FastReader<'d, 't> {
-    lines: Lines<'t>,
+    lines: LineCursor<'t>,
     document: &'d mut Document<'t>,
     levels: Vec<OpenCollection>,
 }
@@ -496,7 +496,7 @@ fn key(text: &str) -> Option<(&str, ScalarStyle, usize)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::Reader as Parser;
+    use crate::document::DocumentReader as Parser;
 
     /// Returns whether the fast reader accepts the text, and asserts that the parser then agrees.
     fn is_the_same(text: &str) -> bool {

@@ -18,9 +18,9 @@ use crate::canonical::{self, MergePrecedence};
 use crate::change::change;
 use crate::deny::{RuleFailure, Violation, evaluate_rules};
 use crate::dialect;
-use crate::document::{Document, Reader};
-use crate::edit::{Edit, Editor, UneditableLayout, apply};
-use crate::lock::Lock;
+use crate::document::{Document, DocumentReader};
+use crate::edit::{DocumentEditor, Edit, UneditableLayout, apply};
+use crate::lock::ImageLockFile;
 use crate::object::{Object, objects};
 use crate::policy::Policy;
 use crate::{simple, unchecked, warnings};
@@ -29,7 +29,7 @@ use crate::{simple, unchecked, warnings};
 #[derive(Clone, Debug)]
 pub struct PostRenderer {
     policy: Policy,
-    lock: Option<Lock>,
+    lock: Option<ImageLockFile>,
     namespace: Option<String>,
 }
 
@@ -40,7 +40,7 @@ impl PostRenderer {
     /// Creates a post-renderer. `lock` pins images by digest, and `namespace` is the release
     /// namespace, which applies to objects without their own.
     #[must_use]
-    pub fn new(policy: Policy, lock: Option<Lock>, namespace: Option<String>) -> Self {
+    pub fn new(policy: Policy, lock: Option<ImageLockFile>, namespace: Option<String>) -> Self {
         Self {
             policy,
             lock,
@@ -166,7 +166,7 @@ impl PostRenderer {
 
     /// Processes all documents of a text with the full YAML parser.
     fn render_with_full_parser(&self, text: &str) -> Result<RenderedPart, DocumentError> {
-        let mut reader = Reader::new(text);
+        let mut reader = DocumentReader::new(text);
         let mut edits = Vec::new();
         let mut violations = Vec::new();
         let (mut documents, mut begin) = (0, 0);
@@ -294,7 +294,7 @@ impl PostRenderer {
         text: &str,
         document: &Document<'_>,
     ) -> Result<(Vec<Edit>, RuleFailures), UneditableLayout> {
-        let mut editor = Editor::new(text, document);
+        let mut editor = DocumentEditor::new(text, document);
         let mut all = Vec::new();
         let namespace = self.namespace.as_deref();
         for object in objects(document) {
@@ -361,6 +361,6 @@ impl PostRenderer {
 
 /// Parses a text that holds a single document.
 fn parse_single_document(text: &str) -> Result<Document<'_>, ScanError> {
-    let document = Reader::new(text).next_document()?;
+    let document = DocumentReader::new(text).next_document()?;
     Ok(document.unwrap_or_default())
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::deny::{image_faults, places};
-use crate::document::{Document, Reader};
+use crate::document::{Document, DocumentReader};
 use crate::object::{Object, objects};
 use crate::policy::{DenyRule, Policy};
 use crate::simple;
@@ -50,7 +50,7 @@ pub(crate) fn of<'a>(
             inspect(&document);
         } else {
             // Ignore syntax errors here, because rendering reports them.
-            let mut reader = Reader::new(chunk);
+            let mut reader = DocumentReader::new(chunk);
             while let Ok(Some(document)) = reader.next_document() {
                 inspect(&document);
             }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::field::Field;
-use crate::image::{Mirror, Reference, has_registry};
+use crate::field::FieldPath;
+use crate::image::{ImageReference, Mirror, has_registry};
 use crate::pattern::{is_regex, matches, nearest};
 use crate::policy::{DenyRule, Policy, Selector};
 
@@ -109,7 +109,7 @@ fn of_checks(rule: &DenyRule, mirrors: &[Mirror]) -> Vec<String> {
         problems.push("it checks pods, but the selected kinds have none; select workloads, or remove `match.kinds`".to_owned());
     }
     for check in rule.forbidden.iter().chain(&rule.required) {
-        let fix = Field::read(&check.path)
+        let fix = FieldPath::read(&check.path)
             .and_then(|field| crate::kubernetes::correction(&field, &rule.selector));
         problems.extend(fix.map(|fix| format!("the path `{}` finds nothing; {fix}", check.path)));
     }
@@ -145,7 +145,7 @@ fn mirrored_pattern(pattern: &str, mirrors: &[Mirror]) -> Option<String> {
     {
         return None;
     }
-    Some(Reference::read(pattern).mirrored(mirrors)?.short())
+    Some(ImageReference::read(pattern).mirrored(mirrors)?.short())
 }
 
 /// Suggests a valid pattern in place of a URL, or of a bare registry, directory or tag.
@@ -236,7 +236,7 @@ fn checks_absent_pods(rule: &DenyRule) -> bool {
         .forbidden
         .iter()
         .chain(&rule.required)
-        .filter_map(|check| Field::read(&check.path));
+        .filter_map(|check| FieldPath::read(&check.path));
     !kinds.is_empty()
         && kinds
             .iter()

@@ -12,7 +12,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
-use midships_post_render::{Lock, Policy, PostRenderer, schema};
+use midships_post_render::{ImageLockFile, Policy, PostRenderer, schema};
 use serde_json::Value;
 
 use crate::tree::Random;
@@ -61,13 +61,13 @@ fn renderer(policy: &str) -> PostRenderer {
     PostRenderer::new(Policy::read(policy).unwrap(), Some(lock()), None)
 }
 
-fn lock() -> Lock {
+fn lock() -> ImageLockFile {
     let text = format!(
         "images:\n  nginx:1.27: {}\n  busybox: {}\n",
         digest("a"),
         digest("b")
     );
-    Lock::read(&text).unwrap()
+    ImageLockFile::read(&text).unwrap()
 }
 
 fn digest(letter: &str) -> String {
@@ -113,7 +113,11 @@ fn an_empty_policy_changes_no_byte() {
 #[test]
 fn what_no_entry_touches_comes_out_byte_for_byte() {
     let policy = "labels: [{match: {kinds: [Nothing]}, set: {a: b}}]\ndeny: [{name: x, match: {kinds: [Nothing]}}]\n";
-    let renderer = PostRenderer::new(Policy::read(policy).unwrap(), Some(Lock::default()), None);
+    let renderer = PostRenderer::new(
+        Policy::read(policy).unwrap(),
+        Some(ImageLockFile::default()),
+        None,
+    );
     for (name, text) in corpus() {
         assert_eq!(render(&renderer, &text).unwrap(), text, "{name}");
     }

@@ -33,9 +33,9 @@ const WANTED: &str = "expected certificates between `-----BEGIN CERTIFICATE-----
 
 /// Additional trusted CA certificates. Empty by default.
 #[derive(Clone, Debug, Default)]
-pub struct Authorities(Vec<CertificateDer<'static>>);
+pub struct CaCertificates(Vec<CertificateDer<'static>>);
 
-impl Authorities {
+impl CaCertificates {
     /// Parses one or more PEM certificates.
     ///
     /// # Errors
@@ -78,7 +78,9 @@ mod tests {
             ),
             ("-----BEGIN CERTIFICATE-----\nMAA=\n", "invalid PEM"),
         ] {
-            let message = Authorities::parse(text.as_bytes()).unwrap_err().to_string();
+            let message = CaCertificates::parse(text.as_bytes())
+                .unwrap_err()
+                .to_string();
             assert!(message.starts_with(expected), "{message}");
             assert!(message.contains("-----BEGIN CERTIFICATE-----"), "{message}");
         }

@@ -16,7 +16,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use url::Url;
 
-use crate::connection::{Connection, NoResponseError, Protocol};
+use crate::connection::{ConnectionSettings, NoResponseError, Protocol};
 use crate::credentials::{self, Credentials, CredentialsSource};
 
 /// An error while authenticating to a registry.
@@ -124,7 +124,7 @@ pub(crate) enum RequestAuth {
 /// Negotiates authentication with a registry and its token server.
 pub(crate) struct Authorizer {
     client: reqwest::Client,
-    connection: Connection,
+    connection: ConnectionSettings,
     registry: String,
     login: CredentialsSource,
     credentials: OnceCell<Credentials>,
@@ -167,7 +167,7 @@ const MAXIMUM_TOKEN_SECONDS: u64 = 3600;
 impl Authorizer {
     /// Creates the HTTP client without sending a request.
     pub(crate) fn new(
-        connection: &Connection,
+        connection: &ConnectionSettings,
         registry: &str,
         login: CredentialsSource,
     ) -> Result<Self, reqwest::Error> {

@@ -9,7 +9,7 @@ use oci_client::client::{Certificate, CertificateEncoding, ClientConfig, ClientP
 use rustls::CertificateError;
 use snafu::Snafu;
 
-use crate::Authorities;
+use crate::CaCertificates;
 
 /// A request failed without an HTTP response.
 #[derive(Debug, Snafu)]
@@ -147,15 +147,15 @@ const USER_AGENT: &str = concat!("midships/", env!("CARGO_PKG_VERSION"));
 
 /// Connection settings for a registry and its token server.
 #[derive(Clone, Debug)]
-pub struct Connection {
+pub struct ConnectionSettings {
     protocol: Protocol,
-    authorities: Authorities,
+    authorities: CaCertificates,
 }
 
-impl Connection {
+impl ConnectionSettings {
     /// Creates settings that trust `authorities` in addition to the system trust store.
     #[must_use]
-    pub fn new(protocol: Protocol, authorities: Authorities) -> Self {
+    pub fn new(protocol: Protocol, authorities: CaCertificates) -> Self {
         // This fails only if the process already has a crypto provider, which works just as well.
         let _present = rustls::crypto::ring::default_provider().install_default();
         Self {

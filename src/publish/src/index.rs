@@ -174,7 +174,7 @@ pub struct Index {
 /// The fields that are read from an `index.yaml`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Document {
+struct IndexFile {
     #[serde(default)]
     api_version: String,
     #[serde(default)]
@@ -187,7 +187,7 @@ impl Index {
     /// # Errors
     /// When the text is not a `v1` index, or an entry's version is missing or a duplicate.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let document: Document = yaml::from_str(text).context(SyntaxSnafu)?;
+        let document: IndexFile = yaml::from_str(text).context(SyntaxSnafu)?;
         ensure!(
             document.api_version == "v1",
             FormatSnafu {

@@ -34,11 +34,15 @@ mod timestamp;
 mod yaml;
 
 pub use crate::artifact::{Artifact, Blob};
-pub use crate::authorities::{Authorities, Error as AuthoritiesError};
+/// The former name of [`CaCertificates`].
+pub use crate::authorities::CaCertificates as Authorities;
+pub use crate::authorities::{CaCertificates, Error as AuthoritiesError};
 pub use crate::authorization::Error as AuthorizationError;
+/// The former name of [`ConnectionSettings`].
+pub use crate::connection::ConnectionSettings as Connection;
 /// The former name of [`NoResponseError`].
 pub use crate::connection::NoResponseError as NoAnswer;
-pub use crate::connection::{Connection, NoResponseError, Protocol};
+pub use crate::connection::{ConnectionSettings, NoResponseError, Protocol};
 /// The former name of [`CredentialsSource`].
 pub use crate::credentials::CredentialsSource as Login;
 pub use crate::credentials::{

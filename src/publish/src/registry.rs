@@ -25,14 +25,14 @@ use crate::authorization::{Authorizer, RequestAuth};
 use crate::connection::NoResponseError;
 use crate::credentials::CredentialsSource;
 use crate::signature::{SigningKey, signatures_tag};
-use crate::{Artifact, Blob, Connection, Progress};
+use crate::{Artifact, Blob, ConnectionSettings, Progress};
 
 /// The chunk size of an upload stream. Progress is reported once per chunk.
 const PIECE_BYTES: usize = 64 * 1024;
 
 /// A client that pushes artifacts to one [`Destination`].
 pub struct Registry {
-    connection: Connection,
+    connection: ConnectionSettings,
     authorizer: Authorizer,
     destination: Destination,
 }
@@ -44,7 +44,7 @@ impl Registry {
     /// When the system's trusted certificates cannot be loaded.
     pub fn new(
         destination: Destination,
-        connection: Connection,
+        connection: ConnectionSettings,
         login: CredentialsSource,
     ) -> Result<Self, Error> {
         let registry = destination.registry();
@@ -165,7 +165,7 @@ impl Registry {
     }
 
     /// Authenticates for the artifact's repository, and creates a client with the result.
-    async fn session<'a>(&'a self, artifact: &'a Artifact) -> Result<Session<'a>, Error> {
+    async fn session<'a>(&'a self, artifact: &'a Artifact) -> Result<RepositorySession<'a>, Error> {
         let registry = self.destination.registry();
         let repository = self.destination.repository(artifact);
         let client = Client::try_from(self.connection.registry_client())
@@ -196,7 +196,7 @@ impl Registry {
         client
             .store_auth_if_needed(reference.resolve_registry(), &authentication)
             .await;
-        Ok(Session {
+        Ok(RepositorySession {
             registry: self,
             artifact,
             client,
@@ -208,7 +208,7 @@ impl Registry {
 }
 
 /// A client that may pull from and push to the repository of one artifact.
-struct Session<'a> {
+struct RepositorySession<'a> {
     registry: &'a Registry,
     artifact: &'a Artifact,
     client: Client,
@@ -217,7 +217,7 @@ struct Session<'a> {
     renew: Option<Instant>,
 }
 
-impl Session<'_> {
+impl RepositorySession<'_> {
     /// Renews the token when that is due, so that it does not expire during a slow upload.
     async fn refresh(&mut self) -> Result<(), Error> {
         if self.renew.is_some_and(|when| Instant::now() >= when) {

@@ -50,7 +50,7 @@ pub struct SigningKey(ecdsa::SigningKey);
 #[derive(Deserialize)]
 struct EncryptedKey {
     kdf: KeyDerivation,
-    cipher: Cipher,
+    cipher: CipherParameters,
     ciphertext: String,
 }
 
@@ -75,7 +75,7 @@ struct ScryptParameters {
 
 /// The cipher that encrypts the private key.
 #[derive(Deserialize)]
-struct Cipher {
+struct CipherParameters {
     name: String,
     nonce: String,
 }
@@ -123,7 +123,7 @@ impl SigningKey {
         artifact: &Artifact,
         repository: &str,
         present: Option<&[u8]>,
-    ) -> Result<Option<Artifact>, PresentError> {
+    ) -> Result<Option<Artifact>, NotSignatureManifestError> {
         let statement = json!({
             "critical": {
                 "identity": { "docker-reference": repository },
@@ -182,18 +182,18 @@ pub(crate) fn signatures_tag(artifact: &Artifact) -> String {
 #[snafu(display(
     "the existing tag is not a signature manifest; delete it if it is unused, then publish again"
 ))]
-pub struct PresentError;
+pub struct NotSignatureManifestError;
 
 /// Extracts the layer descriptors of a signature manifest, one per signature.
-fn layers(manifest: &[u8]) -> Result<Vec<Value>, PresentError> {
+fn layers(manifest: &[u8]) -> Result<Vec<Value>, NotSignatureManifestError> {
     let mut manifest: Value = serde_json::from_slice(manifest)
         .ok()
-        .context(PresentSnafu)?;
+        .context(NotSignatureManifestSnafu)?;
     match manifest["layers"].take() {
         Value::Array(layers) if layers.iter().all(|layer| layer["digest"].is_string()) => {
             Ok(layers)
         }
-        _ => PresentSnafu.fail(),
+        _ => NotSignatureManifestSnafu.fail(),
     }
 }
 

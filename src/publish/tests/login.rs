@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use front::{Asks, Front, ROBOT, Rules, SECRET};
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Outcome,
-    OverwritePolicy, Package, Progress, ProgressLines, Protocol, PushResult, Registry,
+    Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
+    Outcome, OverwritePolicy, Package, Progress, ProgressLines, Protocol, PushResult, Registry,
     RegistryError, Timestamp,
 };
 
@@ -29,13 +29,13 @@ fn chart(description: &str) -> Artifact {
 
 /// Pushes over plain HTTP.
 async fn push(front: &Front, credentials: Credentials) -> Result<PushResult, RegistryError> {
-    let connection = Connection::new(Protocol::PlainHttp, Authorities::default());
+    let connection = ConnectionSettings::new(Protocol::PlainHttp, CaCertificates::default());
     push_over(front, connection, credentials).await
 }
 
 async fn push_over(
     front: &Front,
-    connection: Connection,
+    connection: ConnectionSettings,
     credentials: Credentials,
 ) -> Result<PushResult, RegistryError> {
     let destination = Destination::parse(&format!("oci://{}/a/b", front.address)).unwrap();
@@ -229,8 +229,8 @@ async fn a_password_goes_to_no_place_where_others_read_it() {
             tls: true,
             ..Rules::default()
         });
-        let authorities = Authorities::parse(&fs::read(front.authority()).unwrap()).unwrap();
-        let connection = Connection::new(Protocol::Https, authorities);
+        let authorities = CaCertificates::parse(&fs::read(front.authority()).unwrap()).unwrap();
+        let connection = ConnectionSettings::new(Protocol::Https, authorities);
         let text = message(push_over(&front, connection, robot()).await);
         assert!(text.contains(expected), "{text}");
         assert!(!text.contains("pw@") && !text.contains("a=b"), "{text}");
@@ -246,7 +246,7 @@ async fn a_certificate_of_a_private_authority_is_trusted_when_the_authority_is_g
         tls: true,
         ..Rules::default()
     });
-    let connection = Connection::new(Protocol::Https, Authorities::default());
+    let connection = ConnectionSettings::new(Protocol::Https, CaCertificates::default());
     let text = message(push_over(&front, connection, robot()).await);
     let expected = format!(
         "registry {}: certificate signed by an unknown authority",
@@ -256,8 +256,8 @@ async fn a_certificate_of_a_private_authority_is_trusted_when_the_authority_is_g
     assert!(text.ends_with("with --ca-file FILE"), "{text}");
     assert!(front.requests().is_empty());
 
-    let authorities = Authorities::parse(&fs::read(front.authority()).unwrap()).unwrap();
-    let connection = Connection::new(Protocol::Https, authorities);
+    let authorities = CaCertificates::parse(&fs::read(front.authority()).unwrap()).unwrap();
+    let connection = ConnectionSettings::new(Protocol::Https, authorities);
     let pushed = push_over(&front, connection.clone(), robot())
         .await
         .unwrap();

@@ -9,9 +9,9 @@ use std::fs;
 use std::sync::{Arc, Mutex};
 
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Image, Outcome,
-    OverwritePolicy, Package, Program, Progress, Protocol, Registry, RegistryError, TagState,
-    Timestamp,
+    Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
+    Image, Outcome, OverwritePolicy, Package, Program, Progress, Protocol, Registry, RegistryError,
+    TagState, Timestamp,
 };
 use server::Server;
 
@@ -21,7 +21,7 @@ fn registry(server: &Server) -> Registry {
 }
 
 fn anonymous(destination: Destination, protocol: Protocol) -> Registry {
-    let connection = Connection::new(protocol, Authorities::default());
+    let connection = ConnectionSettings::new(protocol, CaCertificates::default());
     Registry::new(
         destination,
         connection,

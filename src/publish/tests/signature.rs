@@ -13,8 +13,9 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination, Outcome,
-    OverwritePolicy, Package, Progress, ProgressLines, Protocol, Registry, SigningKey, Timestamp,
+    Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
+    Outcome, OverwritePolicy, Package, Progress, ProgressLines, Protocol, Registry, SigningKey,
+    Timestamp,
 };
 use serde_json::Value;
 use server::Server;
@@ -109,7 +110,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
 
     let server = Server::start();
     let destination = Destination::parse(&format!("oci://{}/a", server.address)).unwrap();
-    let connection = Connection::new(Protocol::PlainHttp, Authorities::default());
+    let connection = ConnectionSettings::new(Protocol::PlainHttp, CaCertificates::default());
     let login = CredentialsSource::Given(Credentials::Anonymous);
     let registry = Registry::new(destination, connection, login).unwrap();
     let progress: Arc<dyn Progress> = Arc::new(ProgressLines::new(Vec::new()));

@@ -1,7 +1,7 @@
 //! Read-only queries of any RabbitMQ cluster through its management API.
 //!
-//! The queries are [`Status`] for the nodes, [`Queues`] for queues and streams, and [`lists::List`] for connections, consumers,
-//! bindings and shovels. Each has an `ask` function, which contacts the nodes in a [`Scope`]. Start reading at [`Status::ask`].
+//! The queries are [`Status`] for the nodes, [`Queues`] for queues and streams, and [`lists::ResourceListing`] for connections, consumers,
+//! bindings and shovels. Each has an `ask` function, which contacts the nodes in a [`TargetNodes`]. Start reading at [`Status::ask`].
 //!
 //! A query never fails as a whole. Unreachable nodes and unhealthy objects are listed in `problems`.
 
@@ -11,5 +11,7 @@ pub mod scope;
 pub mod status;
 
 pub use queues::Queues;
-pub use scope::{Endpoint, Scope};
+/// The former name of [`TargetNodes`].
+pub use scope::TargetNodes as Scope;
+pub use scope::{Endpoint, TargetNodes};
 pub use status::Status;

@@ -9,9 +9,9 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use crate::queues::{failed, require_vhost, responsive};
-use crate::scope::{Scope, short_name};
+use crate::scope::{TargetNodes, short_name};
 
-/// The type of object that a [`List`] contains.
+/// The type of object that a [`ResourceListing`] contains.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum ListedResource {
@@ -76,7 +76,7 @@ const SHOVELS: [ColumnMapping; 5] = [
 /// The result of listing the objects of one [`ListedResource`] type. In JSON, the entries are under the name of that
 /// type.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct List {
+pub struct ResourceListing {
     #[serde(flatten)]
     entries: BTreeMap<&'static str, Vec<Map<String, Value>>>,
     problems: Vec<Problem>,
@@ -84,11 +84,14 @@ pub struct List {
     table: String,
 }
 
-impl List {
+/// The former name of [`ResourceListing`].
+pub use self::ResourceListing as List;
+
+impl ResourceListing {
     /// Reads up to `limit` entries from the first node that responds.
     pub async fn ask(
         client: &Client,
-        scope: &Scope,
+        scope: &TargetNodes,
         kind: ListedResource,
         vhost: Option<&str>,
         limit: usize,
@@ -106,7 +109,7 @@ impl List {
     async fn read(
         &mut self,
         client: &Client,
-        scope: &Scope,
+        scope: &TargetNodes,
         kind: ListedResource,
         vhost: Option<&str>,
         limit: usize,
@@ -255,7 +258,7 @@ fn describe_shovel(entry: &mut Value, statuses: &[Value]) -> Option<Problem> {
     })
 }
 
-impl QueryResult for List {
+impl QueryResult for ResourceListing {
     fn text(&self) -> String {
         with_problems(self.table.clone(), &self.problems)
     }
@@ -278,7 +281,7 @@ mod tests {
             "dest-uri": "amqp://", "dest-exchange": "out",
         }});
         let status = json!({"vhost": "/", "name": entry["name"], "state": "terminated", "reason": "no amqp://u:s3cret@old"});
-        let mut list = List::default();
+        let mut list = ResourceListing::default();
         list.problems.extend(describe_shovel(&mut entry, &[status]));
         list.fill(
             ListedResource::Shovels,

@@ -7,7 +7,7 @@ use midships_answers::{
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
-use crate::scope::{Endpoint, Scope, join_short_names, short_name};
+use crate::scope::{Endpoint, TargetNodes, join_short_names, short_name};
 
 /// The virtual host, name and limit that restrict a queue listing.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -133,7 +133,7 @@ impl Queue {
 
 impl Queues {
     /// Reads the queues, page by page, from the first node that responds.
-    pub async fn ask(client: &Client, scope: &Scope, filter: &Filter) -> Self {
+    pub async fn ask(client: &Client, scope: &TargetNodes, filter: &Filter) -> Self {
         let mut found = Self::default();
         if let Err(problem) = found.read(client, scope, filter).await {
             found.problems.push(problem);
@@ -154,7 +154,7 @@ impl Queues {
     async fn read(
         &mut self,
         client: &Client,
-        scope: &Scope,
+        scope: &TargetNodes,
         filter: &Filter,
     ) -> Result<(), Problem> {
         let (endpoint, nodes) = responsive(client, &scope.endpoints).await?;

@@ -11,7 +11,7 @@ pub struct Endpoint {
 
 /// The nodes that a query contacts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Scope {
+pub struct TargetNodes {
     /// The known nodes.
     pub endpoints: Vec<Endpoint>,
     /// Whether to also contact the cluster members that are not in `endpoints`. Their hostnames are
@@ -21,7 +21,10 @@ pub struct Scope {
     pub expected_members: Option<usize>,
 }
 
-impl Scope {
+/// The former name of [`TargetNodes`].
+pub use self::TargetNodes as Scope;
+
+impl TargetNodes {
     /// Creates a scope for the whole cluster that the nodes at these `host:port` addresses belong
     /// to.
     #[must_use]

@@ -9,7 +9,7 @@ use midships_answers::{
 use midships_client_rabbitmq::{Client, Node, Overview};
 use serde::Serialize;
 
-use crate::scope::{Endpoint, Scope, join_short_names, short_name};
+use crate::scope::{Endpoint, TargetNodes, join_short_names, short_name};
 
 /// The members of a cluster and their health.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -269,7 +269,7 @@ impl ClusterMember {
 
 impl Status {
     /// Queries all nodes concurrently and compares their responses.
-    pub async fn ask(client: &Client, scope: &Scope) -> Self {
+    pub async fn ask(client: &Client, scope: &TargetNodes) -> Self {
         let mut poll = NodeResponses::default();
         poll.ask(client, &scope.endpoints).await;
         if scope.discover {
@@ -378,7 +378,7 @@ mod tests {
 
     #[test]
     fn only_members_that_were_not_contacted_are_discovered() {
-        let asked = Scope::from_addresses(&["service:1234".to_owned(), "b:1234".to_owned()]);
+        let asked = TargetNodes::from_addresses(&["service:1234".to_owned(), "b:1234".to_owned()]);
         let found = poll(&[('a', "abc")]).discovered(&asked.endpoints);
         assert_eq!(found.len(), 1);
         assert_eq!(found[0].address, "c:1234");

@@ -17,7 +17,7 @@ use crate::query::Query;
 const AT_ONCE: usize = 16;
 
 /// Sends read-only queries to Redis, Valkey and Sentinel servers.
-pub trait Servers {
+pub trait QueryTransport {
     /// Sends `queries` to one server as a pipeline. An error reply from the server is returned as
     /// an answer.
     ///
@@ -91,7 +91,7 @@ impl NetworkClient {
     }
 }
 
-impl Servers for NetworkClient {
+impl QueryTransport for NetworkClient {
     async fn ask(&self, address: &str, queries: &[Query]) -> Result<Vec<Answer>, CallError> {
         let mut commands = Pipeline::new();
         for query in queries {
@@ -112,7 +112,7 @@ pub(crate) struct QuerySession<'a, S> {
     silent: RefCell<BTreeMap<String, Problem>>,
 }
 
-impl<'a, S: Servers> QuerySession<'a, S> {
+impl<'a, S: QueryTransport> QuerySession<'a, S> {
     pub(crate) fn new(servers: &'a S) -> Self {
         Self {
             servers,

@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_answers::{Column, Problem, QueryResult, table, with_problems};
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::landscape::Discovery;
+use crate::landscape::DiscoveredTopology;
 use crate::query::Query;
 use crate::reading::{count, text};
-use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
+use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, ScanProgress, ScanRateLimit};
 
 /// The maximum number of distinct key prefixes that are tracked. Keys with further prefixes are
 /// counted in one shared group.
@@ -25,7 +25,7 @@ pub struct SamplingOptions {
     /// The number of keys to sample across all masters.
     pub keys: u64,
     /// The rate limit of the scan.
-    pub rate: Rate,
+    pub rate: ScanRateLimit,
     /// The separator that ends a key's prefix. Keys are grouped by prefix.
     pub separator: Bytes,
     /// The number of prefixes, and of biggest keys per type, to report.
@@ -105,14 +105,16 @@ struct SampleTotals {
 
 impl BigKeys {
     /// Samples the keys of all masters.
-    pub async fn ask<S: Servers>(
+    pub async fn ask<S: QueryTransport>(
         servers: &S,
-        scope: &Scope,
+        scope: &TargetServers,
         sample: &SamplingOptions,
         watching: ProgressCallback<'_>,
     ) -> Self {
         let asking = QuerySession::new(servers);
-        let (places, problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
+        let (places, problems) = DiscoveredTopology::ask(&asking, scope)
+            .await
+            .keyspace_servers(scope);
         let quota = Some(sample.keys);
         let walk = KeyspaceScan::begin(&asking, places, None, sample.rate, quota, watching);
         let mut walk = walk.await;
@@ -130,7 +132,7 @@ impl BigKeys {
 }
 
 impl SampleTotals {
-    async fn add<S: Servers>(
+    async fn add<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         portion: KeyBatch,

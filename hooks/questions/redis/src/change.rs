@@ -6,8 +6,8 @@ use midships_client_redis::connection::Answer;
 use redis::{Pipeline, Value};
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{NetworkClient, QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{NetworkClient, QuerySession, QueryTransport};
 use crate::bytes::Bytes;
 use crate::figures;
 use crate::owner::owner;
@@ -43,8 +43,8 @@ impl KeyChange {
     }
 }
 
-/// Extends [`Servers`] with writes.
-pub trait WritableServers: Servers {
+/// Extends [`QueryTransport`] with writes.
+pub trait WritableServers: QueryTransport {
     /// Sends a change to one server, without retrying.
     ///
     /// # Errors
@@ -92,7 +92,11 @@ pub use self::ChangeOutcome as Changed;
 
 impl ChangeOutcome {
     /// Checks that the key exists, and then changes it.
-    pub async fn make<S: WritableServers>(servers: &S, scope: &Scope, change: &KeyChange) -> Self {
+    pub async fn make<S: WritableServers>(
+        servers: &S,
+        scope: &TargetServers,
+        change: &KeyChange,
+    ) -> Self {
         let mut changed = Self {
             key: change.key().clone(),
             ..Self::default()
@@ -106,7 +110,7 @@ impl ChangeOutcome {
     async fn execute<S: WritableServers>(
         &mut self,
         servers: &S,
-        scope: &Scope,
+        scope: &TargetServers,
         change: &KeyChange,
     ) -> Result<(), Problem> {
         let asking = QuerySession::new(servers);

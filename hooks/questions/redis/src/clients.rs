@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{AddressedQueries, QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{AddressedQueries, QuerySession, QueryTransport};
 use crate::figures;
-use crate::landscape::Discovery;
+use crate::landscape::DiscoveredTopology;
 use crate::query::Query;
 use crate::reading::{number, read, text};
 
@@ -103,9 +103,9 @@ pub use self::ClientConnection as Connected;
 
 impl Clients {
     /// Lists the connections of all servers, and keeps the first `limit`.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope, limit: usize) -> Self {
+    pub async fn ask<S: QueryTransport>(servers: &S, scope: &TargetServers, limit: usize) -> Self {
         let asking = QuerySession::new(servers);
-        let landscape = Discovery::ask(&asking, scope).await;
+        let landscape = DiscoveredTopology::ask(&asking, scope).await;
         let mut problems: Vec<Problem> = landscape.silent.values().cloned().collect();
         let servers: Vec<_> = landscape.with_keys().collect();
         let questions: Vec<AddressedQueries> = servers

@@ -7,14 +7,14 @@ use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_pro
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::bytes::Bytes;
 use crate::figures;
-use crate::landscape::Discovery;
+use crate::landscape::DiscoveredTopology;
 use crate::query::Query;
 use crate::reading::{number, read, text};
-use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, Rate, ScanProgress};
+use crate::scan::{KeyBatch, KeyspaceScan, ProgressCallback, ScanProgress, ScanRateLimit};
 
 /// The filter and the limits of a key search.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -26,7 +26,7 @@ pub struct KeySearch {
     /// The maximum number of keys to return.
     pub limit: usize,
     /// The rate limit of the scan.
-    pub rate: Rate,
+    pub rate: ScanRateLimit,
     /// The time limit of the scan.
     pub time: Duration,
 }
@@ -37,7 +37,7 @@ pub use self::KeySearch as Wanted;
 /// The result of a key search.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Keys {
+pub struct KeyListing {
     /// The matching keys, in scan order.
     pub keys: Vec<Key>,
     /// How many keys were scanned, and how many exist.
@@ -47,6 +47,9 @@ pub struct Keys {
     /// The queries that failed.
     pub problems: Vec<Problem>,
 }
+
+/// The former name of [`KeyListing`].
+pub use self::KeyListing as Keys;
 
 /// A matching key with its metadata.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -63,17 +66,19 @@ pub struct Key {
     pub master: String,
 }
 
-impl Keys {
+impl KeyListing {
     /// Scans all masters until a limit is reached or the scan is complete.
-    pub async fn ask<S: Servers>(
+    pub async fn ask<S: QueryTransport>(
         servers: &S,
-        scope: &Scope,
+        scope: &TargetServers,
         wanted: &KeySearch,
         watching: ProgressCallback<'_>,
     ) -> Self {
         let begun = Instant::now();
         let asking = QuerySession::new(servers);
-        let (places, mut problems) = Discovery::ask(&asking, scope).await.keyspace_servers(scope);
+        let (places, mut problems) = DiscoveredTopology::ask(&asking, scope)
+            .await
+            .keyspace_servers(scope);
         let pattern = wanted.pattern.clone();
         let walk = KeyspaceScan::begin(&asking, places, pattern, wanted.rate, None, watching);
         let mut walk = walk.await;
@@ -115,7 +120,7 @@ impl Keys {
 
 /// Fetches the type and TTL of keys. Keys that have been deleted or migrated since the scan are
 /// left out; the new owner reports the migrated ones.
-async fn fetch_metadata<S: Servers>(
+async fn fetch_metadata<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     portion: KeyBatch,
 ) -> Result<Vec<Key>, Problem> {
@@ -153,7 +158,7 @@ async fn fetch_metadata<S: Servers>(
 /// The maximum number of characters of a key in a table.
 const SHOWN: usize = 200;
 
-impl QueryResult for Keys {
+impl QueryResult for KeyListing {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TYPE"),

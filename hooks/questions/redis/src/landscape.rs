@@ -7,8 +7,8 @@ use midships_answers::Problem;
 use midships_client_redis::connection::Answer;
 use midships_client_redis::{Health, Information, Nodes, Role, Slots};
 
-use crate::Scope;
-use crate::ask::{AddressedQueries, QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{AddressedQueries, QuerySession, QueryTransport};
 use crate::query::Query;
 use crate::reading::{names, read, text};
 
@@ -168,7 +168,7 @@ pub(crate) struct KeyspaceServer {
 impl KeyspaceServer {
     /// Sends queries about keys that this server returned from `SCAN`, including keys in slots that
     /// it is still importing.
-    pub(crate) async fn ask<S: Servers>(
+    pub(crate) async fn ask<S: QueryTransport>(
         &self,
         asking: &QuerySession<'_, S>,
         queries: &[Query],
@@ -183,7 +183,7 @@ impl KeyspaceServer {
 
 /// The result of discovery.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Discovery {
+pub(crate) struct DiscoveredTopology {
     /// The servers that responded.
     pub(crate) found: Vec<DiscoveredServer>,
     /// The error of each server that did not respond, by address.
@@ -192,9 +192,12 @@ pub(crate) struct Discovery {
     pub(crate) problems: BTreeSet<Problem>,
 }
 
-impl Discovery {
+impl DiscoveredTopology {
     /// Discovers all servers, starting from the addresses in `scope`.
-    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
+    pub(crate) async fn ask<S: QueryTransport>(
+        asking: &QuerySession<'_, S>,
+        scope: &TargetServers,
+    ) -> Self {
         let mut landscape = Self::default();
         let mut asked = BTreeSet::new();
         let mut due = scope.servers.clone();
@@ -215,7 +218,7 @@ impl Discovery {
     }
 
     /// Sends `INFO` to newly discovered addresses.
-    async fn probe<S: Servers>(
+    async fn probe<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         due: &[String],
@@ -246,7 +249,7 @@ impl Discovery {
 
     /// Fetches `CLUSTER NODES` and `CLUSTER INFO` from the newly discovered servers that are Redis
     /// Cluster nodes.
-    async fn clusters<S: Servers>(
+    async fn clusters<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         new: &mut [DiscoveredServer],
@@ -283,7 +286,7 @@ impl Discovery {
     }
 
     /// Fetches the monitored masters from the newly discovered servers that are Sentinels.
-    async fn sentinels<S: Servers>(
+    async fn sentinels<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         new: &mut [DiscoveredServer],
@@ -445,7 +448,10 @@ impl Discovery {
 
     /// The masters to read keys from, and a problem for each part of the keyspace that is
     /// unavailable.
-    pub(crate) fn keyspace_servers(&self, scope: &Scope) -> (Vec<KeyspaceServer>, Vec<Problem>) {
+    pub(crate) fn keyspace_servers(
+        &self,
+        scope: &TargetServers,
+    ) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         match self.reference() {
             Some(reference) => self.cluster_keyspace(reference),
             None => self.replicated_keyspace(scope),
@@ -497,7 +503,7 @@ impl Discovery {
         (places, problems)
     }
 
-    fn replicated_keyspace(&self, scope: &Scope) -> (Vec<KeyspaceServer>, Vec<Problem>) {
+    fn replicated_keyspace(&self, scope: &TargetServers) -> (Vec<KeyspaceServer>, Vec<Problem>) {
         let of_sets: BTreeMap<&String, BTreeSet<String>> = self.watched_masters();
         if self.kind() == Some(DeploymentMode::Sentinel) {
             let chosen = match (&scope.set, of_sets.len()) {
@@ -584,7 +590,10 @@ impl Discovery {
     }
 }
 
-fn master_choice_problem(scope: &Scope, of_sets: &BTreeMap<&String, BTreeSet<String>>) -> Problem {
+fn master_choice_problem(
+    scope: &TargetServers,
+    of_sets: &BTreeMap<&String, BTreeSet<String>>,
+) -> Problem {
     let known: Vec<&str> = of_sets.keys().map(|set| set.as_str()).collect();
     let known = known.join(", ");
     match &scope.set {
@@ -665,7 +674,7 @@ fn parse_monitored(
 }
 
 /// The address that the output uses for a server, given any of its addresses.
-pub(crate) fn display_address(landscape: &Discovery, known: String) -> String {
+pub(crate) fn display_address(landscape: &DiscoveredTopology, known: String) -> String {
     match landscape.at(&known) {
         Some(found) => found.address().to_owned(),
         None => known,

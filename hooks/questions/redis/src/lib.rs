@@ -1,8 +1,8 @@
 //! Inspects running Redis and Valkey servers: topology, slots, keys, values, clients and the slow
 //! log.
 //!
-//! Each report is a module with one result type, such as [`Topology`], [`Keys`] or [`SlowLog`]. Its
-//! `ask` function discovers the servers from a [`Scope`] and queries them through [`Servers`],
+//! Each report is a module with one result type, such as [`Topology`], [`KeyListing`] or [`SlowLog`]. Its
+//! `ask` function discovers the servers from a [`TargetServers`] and queries them through [`QueryTransport`],
 //! which accepts only the read-only commands of [`Query`]. The result prints as text through
 //! [`QueryResult`], or as JSON through serde. Failed queries are part of the result, as [`Problem`]s.
 //!
@@ -31,7 +31,9 @@ pub mod value;
 
 /// The former name of [`NetworkClient`].
 pub use ask::NetworkClient as Network;
-pub use ask::{NetworkClient, Servers};
+/// The former name of [`QueryTransport`].
+pub use ask::QueryTransport as Servers;
+pub use ask::{NetworkClient, QueryTransport};
 pub use big_keys::BigKeys;
 pub use bytes::Bytes;
 /// The former name of [`KeyChange`].
@@ -41,14 +43,19 @@ pub use change::{
     WritableServers as Changing,
 };
 pub use clients::Clients;
-pub use keys::Keys;
+pub use keys::KeyListing;
+/// The former name of [`KeyListing`].
+pub use keys::KeyListing as Keys;
 pub use landscape::DeploymentMode;
 /// The former name of [`DeploymentMode`].
 pub use landscape::DeploymentMode as Kind;
 pub use midships_answers::{Problem, QueryResult, Told};
 pub use query::Query;
+/// The former name of [`ScanRateLimit`].
+pub use scan::ScanRateLimit as Rate;
 pub use scan::{
-    ProgressCallback, ProgressCallback as Watching, Rate, ScanProgress, ScanProgress as Looked,
+    ProgressCallback, ProgressCallback as Watching, ScanProgress, ScanProgress as Looked,
+    ScanRateLimit,
 };
 pub use slots::Distribution;
 pub use slow_log::SlowLog;
@@ -57,10 +64,13 @@ pub use value::Value;
 
 /// The Redis servers or Sentinels from which an inspection starts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Scope {
+pub struct TargetServers {
     /// The servers or Sentinels to contact first, as `host:port`. The others are discovered from
     /// them.
     pub servers: Vec<String>,
     /// The name of the master whose keys are read, if the Sentinels monitor several.
     pub set: Option<String>,
 }
+
+/// The former name of [`TargetServers`].
+pub use self::TargetServers as Scope;

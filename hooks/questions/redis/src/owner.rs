@@ -4,10 +4,10 @@ use midships_answers::Problem;
 use midships_client_redis::connection::Answer;
 use midships_client_redis::{Refusal, slot_of};
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::bytes::Bytes;
-use crate::landscape::{Discovery, KeyspaceServer};
+use crate::landscape::{DiscoveredTopology, KeyspaceServer};
 use crate::query::Query;
 
 /// The redirect limit. Normally there is at most one `MOVED` and one `ASK`.
@@ -23,12 +23,14 @@ pub(crate) struct KeyOwner {
 }
 
 /// Finds the master that should have a key.
-pub(crate) async fn owner<S: Servers>(
+pub(crate) async fn owner<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
-    scope: &Scope,
+    scope: &TargetServers,
     key: &Bytes,
 ) -> Result<KeyOwner, Problem> {
-    let (places, problems) = Discovery::ask(asking, scope).await.keyspace_servers(scope);
+    let (places, problems) = DiscoveredTopology::ask(asking, scope)
+        .await
+        .keyspace_servers(scope);
     let slot = slot_of(&key.0);
     let has = |place: &&KeyspaceServer| {
         let slots = place.slots.as_ref();
@@ -60,7 +62,7 @@ pub(crate) async fn owner<S: Servers>(
 impl KeyOwner {
     /// Runs queries for a key and follows redirects. Afterwards, `self` is the server that
     /// responded.
-    pub(crate) async fn ask<S: Servers>(
+    pub(crate) async fn ask<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         queries: &[Query],

@@ -6,7 +6,7 @@ use std::time::Duration;
 use midships_answers::Problem;
 use tokio::time::Instant;
 
-use crate::ask::{QuerySession, Servers};
+use crate::ask::{QuerySession, QueryTransport};
 use crate::bytes::Bytes;
 use crate::landscape::KeyspaceServer;
 use crate::query::Query;
@@ -22,9 +22,9 @@ const MORE_PORTIONS: u64 = 1_000;
 
 /// The rate limit of a scan, in keys per second across all masters.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Rate(u32);
+pub struct ScanRateLimit(u32);
 
-impl Rate {
+impl ScanRateLimit {
     /// Creates a rate limit of at least one key per second.
     #[must_use]
     pub fn of(keys_per_second: u32) -> Self {
@@ -87,7 +87,7 @@ pub(crate) struct KeyspaceScan<'a, S> {
     asking: &'a QuerySession<'a, S>,
     watching: ProgressCallback<'a>,
     pattern: Option<Bytes>,
-    rate: Rate,
+    rate: ScanRateLimit,
     begun: Instant,
     /// The number of keys scanned so far, as counted for the rate limit.
     paid: u64,
@@ -96,14 +96,14 @@ pub(crate) struct KeyspaceScan<'a, S> {
     problems: Vec<Problem>,
 }
 
-impl<'a, S: Servers> KeyspaceScan<'a, S> {
+impl<'a, S: QueryTransport> KeyspaceScan<'a, S> {
     /// Starts a scan by fetching each master's key count. A `quota` limits the approximate total,
     /// and is split in proportion to those counts.
     pub(crate) async fn begin(
         asking: &'a QuerySession<'a, S>,
         places: Vec<KeyspaceServer>,
         pattern: Option<Bytes>,
-        rate: Rate,
+        rate: ScanRateLimit,
         quota: Option<u64>,
         watching: ProgressCallback<'a>,
     ) -> Self {
@@ -194,7 +194,7 @@ fn share(quota: u64, keys: u64, of: u64) -> u64 {
     u64::try_from(share).unwrap_or(u64::MAX).max(1)
 }
 
-async fn scan<S: Servers>(
+async fn scan<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     master: &mut MasterCursor,
     pattern: Option<Bytes>,
@@ -240,12 +240,18 @@ mod tests {
 
     #[test]
     fn a_rate_is_kept_in_portions() {
-        assert_eq!(Rate::of(10_000).batch_size(), 500);
-        assert_eq!(Rate::of(10_000).time(500), Duration::from_millis(50));
-        assert_eq!(Rate::of(1_000_000).batch_size(), 1_000);
-        assert_eq!(Rate::of(1_000_000).time(1_000), Duration::from_millis(1));
-        assert_eq!(Rate::of(0).batch_size(), 1);
-        assert_eq!(Rate::of(0).time(3), Duration::from_secs(3));
+        assert_eq!(ScanRateLimit::of(10_000).batch_size(), 500);
+        assert_eq!(
+            ScanRateLimit::of(10_000).time(500),
+            Duration::from_millis(50)
+        );
+        assert_eq!(ScanRateLimit::of(1_000_000).batch_size(), 1_000);
+        assert_eq!(
+            ScanRateLimit::of(1_000_000).time(1_000),
+            Duration::from_millis(1)
+        );
+        assert_eq!(ScanRateLimit::of(0).batch_size(), 1);
+        assert_eq!(ScanRateLimit::of(0).time(3), Duration::from_secs(3));
     }
 
     #[test]

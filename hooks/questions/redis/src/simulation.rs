@@ -10,8 +10,8 @@ use midships_client_redis::{CallError, Refusal, slot_of};
 use redis::Value;
 use serde_json::Value as Json;
 
-use crate::Scope;
-use crate::ask::Servers;
+use crate::TargetServers;
+use crate::ask::QueryTransport;
 use crate::bytes::Bytes;
 use crate::change::{KeyChange, WritableServers};
 use crate::query::Query;
@@ -152,7 +152,7 @@ pub(crate) fn refusal(text: &str) -> Refusal {
     }
 }
 
-impl Servers for Simulation {
+impl QueryTransport for Simulation {
     async fn ask(&self, address: &str, queries: &[Query]) -> Result<Vec<Answer>, CallError> {
         *self
             .asked
@@ -265,8 +265,8 @@ impl Server {
 }
 
 /// A scope that starts discovery from one server.
-pub(crate) fn scope(server: &str) -> Scope {
-    Scope {
+pub(crate) fn scope(server: &str) -> TargetServers {
+    TargetServers {
         servers: vec![server.to_owned()],
         set: None,
     }

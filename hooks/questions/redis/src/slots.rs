@@ -7,10 +7,10 @@ use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_pro
 use midships_client_redis::{SLOTS, Slot, Slots};
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::figures;
-use crate::landscape::{DeploymentMode, Discovery, KeyspaceServer, ranges};
+use crate::landscape::{DeploymentMode, DiscoveredTopology, KeyspaceServer, ranges};
 use crate::query::Query;
 use crate::reading::{count, read};
 
@@ -65,9 +65,13 @@ pub use self::SlotKeyCount as FullSlot;
 impl Distribution {
     /// Queries the masters of a cluster. If `fullest` is given, it also counts the keys of every
     /// slot, and reports that many of the fullest slots.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope, fullest: Option<usize>) -> Self {
+    pub async fn ask<S: QueryTransport>(
+        servers: &S,
+        scope: &TargetServers,
+        fullest: Option<usize>,
+    ) -> Self {
         let asking = QuerySession::new(servers);
-        let landscape = Discovery::ask(&asking, scope).await;
+        let landscape = DiscoveredTopology::ask(&asking, scope).await;
         let (places, mut problems) = landscape.keyspace_servers(scope);
         if landscape.kind() != Some(DeploymentMode::Cluster) {
             if landscape.kind().is_some() {
@@ -109,7 +113,7 @@ impl Distribution {
 
     /// Counts the keys of every slot on every master, to also find keys in slots that a master does
     /// not own.
-    async fn count<S: Servers>(
+    async fn count<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
         places: &[KeyspaceServer],
@@ -158,7 +162,7 @@ impl Distribution {
 }
 
 /// A master's key count for each slot.
-async fn counts<S: Servers>(
+async fn counts<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     place: &KeyspaceServer,
 ) -> Result<Vec<(Slot, u64)>, Problem> {

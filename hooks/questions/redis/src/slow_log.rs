@@ -6,10 +6,10 @@ use midships_answers::{Column, Problem, QueryResult, moment, or_nothing, table, 
 use redis::Value;
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{AddressedQueries, QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{AddressedQueries, QuerySession, QueryTransport};
 use crate::bytes::Bytes;
-use crate::landscape::Discovery;
+use crate::landscape::DiscoveredTopology;
 use crate::query::Query;
 use crate::reading::{bytes, count, list, number, text, unreadable, value_or_problem};
 
@@ -50,9 +50,9 @@ pub struct SlowCommand {
 
 impl SlowLog {
     /// Fetches the slow log of every server, and keeps the newest `limit` entries.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope, limit: usize) -> Self {
+    pub async fn ask<S: QueryTransport>(servers: &S, scope: &TargetServers, limit: usize) -> Self {
         let asking = QuerySession::new(servers);
-        let landscape = Discovery::ask(&asking, scope).await;
+        let landscape = DiscoveredTopology::ask(&asking, scope).await;
         let mut problems: Vec<Problem> = landscape.silent.values().cloned().collect();
         let servers: Vec<_> = landscape.with_keys().collect();
         let number = u64::try_from(limit).unwrap_or(u64::MAX);

@@ -12,8 +12,8 @@ use crate::keys::KeySearch;
 use crate::simulation::{Simulation, StoredKey, VERSIONS, scope};
 use crate::value::{Content, FetchLimits};
 use crate::{
-    BigKeys, Bytes, ChangeOutcome, Clients, Distribution, KeyChange, Keys, Query, QueryResult,
-    Rate, ScanProgress, Scope, SlowLog, Topology, Value,
+    BigKeys, Bytes, ChangeOutcome, Clients, Distribution, KeyChange, KeyListing, Query,
+    QueryResult, ScanProgress, ScanRateLimit, SlowLog, TargetServers, Topology, Value,
 };
 
 const FIRST: &str = "127.0.0.1:7770";
@@ -148,7 +148,7 @@ fn a_server_that_is_known_by_another_name_is_told_once() {
         .servers
         .borrow_mut()
         .insert("localhost:7790".to_owned(), one);
-    let both = Scope {
+    let both = TargetServers {
         servers: vec!["localhost:7790".to_owned(), "127.0.0.1:7790".to_owned()],
         set: None,
     };
@@ -420,13 +420,13 @@ fn wanted(pattern: &str) -> KeySearch {
         pattern: Some(pattern.into()),
         kind: None,
         limit: 1_000,
-        rate: Rate::of(FAST),
+        rate: ScanRateLimit::of(FAST),
         time: Duration::MAX,
     }
 }
 
-fn keys(cluster: &Simulation, wanted: &KeySearch) -> Keys {
-    block_on(Keys::ask(cluster, &scope(FIRST), wanted, &|_| {}))
+fn keys(cluster: &Simulation, wanted: &KeySearch) -> KeyListing {
+    block_on(KeyListing::ask(cluster, &scope(FIRST), wanted, &|_| {}))
 }
 
 #[test]
@@ -498,11 +498,11 @@ fn keys_of_a_master_that_is_away_are_missed() {
 fn progress_is_told_while_one_looks() {
     let looked = std::cell::RefCell::new(Vec::new());
     let slow = KeySearch {
-        rate: Rate::of(FAST),
+        rate: ScanRateLimit::of(FAST),
         ..wanted("*")
     };
     let watching = |far: ScanProgress| looked.borrow_mut().push(far.keys);
-    block_on(Keys::ask(&filled(), &scope(FIRST), &slow, &watching));
+    block_on(KeyListing::ask(&filled(), &scope(FIRST), &slow, &watching));
     let looked = looked.into_inner();
     assert_eq!(
         (looked.len(), looked.last()),
@@ -516,7 +516,7 @@ fn progress_is_told_while_one_looks() {
 fn the_biggest_keys_of_a_sample_are_told() {
     let sample = SamplingOptions {
         keys: 10_000,
-        rate: Rate::of(FAST),
+        rate: ScanRateLimit::of(FAST),
         separator: ":".into(),
         limit: 2,
     };
@@ -526,7 +526,7 @@ fn the_biggest_keys_of_a_sample_are_told() {
     assert_json_snapshot!("big-keys-json", big);
     let part = SamplingOptions {
         keys: 3,
-        rate: Rate::of(FAST),
+        rate: ScanRateLimit::of(FAST),
         ..sample
     };
     let part = block_on(BigKeys::ask(&filled(), &scope(FIRST), &part, &|_| {}));
@@ -703,7 +703,12 @@ fn a_standby_without_its_primary_can_be_queried() {
         );
         server.rewrite(&address, "INFO", "role:master", &role);
         server.fill([("order".into(), kept("string", 10))]);
-        let found = block_on(Keys::ask(&server, &scope(&address), &wanted("*"), &|_| {}));
+        let found = block_on(KeyListing::ask(
+            &server,
+            &scope(&address),
+            &wanted("*"),
+            &|_| {},
+        ));
         assert_eq!(found.keys.len(), expected);
     }
 }

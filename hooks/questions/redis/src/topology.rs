@@ -13,10 +13,12 @@ use serde::Serialize;
 
 use self::server::find_discovered;
 pub use self::server::{ReplicationRole, ReplicationRole as Part, Server, State};
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::figures;
-use crate::landscape::{DeploymentMode, Discovery, address, address_in, display_address, ranges};
+use crate::landscape::{
+    DeploymentMode, DiscoveredTopology, address, address_in, display_address, ranges,
+};
 
 /// The discovered servers, with their roles and health.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -73,12 +75,12 @@ pub use self::SentinelMasterView as WatchedSet;
 
 impl Topology {
     /// Discovers the servers from `scope`, and queries the state of each.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: QueryTransport>(servers: &S, scope: &TargetServers) -> Self {
         let asking = QuerySession::new(servers);
-        Self::tabulate(&Discovery::ask(&asking, scope).await)
+        Self::tabulate(&DiscoveredTopology::ask(&asking, scope).await)
     }
 
-    fn tabulate(landscape: &Discovery) -> Self {
+    fn tabulate(landscape: &DiscoveredTopology) -> Self {
         let mut servers = match landscape.kind() {
             Some(DeploymentMode::Cluster) => cluster_servers(landscape),
             _ => non_cluster_servers(landscape),
@@ -141,7 +143,7 @@ fn pluralize(number: usize, what: &str) -> String {
 
 /// The nodes of a cluster according to the majority view, plus the nodes that only a minority
 /// knows.
-fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
+fn cluster_servers(landscape: &DiscoveredTopology) -> Vec<Server> {
     let mut nodes: BTreeMap<&str, &Node> = BTreeMap::new();
     let views = landscape.views();
     for view in landscape.reference().into_iter().chain(views) {
@@ -184,7 +186,7 @@ fn cluster_servers(landscape: &Discovery) -> Vec<Server> {
 }
 
 /// The servers outside a cluster: those that responded, and those that only their peers report.
-fn non_cluster_servers(landscape: &Discovery) -> Vec<Server> {
+fn non_cluster_servers(landscape: &DiscoveredTopology) -> Vec<Server> {
     let mut servers: BTreeMap<String, Server> = BTreeMap::new();
     for found in landscape.found.iter().filter(|found| !found.is_sentinel()) {
         let master = found
@@ -230,7 +232,7 @@ fn non_cluster_servers(landscape: &Discovery) -> Vec<Server> {
 }
 
 fn add_monitored(
-    landscape: &Discovery,
+    landscape: &DiscoveredTopology,
     servers: &mut BTreeMap<String, Server>,
     set: &str,
     watched: &crate::landscape::MonitoredMaster,
@@ -261,7 +263,7 @@ fn add_monitored(
 
 /// Adds a server that a peer reports, unless it is already listed.
 fn add_reported(
-    landscape: &Discovery,
+    landscape: &DiscoveredTopology,
     servers: &mut BTreeMap<String, Server>,
     known: &str,
     part: ReplicationRole,
@@ -277,7 +279,7 @@ fn add_reported(
 }
 
 /// Fills in each server's state, metrics and replication lag.
-fn measure(landscape: &Discovery, servers: &mut [Server]) {
+fn measure(landscape: &DiscoveredTopology, servers: &mut [Server]) {
     let mut offsets: BTreeMap<String, u64> = BTreeMap::new();
     let mut heard: BTreeMap<String, u64> = BTreeMap::new();
     for found in &landscape.found {
@@ -348,7 +350,7 @@ pub(crate) fn keys(information: &Information) -> u64 {
     of_each.sum()
 }
 
-fn sentinels(landscape: &Discovery) -> Vec<Sentinel> {
+fn sentinels(landscape: &DiscoveredTopology) -> Vec<Sentinel> {
     let mut all: BTreeMap<String, Sentinel> = BTreeMap::new();
     for found in landscape.found.iter().filter(|found| found.is_sentinel()) {
         let mut own = Server::default();

@@ -5,8 +5,8 @@ use midships_client_redis::connection::Answer;
 use redis::Value as Raw;
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers};
+use crate::TargetServers;
+use crate::ask::{QuerySession, QueryTransport};
 use crate::bytes::Bytes;
 use crate::figures;
 use crate::owner::{KeyOwner, owner};
@@ -109,9 +109,9 @@ pub struct Entry {
 
 impl Value {
     /// Fetches the start of a key's value from the server that holds it.
-    pub async fn ask<S: Servers>(
+    pub async fn ask<S: QueryTransport>(
         servers: &S,
-        scope: &Scope,
+        scope: &TargetServers,
         key: &Bytes,
         limits: FetchLimits,
     ) -> Self {
@@ -126,10 +126,10 @@ impl Value {
         value
     }
 
-    async fn fetch<S: Servers>(
+    async fn fetch<S: QueryTransport>(
         &mut self,
         asking: &QuerySession<'_, S>,
-        scope: &Scope,
+        scope: &TargetServers,
         limits: FetchLimits,
     ) -> Result<(), Problem> {
         let key = self.key.clone();
@@ -202,7 +202,7 @@ fn length(kind: &str, key: &Bytes) -> Option<Query> {
 }
 
 /// Fetches the start of a value of a built-in type.
-async fn content<S: Servers>(
+async fn content<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     owner: &mut KeyOwner,
     kind: &str,
@@ -242,7 +242,7 @@ async fn content<S: Servers>(
 }
 
 /// Scans a hash or a set until there are `enough` elements.
-async fn scan_elements<S: Servers>(
+async fn scan_elements<S: QueryTransport>(
     asking: &QuerySession<'_, S>,
     owner: &mut KeyOwner,
     next: impl Fn(u64) -> Query,

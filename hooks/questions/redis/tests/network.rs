@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use midships_client_redis::{CallError, Client, Credentials};
-use midships_questions_redis::{Network, Query, Servers};
+use midships_questions_redis::{Network, Query, QueryTransport};
 use redis::Value;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};

@@ -12,7 +12,7 @@ use midships_client_rocketmq::{Answer, CallError, Client, Reply, Request, TopicS
 const AT_ONCE: usize = 16;
 
 /// The transport to name servers and brokers. Tests implement it with a simulation.
-pub trait Servers {
+pub trait AdminTransport {
     /// Sends one request, without retries.
     ///
     /// # Errors
@@ -24,7 +24,7 @@ pub trait Servers {
     ) -> impl Future<Output = Result<Answer, CallError>>;
 }
 
-impl Servers for Client {
+impl AdminTransport for Client {
     async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
         Self::call(self, address, request).await
     }
@@ -58,7 +58,7 @@ pub(crate) struct QuerySession<'a, S> {
     silent: RefCell<BTreeMap<String, Problem>>,
 }
 
-impl<'a, S: Servers> QuerySession<'a, S> {
+impl<'a, S: AdminTransport> QuerySession<'a, S> {
     pub(crate) fn new(servers: &'a S) -> Self {
         Self {
             servers,

@@ -6,9 +6,9 @@ use midships_answers::{Column, NOTHING, Problem, moment, or_nothing, table, with
 use midships_client_rocketmq::{Answer, ProductVersion, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 use crate::landscape::{Broker, NameServer, Topology};
-use crate::{QueryResult, Scope};
+use crate::{QueryResult, QueryScope};
 
 /// The result of the cluster query: name servers, and the state of their brokers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -69,7 +69,7 @@ struct BrokerResponses {
 
 impl Clusters {
     /// Gets the brokers from the name servers, and then queries the state of each broker.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: AdminTransport>(servers: &S, scope: &QueryScope) -> Self {
         let asking = QuerySession::new(servers);
         let mut landscape = Topology::ask(&asking, scope).await;
         let each = [Request::RuntimeInformation, Request::BrokerConfiguration];

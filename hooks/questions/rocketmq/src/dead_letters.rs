@@ -13,7 +13,7 @@ use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use serde::Serialize;
 
-use crate::Scope;
+use crate::QueryScope;
 use crate::masters::{BrokerTransport, Master, masters};
 use crate::message::{COLUMNS, Message, contents};
 
@@ -119,7 +119,7 @@ impl DeadLetters {
     /// Counts the dead letters of a group, and reads at most `limit` of those that have not been resent.
     pub fn ask<'a>(
         brokers: &'a dyn BrokerTransport,
-        scope: &'a Scope,
+        scope: &'a QueryScope,
         group: &'a str,
         limit: u64,
         with_content: bool,

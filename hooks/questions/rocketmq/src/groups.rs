@@ -6,10 +6,10 @@ use midships_answers::{Column, Problem, or_nothing, table, with_problems};
 use midships_client_rocketmq::{ClientConnection, ConsumerConnections, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{QuerySession, Servers};
+use crate::ask::{AdminTransport, QuerySession};
 use crate::holdings::BrokerTables;
 use crate::progress::ConsumptionData;
-use crate::{QueryResult, Scope};
+use crate::{QueryResult, QueryScope};
 
 /// The result of the consumer group query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -76,7 +76,7 @@ pub struct GroupAtBroker {
 
 impl Groups {
     /// Queries the lag of all consumer groups, and gets their members from one broker of each broker group.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: AdminTransport>(servers: &S, scope: &QueryScope) -> Self {
         let asking = QuerySession::new(servers);
         let mut known = ConsumptionData::ask(&asking, scope).await;
         let request = |group: &str| Request::ConsumerConnections {

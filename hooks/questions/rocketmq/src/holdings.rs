@@ -7,7 +7,7 @@ use midships_client_rocketmq::{
     ConsumerOffsets, Reply, Request, SubscriptionGroup, TopicConfiguration,
 };
 
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 use crate::landscape::{Broker, Topology};
 
 /// The metadata tables of one broker.
@@ -25,7 +25,7 @@ pub(crate) struct BrokerTables {
 /// Sends `requests` to one broker of each broker group.
 ///
 /// A broker with any failed request is omitted and reported as a problem, because partial tables would give misleading results.
-pub(crate) async fn fetch_tables<S: Servers, const N: usize>(
+pub(crate) async fn fetch_tables<S: AdminTransport, const N: usize>(
     asking: &QuerySession<'_, S>,
     landscape: &mut Topology,
     requests: [Request; N],

@@ -6,8 +6,8 @@ use midships_answers::{Problem, ProblemKind};
 use midships_client_rocketmq::{Answer, ClusterInfo, Reply, Request};
 use serde::Serialize;
 
-use crate::Scope;
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::QueryScope;
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 
 /// A name server that was queried.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -41,7 +41,10 @@ pub(crate) struct Topology {
 
 impl Topology {
     /// Queries every name server that `scope` lists.
-    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
+    pub(crate) async fn ask<S: AdminTransport>(
+        asking: &QuerySession<'_, S>,
+        scope: &QueryScope,
+    ) -> Self {
         let questions: Vec<AddressedRequest> = scope
             .name_servers
             .iter()

@@ -1,7 +1,7 @@
 //! Read-only queries of RocketMQ clusters, through their name servers and brokers.
 //!
-//! Each query has its own module: [`Clusters`], [`Topics`], [`Groups`], [`ConsumerLag`], [`Offsets`], [`search::Messages`] and
-//! [`dead_letters::DeadLetters`]. Its `ask` function sends requests within a [`Scope`], through [`Servers`] or
+//! Each query has its own module: [`Clusters`], [`Topics`], [`Groups`], [`ConsumerLag`], [`Offsets`], [`search::SearchResult`] and
+//! [`dead_letters::DeadLetters`]. Its `ask` function sends requests within a [`QueryScope`], through [`AdminTransport`] or
 //! [`masters::BrokerTransport`], and builds a result from the responses. The result prints as text through [`QueryResult`], or as JSON through
 //! serde.
 //!
@@ -25,7 +25,9 @@ mod simulation;
 mod tests;
 pub mod topics;
 
-pub use ask::Servers;
+pub use ask::AdminTransport;
+/// The former name of [`AdminTransport`].
+pub use ask::AdminTransport as Servers;
 pub use clusters::Clusters;
 pub use groups::Groups;
 pub use landscape::NameServer;
@@ -38,7 +40,7 @@ pub use topics::Topics;
 
 /// Selects the clusters, topics and consumer groups that a query covers.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Scope {
+pub struct QueryScope {
     /// The name servers, as `host:port`.
     pub name_servers: Vec<String>,
     /// Restricts the query to this cluster; `None` for all clusters.
@@ -50,3 +52,6 @@ pub struct Scope {
     /// Restricts the query to this consumer group, if it covers groups.
     pub group: Option<String>,
 }
+
+/// The former name of [`QueryScope`].
+pub use self::QueryScope as Scope;

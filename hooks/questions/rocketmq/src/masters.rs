@@ -11,8 +11,8 @@ use midships_client_rocketmq::{
     Reply, Request, StoredMessage, SubscriptionGroup, TopicConfiguration,
 };
 
-use crate::Scope;
-use crate::ask::{QuerySession, Servers, mismatched_response};
+use crate::QueryScope;
+use crate::ask::{AdminTransport, QuerySession, mismatched_response};
 use crate::landscape::Topology;
 
 /// The transport to name servers and brokers, for queries that also read messages.
@@ -58,7 +58,7 @@ impl BrokerTransport for Client {
     }
 }
 
-impl Servers for &dyn BrokerTransport {
+impl AdminTransport for &dyn BrokerTransport {
     async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
         self.request(address, request).await
     }
@@ -83,7 +83,7 @@ pub struct Master<'a> {
 /// master is reported as a problem.
 pub fn masters<'a>(
     brokers: &'a dyn BrokerTransport,
-    scope: &'a Scope,
+    scope: &'a QueryScope,
 ) -> LocalBoxFuture<'a, (Vec<Master<'a>>, Vec<Problem>)> {
     Box::pin(async move {
         let mut landscape = Topology::ask(&QuerySession::new(&brokers), scope).await;

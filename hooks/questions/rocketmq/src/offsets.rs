@@ -6,9 +6,9 @@ use midships_answers::{Column, Problem, moment, or_nothing, table, with_problems
 use midships_client_rocketmq::{QueueProgress, Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{QuerySession, Servers};
+use crate::ask::{AdminTransport, QuerySession};
 use crate::progress::{ConsumptionData, QueueLag};
-use crate::{QueryResult, Scope};
+use crate::{QueryResult, QueryScope};
 
 /// The result of the consumer offset query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -41,7 +41,7 @@ pub struct QueueOffset {
 impl Offsets {
     /// Queries the offsets and last consumed times of the consumer group that `scope` names, or of
     /// all groups.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: AdminTransport>(servers: &S, scope: &QueryScope) -> Self {
         let asking = QuerySession::new(servers);
         let mut known = ConsumptionData::ask(&asking, scope).await;
         // Without a topic, a broker reports every topic in which the group has an offset.

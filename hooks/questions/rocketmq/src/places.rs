@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::{Reply, Request, TopicConfiguration};
 
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 use crate::holdings::BrokerTables;
 use crate::landscape::Topology;
 
@@ -30,7 +30,7 @@ pub(crate) fn queues(topic: &TopicConfiguration) -> u32 {
 
 /// Queries the offset ranges for each pair of broker index and topic in `wanted`. A failed pair is omitted and reported as a
 /// problem.
-pub(crate) async fn fetch_ranges<S: Servers>(
+pub(crate) async fn fetch_ranges<S: AdminTransport>(
     asking: &QuerySession<'_, S>,
     landscape: &mut Topology,
     holdings: &[BrokerTables],
@@ -67,7 +67,7 @@ pub(crate) async fn fetch_ranges<S: Servers>(
 }
 
 /// Sends `request` for each topic, and adds the reported queues to `places`. Queues that are already there are not overwritten.
-async fn add<S: Servers>(
+async fn add<S: AdminTransport>(
     asking: &QuerySession<'_, S>,
     landscape: &mut Topology,
     holdings: &[BrokerTables],

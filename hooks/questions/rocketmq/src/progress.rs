@@ -7,11 +7,11 @@ use midships_client_rocketmq::system::{RETRY_PREFIX, is_system_group};
 use midships_client_rocketmq::{Reply, Request};
 use serde::Serialize;
 
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 use crate::holdings::{BrokerTables, fetch_tables};
 use crate::landscape::Topology;
 use crate::places::{OffsetRange, OffsetRanges, fetch_ranges, queues};
-use crate::{QueryResult, Scope};
+use crate::{QueryResult, QueryScope};
 
 /// The result of the consumer lag query.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -85,7 +85,7 @@ pub(crate) struct ConsumptionData {
 
 impl ConsumerLag {
     /// Reads topics, groups and offsets from one broker of each broker group, and then the offset ranges of the consumed queues.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: AdminTransport>(servers: &S, scope: &QueryScope) -> Self {
         let asking = QuerySession::new(servers);
         let known = ConsumptionData::ask(&asking, scope).await;
         Self {
@@ -98,7 +98,10 @@ impl ConsumerLag {
 }
 
 impl ConsumptionData {
-    pub(crate) async fn ask<S: Servers>(asking: &QuerySession<'_, S>, scope: &Scope) -> Self {
+    pub(crate) async fn ask<S: AdminTransport>(
+        asking: &QuerySession<'_, S>,
+        scope: &QueryScope,
+    ) -> Self {
         let mut landscape = Topology::ask(asking, scope).await;
         let requests = [
             Request::TopicConfigurations,
@@ -133,7 +136,7 @@ impl ConsumptionData {
 
 impl ConsumptionData {
     /// Sends one request per consumer group to each broker in `holdings`, and returns the responses with their group's name.
-    pub(crate) async fn query_each_group<S: Servers, T>(
+    pub(crate) async fn query_each_group<S: AdminTransport, T>(
         &mut self,
         asking: &QuerySession<'_, S>,
         request: impl Fn(&str) -> Request,
@@ -186,7 +189,7 @@ fn brokers_with_topic<'a>(
 
 /// The consumer groups that `scope` selects, each with the topics in which it has offsets, and its
 /// retry topic.
-fn consumed(holdings: &[BrokerTables], scope: &Scope) -> BTreeMap<String, ConsumedTopics> {
+fn consumed(holdings: &[BrokerTables], scope: &QueryScope) -> BTreeMap<String, ConsumedTopics> {
     let mut consumed: BTreeMap<String, ConsumedTopics> = BTreeMap::new();
     for holding in holdings {
         let cluster = &holding.broker.cluster;

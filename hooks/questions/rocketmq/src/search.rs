@@ -11,7 +11,7 @@ use midships_client_rocketmq::system::{
 use midships_client_rocketmq::{MessageRequest, StoredMessage};
 use serde::Serialize;
 
-use crate::Scope;
+use crate::QueryScope;
 use crate::dead_letters;
 use crate::masters::{BrokerTransport, Master, masters};
 use crate::message::{COLUMNS, ID, Message, contents};
@@ -23,7 +23,7 @@ const AT_ONCE: usize = 8;
 /// time.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Search {
+pub struct SearchCriteria {
     /// A message ID or an offset message ID, or several with commas between them, as clients log them for a batch.
     pub id: Option<String>,
     /// One of the message's keys, or several of them with spaces between them.
@@ -37,6 +37,9 @@ pub struct Search {
     /// Whether bodies and properties are returned.
     pub with_content: bool,
 }
+
+/// The former name of [`SearchCriteria`].
+pub use self::SearchCriteria as Search;
 
 /// Whether a consumer group has consumed a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -74,7 +77,7 @@ pub use self::FoundMessage as Found;
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Messages {
+pub struct SearchResult {
     /// The messages, oldest first.
     pub messages: Vec<FoundMessage>,
     /// Whether more may match: the limit was reached, or a broker's index returned as many as it can.
@@ -83,12 +86,15 @@ pub struct Messages {
     pub problems: Vec<Problem>,
 }
 
-impl Messages {
+/// The former name of [`SearchResult`].
+pub use self::SearchResult as Messages;
+
+impl SearchResult {
     /// Searches the topic that `scope` names, or all application topics if it names none.
     pub fn ask<'a>(
         brokers: &'a dyn BrokerTransport,
-        scope: &'a Scope,
-        search: &'a Search,
+        scope: &'a QueryScope,
+        search: &'a SearchCriteria,
     ) -> LocalBoxFuture<'a, Self> {
         Box::pin(async move {
             let (masters, problems) = masters(brokers, scope).await;
@@ -143,7 +149,7 @@ impl Messages {
                 return Self::ask(
                     brokers,
                     scope,
-                    &Search {
+                    &SearchCriteria {
                         id: upper,
                         ..search.clone()
                     },
@@ -155,7 +161,7 @@ impl Messages {
     }
 }
 
-impl Search {
+impl SearchCriteria {
     /// Returns the matching messages on one broker, and whether that broker may have more.
     async fn search_broker(
         &self,
@@ -318,7 +324,7 @@ async fn as_dead_letter(
     Ok(state)
 }
 
-impl QueryResult for Messages {
+impl QueryResult for SearchResult {
     fn text(&self) -> String {
         let row = |FoundMessage { message, groups }: &FoundMessage| {
             let states = groups.iter().map(|(group, state)| match state {

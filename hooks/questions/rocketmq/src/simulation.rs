@@ -12,8 +12,8 @@ use midships_client_rocketmq::{
     TopicConfigurations, TopicStatistics, decode, encode,
 };
 
-use crate::Scope;
-use crate::ask::Servers;
+use crate::QueryScope;
+use crate::ask::AdminTransport;
 
 /// The version ordinal of RocketMQ 4.9.7.
 const OLD: ProductVersion = ProductVersion(407);
@@ -52,7 +52,7 @@ pub(crate) struct Simulation {
     pub(crate) most_open: Cell<usize>,
 }
 
-impl Servers for Simulation {
+impl AdminTransport for Simulation {
     async fn call(&self, address: &str, request: &Request) -> Result<Answer, CallError> {
         self.open.set(self.open.get() + 1);
         self.most_open
@@ -267,10 +267,10 @@ pub(crate) fn shop() -> Simulation {
 }
 
 /// A scope with both name servers and no filter.
-pub(crate) fn scope() -> Scope {
-    Scope {
+pub(crate) fn scope() -> QueryScope {
+    QueryScope {
         name_servers: vec!["n0:9876".to_owned(), "n1:9876".to_owned()],
-        ..Scope::default()
+        ..QueryScope::default()
     }
 }
 

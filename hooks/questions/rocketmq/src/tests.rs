@@ -5,22 +5,22 @@ use std::collections::BTreeMap;
 use insta::{assert_json_snapshot, assert_snapshot};
 
 use crate::simulation::{Simulation, scope, shop};
-use crate::{Clusters, ConsumerLag, Groups, Offsets, QueryResult, Scope, Topics};
+use crate::{Clusters, ConsumerLag, Groups, Offsets, QueryResult, QueryScope, Topics};
 
 fn block_on<T>(answer: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
     runtime.unwrap().block_on(answer)
 }
 
-fn of_group(group: &str) -> Scope {
-    Scope {
+fn of_group(group: &str) -> QueryScope {
+    QueryScope {
         group: Some(group.to_owned()),
         ..scope()
     }
 }
 
-fn of_topic(topic: &str) -> Scope {
-    Scope {
+fn of_topic(topic: &str) -> QueryScope {
+    QueryScope {
         topic: Some(topic.to_owned()),
         ..scope()
     }
@@ -96,7 +96,7 @@ fn a_topic_of_the_same_name_in_another_cluster_is_not_waited_for() {
 
 #[test]
 fn a_cluster_a_topic_and_a_group_can_be_chosen() {
-    let other = Scope {
+    let other = QueryScope {
         cluster: Some("other".to_owned()),
         ..scope()
     };
@@ -109,7 +109,7 @@ fn a_cluster_a_topic_and_a_group_can_be_chosen() {
     let progress = block_on(ConsumerLag::ask(&shop(), &of_topic("ledger")));
     let groups: Vec<&str> = progress.groups.iter().map(|group| &*group.group).collect();
     assert_eq!(groups, ["reports"]);
-    let nowhere = Scope {
+    let nowhere = QueryScope {
         cluster: Some("nowhere".to_owned()),
         ..scope()
     };
@@ -124,7 +124,7 @@ fn a_cluster_a_topic_and_a_group_can_be_chosen() {
 
 #[test]
 fn what_the_product_makes_is_shown_on_request() {
-    let all = Scope {
+    let all = QueryScope {
         system: true,
         ..scope()
     };

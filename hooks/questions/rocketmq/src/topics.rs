@@ -7,12 +7,12 @@ use midships_client_rocketmq::system::is_system_topic;
 use midships_client_rocketmq::{Reply, Request, TopicConfiguration};
 use serde::Serialize;
 
-use crate::ask::{AddressedRequest, QuerySession, Servers, mismatched_response};
+use crate::ask::{AddressedRequest, AdminTransport, QuerySession, mismatched_response};
 use crate::clusters::permission_text;
 use crate::holdings::{BrokerTables, fetch_tables};
 use crate::landscape::Topology;
 use crate::places::{OffsetRange, fetch_ranges};
-use crate::{QueryResult, Scope};
+use crate::{QueryResult, QueryScope};
 
 /// The namespace in the name servers' key-value store that lists ordered topics. RocketMQ 4.x has no other record of them.
 const ORDERED_TOPICS: &str = "ORDER_TOPIC_CONFIG";
@@ -84,7 +84,7 @@ pub struct Queue {
 
 impl Topics {
     /// Reads the topics, and the offset ranges of their queues, from one broker of each broker group.
-    pub async fn ask<S: Servers>(servers: &S, scope: &Scope) -> Self {
+    pub async fn ask<S: AdminTransport>(servers: &S, scope: &QueryScope) -> Self {
         let asking = QuerySession::new(servers);
         let mut landscape = Topology::ask(&asking, scope).await;
         let ordered = ordered(&asking, &mut landscape, scope).await;
@@ -134,10 +134,10 @@ impl Topics {
 }
 
 /// The ordered topics from all name servers. Each name server keeps its own list.
-async fn ordered<S: Servers>(
+async fn ordered<S: AdminTransport>(
     asking: &QuerySession<'_, S>,
     landscape: &mut Topology,
-    scope: &Scope,
+    scope: &QueryScope,
 ) -> BTreeSet<String> {
     let questions: Vec<AddressedRequest> = scope
         .name_servers
@@ -169,7 +169,7 @@ async fn ordered<S: Servers>(
 fn selected(
     landscape: &Topology,
     holdings: &[BrokerTables],
-    scope: &Scope,
+    scope: &QueryScope,
 ) -> BTreeMap<String, Vec<usize>> {
     let mut selected: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (index, holding) in holdings.iter().enumerate() {
@@ -193,7 +193,7 @@ fn at_broker(
     holding: &BrokerTables,
     topic: &str,
     places: Option<&BTreeMap<u32, OffsetRange>>,
-    scope: &Scope,
+    scope: &QueryScope,
 ) -> TopicAtBroker {
     let configuration = holding.topics.get(topic).cloned().unwrap_or_default();
     let TopicConfiguration {

@@ -12,7 +12,7 @@ use snafu::{ResultExt, ensure};
 
 use super::offering::TargetChart;
 use super::{
-    BothInputSnafu, Error, JsonSnafu, OutputSnafu, Verdict, counted, is_coloured, read_text,
+    BothInputSnafu, CommandOutcome, Error, JsonSnafu, OutputSnafu, counted, is_coloured, read_text,
     set_flags,
 };
 use crate::arguments::{self, Format};
@@ -31,7 +31,7 @@ const MAX_LINES: usize = 10;
 pub fn run(
     options: &arguments::ChangeOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     ensure!(
         options.new.as_ref() != Some(&options.old) || options.old != Path::new("-"),
         BothInputSnafu
@@ -53,7 +53,7 @@ pub fn run(
             printer.note(format_args!(
                 "error: {file}: invalid values for chart {chart}"
             ));
-            Ok(Verdict::Refused)
+            Ok(CommandOutcome::Refused)
         }
         ChangePreview::Changes(changes) => {
             if options.json || options.format == Format::Json {
@@ -63,13 +63,13 @@ pub fn run(
                 print_changes(&changes, printer)?;
             }
             match changes.refused() {
-                0 => Ok(Verdict::Done),
+                0 => Ok(CommandOutcome::Done),
                 refused => {
                     let all = changes.changes.len();
                     printer.note(format_args!(
                         "error: {refused} of {all} changes would be refused"
                     ));
-                    Ok(Verdict::Refused)
+                    Ok(CommandOutcome::Refused)
                 }
             }
         }

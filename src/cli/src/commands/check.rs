@@ -11,8 +11,8 @@ use snafu::{ResultExt, ensure};
 use super::offering::TargetChart;
 use super::output::shell_word;
 use super::{
-    BothInputSnafu, Error, JsonSnafu, OutputSnafu, ReadSnafu, RefusedBeforeSnafu, Verdict, counted,
-    is_coloured, read_text, set_flags,
+    BothInputSnafu, CommandOutcome, Error, JsonSnafu, OutputSnafu, ReadSnafu, RefusedBeforeSnafu,
+    counted, is_coloured, read_text, set_flags,
 };
 use crate::arguments::{self, Format};
 use crate::input;
@@ -53,7 +53,10 @@ impl CheckedFile {
 ///
 /// # Errors
 /// When a file cannot be read or the chart is unknown.
-pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::CheckOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let paths = options.values.iter().chain(&options.values_flags);
     let from_stdin = paths
         .clone()
@@ -135,13 +138,13 @@ pub fn run(options: &arguments::CheckOptions, printer: &mut Printer<'_>) -> Resu
         for line in advice {
             printer.note(line);
         }
-        return Ok(Verdict::Refused);
+        return Ok(CommandOutcome::Refused);
     }
     printer.note(format_args!("{names}: valid for chart {chart}"));
     if release.is_none() {
         printer.note("object names were not checked; pass --release NAME to check them");
     }
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// The values of the `--set` flags as one more file, so that findings can point into them.

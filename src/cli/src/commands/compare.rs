@@ -8,7 +8,7 @@ use snafu::ResultExt;
 use super::change::describe;
 use super::install::version_numbers;
 use super::offering::{of_options, read_valid_offering};
-use super::{Error, JsonSnafu, OutputSnafu, ValidateSnafu, Verdict, counted, read_text};
+use super::{CommandOutcome, Error, JsonSnafu, OutputSnafu, ValidateSnafu, counted, read_text};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
@@ -16,7 +16,7 @@ use crate::printer::Printer;
 /// lists all of them.
 const MAX_NAMED: usize = 10;
 
-/// Prints what the new offering does to the releases of the previous one. Returns `Verdict::Refused` unless every
+/// Prints what the new offering does to the releases of the previous one. Returns `CommandOutcome::Refused` unless every
 /// release can upgrade with its current values.
 ///
 /// # Errors
@@ -25,9 +25,9 @@ pub fn run(
     previous: &Path,
     options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let Some(offering) = of_options(options, printer)? else {
-        return Ok(Verdict::Refused);
+        return Ok(CommandOutcome::Refused);
     };
     let previous = read_valid_offering(previous, &[], None, printer)?;
     let mut releases = Vec::new();
@@ -65,27 +65,27 @@ pub fn run(
             "error: --previous has the higher version, {}; swap the files, or raise the version",
             previous.version()
         ));
-        return Ok(Verdict::Refused);
+        return Ok(CommandOutcome::Refused);
     }
     if comparison.releases.iter().any(can_lose_data) {
         if options.fail_on_data_loss {
             printer.note(
                 "error: an upgrade can lose data; see DATA LOSS, or `risks` in the JSON output",
             );
-            return Ok(Verdict::Refused);
+            return Ok(CommandOutcome::Refused);
         }
         printer.note(
             "warning: an upgrade can lose data; pass --fail-on-data-loss to make that an error",
         );
     }
     if comparison.compatible {
-        return Ok(Verdict::Done);
+        return Ok(CommandOutcome::Done);
     }
     printer.note(format_args!(
         "error: some releases of {} cannot upgrade to {version} with their current values",
         previous.version()
     ));
-    Ok(Verdict::Refused)
+    Ok(CommandOutcome::Refused)
 }
 
 fn can_lose_data(release: &ReleaseUpgrade) -> bool {

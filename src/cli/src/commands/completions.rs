@@ -6,7 +6,7 @@ use clap_complete::Shell;
 use midships_generate::models;
 use snafu::ResultExt;
 
-use super::{Error, OutputSnafu, Verdict};
+use super::{CommandOutcome, Error, OutputSnafu};
 use crate::arguments::{Arguments, CompletionsOptions};
 use crate::printer::Printer;
 
@@ -14,7 +14,10 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When standard output is closed or full.
-pub fn run(options: &CompletionsOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &CompletionsOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let charts: Vec<&'static str> = models().map(|model| model.chart).collect();
     // Chart names are declared as possible argument values only here, for completion. The real
     // parser accepts any name, so that each command reports an unknown chart with its own error and
@@ -42,7 +45,7 @@ pub fn run(options: &CompletionsOptions, printer: &mut Printer<'_>) -> Result<Ve
         script.extend(line.bytes());
     }
     printer.bytes(&script).context(OutputSnafu)?;
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 fn is_chart(argument: &Arg) -> bool {

@@ -5,7 +5,7 @@ use std::{env, io};
 
 use snafu::ResultExt;
 
-use super::{ConsoleSnafu, Error, Verdict};
+use super::{CommandOutcome, ConsoleSnafu, Error};
 use crate::arguments;
 
 const CONSOLE: &str = "midships-console";
@@ -14,7 +14,7 @@ const CONSOLE: &str = "midships-console";
 ///
 /// # Errors
 /// If the console cannot be started.
-pub fn run(options: &arguments::FormOptions) -> Result<Verdict, Error> {
+pub fn run(options: &arguments::FormOptions) -> Result<CommandOutcome, Error> {
     let sibling = env::current_exe().map(|path| path.with_file_name(CONSOLE));
     let program = sibling.ok().filter(|path| path.is_file());
     let mut command = Command::new(program.unwrap_or_else(|| CONSOLE.into()));
@@ -31,16 +31,16 @@ pub fn run(options: &arguments::FormOptions) -> Result<Verdict, Error> {
 /// Replaces this process with the console (`exec`), so that a signal sent to this process stops the
 /// form server.
 #[cfg(unix)]
-fn start(command: &mut Command) -> io::Result<Verdict> {
+fn start(command: &mut Command) -> io::Result<CommandOutcome> {
     Err(std::os::unix::process::CommandExt::exec(command))
 }
 
 #[cfg(not(unix))]
-fn start(command: &mut Command) -> io::Result<Verdict> {
+fn start(command: &mut Command) -> io::Result<CommandOutcome> {
     let succeeded = command.status()?.success();
     Ok(if succeeded {
-        Verdict::Done
+        CommandOutcome::Done
     } else {
-        Verdict::Refused
+        CommandOutcome::Refused
     })
 }

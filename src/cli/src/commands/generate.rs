@@ -6,7 +6,7 @@ use std::{env, fs};
 use midships_generate::OutputPlan;
 use snafu::ResultExt;
 
-use super::{DirectorySnafu, Error, GenerateSnafu, Verdict, output};
+use super::{CommandOutcome, DirectorySnafu, Error, GenerateSnafu, output};
 use crate::arguments;
 use crate::printer::Printer;
 
@@ -17,7 +17,7 @@ use crate::printer::Printer;
 pub fn run(
     options: &arguments::GenerateOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let root = if let Some(out) = &options.out {
         out.clone()
     } else {
@@ -46,7 +46,7 @@ pub fn run(
         &selection,
         printer,
     );
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// The nearest directory at or above `start` whose Cargo.toml is that of a workspace.

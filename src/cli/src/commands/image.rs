@@ -3,7 +3,7 @@
 use midships_publish::{Image, Program};
 use snafu::ResultExt;
 
-use super::{Error, ImageSnafu, OutputSnafu, Verdict, read, write};
+use super::{CommandOutcome, Error, ImageSnafu, OutputSnafu, read, write};
 use crate::arguments;
 use crate::printer::Printer;
 
@@ -11,7 +11,10 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When a file cannot be read or written, or the program cannot run in an image made from scratch.
-pub fn run(options: &arguments::ImageOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::ImageOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let binary = read(&options.binary)?;
     let created = options.created.timestamp;
     let program = match options.program {
@@ -37,5 +40,5 @@ pub fn run(options: &arguments::ImageOptions, printer: &mut Printer<'_>) -> Resu
         image.architecture().name(),
         image.unpacked_bytes()
     ));
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }

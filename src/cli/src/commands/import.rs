@@ -5,7 +5,9 @@ use std::path::Path;
 use midships_import::{Options, import};
 use snafu::{ResultExt, ensure};
 
-use super::{BothInputSnafu, Error, ImportSnafu, JsonSnafu, OutputSnafu, Verdict, read_given};
+use super::{
+    BothInputSnafu, CommandOutcome, Error, ImportSnafu, JsonSnafu, OutputSnafu, read_given,
+};
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
@@ -16,7 +18,7 @@ use crate::printer::Printer;
 pub fn run(
     arguments: &arguments::ImportOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let from_stdin = arguments
         .files
         .iter()
@@ -42,8 +44,8 @@ pub fn run(
         Format::Json => serde_json::to_string_pretty(&imported.report).context(JsonSnafu)?,
     });
     Ok(if imported.report.is_complete() {
-        Verdict::Done
+        CommandOutcome::Done
     } else {
-        Verdict::Refused
+        CommandOutcome::Refused
     })
 }

@@ -9,8 +9,8 @@ use midships_publish::{BaseAddress, Index, OverwritePolicy, Timestamp};
 use snafu::{OptionExt, ResultExt, ensure};
 
 use super::{
-    EarlierIndexSnafu, EmptySnafu, Error, IndexSnafu, NotTextSnafu, OutputSnafu, ReadSnafu,
-    Verdict, WriteSnafu, counted, read, write,
+    CommandOutcome, EarlierIndexSnafu, EmptySnafu, Error, IndexSnafu, NotTextSnafu, OutputSnafu,
+    ReadSnafu, WriteSnafu, counted, read, write,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -22,7 +22,10 @@ const FILE: &str = "index.yaml";
 ///
 /// # Errors
 /// When the URL is invalid, an archive is not a chart, or an indexed version would change. Nothing is written in that case.
-pub fn run(options: &arguments::IndexOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(
+    options: &arguments::IndexOptions,
+    printer: &mut Printer<'_>,
+) -> Result<CommandOutcome, Error> {
     let base = BaseAddress::parse(&options.url).context(IndexSnafu)?;
     let directory = &options.directory;
     let created = options.created.timestamp;
@@ -55,7 +58,7 @@ pub fn run(options: &arguments::IndexOptions, printer: &mut Printer<'_>) -> Resu
         counted(versions, "version")
     ));
     printer.data(path.display()).context(OutputSnafu)?;
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// Reads an existing `index.yaml`, whose entries are merged into the new index.

@@ -29,7 +29,7 @@ use crate::input;
 
 /// The outcome of a command that ran to completion. It determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum CommandOutcome {
     /// The command succeeded.
     Done,
     /// The command found differences or refused its input, and has already reported them.

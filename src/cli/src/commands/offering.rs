@@ -10,9 +10,9 @@ use midships_generate::{
 use snafu::{ResultExt, ensure};
 
 use super::{
-    ChangeSnafu, ChartsSnafu, Error, ForeignChartSnafu, GenerateSnafu, NoTargetSnafu,
-    OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, counted,
-    is_coloured, output, read_text,
+    ChangeSnafu, ChartsSnafu, CommandOutcome, Error, ForeignChartSnafu, GenerateSnafu,
+    NoTargetSnafu, OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu,
+    counted, is_coloured, output, read_text,
 };
 use crate::printer::Printer;
 use crate::{arguments, input};
@@ -127,9 +127,9 @@ impl TargetChart {
 pub fn run(
     options: &arguments::OfferingOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let Some(offering) = of_options(options, printer)? else {
-        return Ok(Verdict::Refused);
+        return Ok(CommandOutcome::Refused);
     };
     let name = offering.name();
     let wanted = offering.outputs().context(ChartsSnafu)?;
@@ -159,7 +159,7 @@ pub fn run(
         &format!(" --offering {file}{}", options.portal.arguments()),
         printer,
     );
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// Reads the file that `midships offering` names, and prints its warnings. If it has errors, it prints those instead.

@@ -6,7 +6,7 @@ use std::path::Path;
 use midships_generate::OutputPlan;
 use snafu::ResultExt;
 
-use super::{Error, GenerateSnafu, OutputSnafu, Verdict, counted};
+use super::{CommandOutcome, Error, GenerateSnafu, OutputSnafu, counted};
 use crate::printer::Printer;
 
 /// Lists the files that differ from the generated ones on standard output. `command` is the command
@@ -15,11 +15,11 @@ pub(super) fn check(
     plan: &OutputPlan,
     command: &str,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let differences = plan.differences();
     if differences.is_empty() {
         printer.note("Charts and schemas are up to date.");
-        return Ok(Verdict::Done);
+        return Ok(CommandOutcome::Done);
     }
     for difference in &differences {
         printer.data(difference).context(OutputSnafu)?;
@@ -34,7 +34,7 @@ pub(super) fn check(
     if !plan.kept.is_empty() {
         printer.note(format_args!("error: move or delete these files, which Helm would render as part of a generated chart: {}", abbreviate_paths(&plan.kept)));
     }
-    Ok(Verdict::Refused)
+    Ok(CommandOutcome::Refused)
 }
 
 /// Writes the generated files to the output directory, and prints a summary.

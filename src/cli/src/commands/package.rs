@@ -10,8 +10,8 @@ use snafu::{OptionExt, ResultExt, ensure};
 
 use super::offering::{read_valid_offering, warn};
 use super::{
-    ChartsSnafu, Error, ForeignArchiveSnafu, NoChartSnafu, OutputSnafu, PackageSnafu,
-    SameChartSnafu, Verdict, write,
+    ChartsSnafu, CommandOutcome, Error, ForeignArchiveSnafu, NoChartSnafu, OutputSnafu,
+    PackageSnafu, SameChartSnafu, write,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -24,7 +24,7 @@ use crate::printer::Printer;
 pub fn run(
     options: &arguments::PackageOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let images = options
         .hook_image_ref
         .iter()
@@ -50,7 +50,7 @@ pub fn run(
             ))
             .context(OutputSnafu)?;
     }
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// Whether an archive holds a chart from any midships version. It checks for marker files that every generated chart

@@ -3,11 +3,12 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use midships_post_render::{Lock, Policy, PostRenderer};
+use midships_post_render::{ImageLockFile, Policy, PostRenderer};
 use snafu::ResultExt;
 
 use super::{
-    Error, LockSnafu, OutputSnafu, PolicySnafu, PostRenderSnafu, ReadSnafu, Verdict, read_text,
+    CommandOutcome, Error, LockSnafu, OutputSnafu, PolicySnafu, PostRenderSnafu, ReadSnafu,
+    read_text,
 };
 use crate::printer::Printer;
 use crate::{arguments, input};
@@ -19,11 +20,11 @@ use crate::{arguments, input};
 pub fn run(
     options: &arguments::PostRenderOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let path = &options.policy;
     let policy = Policy::read(&read_text(path)?).context(PolicySnafu { path })?;
     let lock = match &options.lock {
-        Some(path) => Some(Lock::read(&read_text(path)?).context(LockSnafu { path })?),
+        Some(path) => Some(ImageLockFile::read(&read_text(path)?).context(LockSnafu { path })?),
         None => None,
     };
     let namespace = options.namespace.clone();
@@ -41,5 +42,5 @@ pub fn run(
     }
     let manifests = renderer.render(stream).context(PostRenderSnafu)?;
     printer.bytes(&manifests).context(OutputSnafu)?;
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }

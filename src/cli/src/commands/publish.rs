@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use midships_publish::{
-    Artifact, Authorities, Connection, Credentials, CredentialsSource, Destination,
+    Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
     OverwritePolicy, Program, Progress, ProgressBars, ProgressLines, Protocol, PushResult,
     Registry, RegistryError, SigningKey, TagState, without_line_end,
 };
 use snafu::{OptionExt, ResultExt};
 
 use super::{
-    AuthoritiesSnafu, CredentialsSnafu, Error, InputSnafu, NotTextSnafu, OutputSnafu, PushSnafu,
-    RuntimeSnafu, SigningKeySnafu, Verdict, own_images, package, read,
+    AuthoritiesSnafu, CommandOutcome, CredentialsSnafu, Error, InputSnafu, NotTextSnafu,
+    OutputSnafu, PushSnafu, RuntimeSnafu, SigningKeySnafu, own_images, package, read,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -35,7 +35,7 @@ const HELM_CONFIG: &str = if cfg!(target_os = "macos") {
 pub fn run(
     options: &arguments::PublishOptions,
     printer: &mut Printer<'_>,
-) -> Result<Verdict, Error> {
+) -> Result<CommandOutcome, Error> {
     let destination = Destination::parse(&options.destination).context(PushSnafu)?;
     let artifacts = artifacts(options, &destination, printer)?;
     let key = signing_key(options)?;
@@ -52,7 +52,7 @@ pub fn run(
             .data(format_args!("{outcome} {reference}@{digest}"))
             .context(OutputSnafu)?;
     }
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// Runs registry requests to completion on a single-threaded Tokio runtime.
@@ -65,17 +65,20 @@ pub(super) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Error> {
 }
 
 /// The protocol and trusted CAs for registry connections.
-pub(super) fn connection(plain_http: bool, ca_file: Option<&Path>) -> Result<Connection, Error> {
+pub(super) fn connection(
+    plain_http: bool,
+    ca_file: Option<&Path>,
+) -> Result<ConnectionSettings, Error> {
     let protocol = if plain_http {
         Protocol::PlainHttp
     } else {
         Protocol::Https
     };
     let authorities = match ca_file {
-        Some(path) => Authorities::parse(&read(path)?).context(AuthoritiesSnafu { path })?,
-        None => Authorities::default(),
+        Some(path) => CaCertificates::parse(&read(path)?).context(AuthoritiesSnafu { path })?,
+        None => CaCertificates::default(),
     };
-    Ok(Connection::new(protocol, authorities))
+    Ok(ConnectionSettings::new(protocol, authorities))
 }
 
 /// The registry credentials: `--username` with a password from standard input, or else a stored Helm or Docker login.

@@ -4,13 +4,13 @@ use midships_generate::{ValuesFiles, read_yaml, write_yaml};
 
 use super::Error;
 use crate::arguments::SetFlags;
-use crate::set_values::{self, Setting, ValueSyntax};
+use crate::set_values::{self, SetFlagAssignment, ValueSyntax};
 
 /// Parses the `--set` flags and their variants, in the order in which Helm applies them.
 ///
 /// # Errors
 /// When an argument is malformed.
-pub(super) fn settings(flags: &SetFlags) -> Result<Vec<Setting>, Error> {
+pub(super) fn settings(flags: &SetFlags) -> Result<Vec<SetFlagAssignment>, Error> {
     let mut settings = Vec::new();
     for (flag, arguments, syntax) in [
         ("--set-json", &flags.set_json, ValueSyntax::Json),
@@ -27,7 +27,7 @@ pub(super) fn settings(flags: &SetFlags) -> Result<Vec<Setting>, Error> {
 
 /// Builds a YAML values file that has the effect of the `--set` flags when it is merged over `files`. Errors in `files` are
 /// ignored here, because the caller reports them.
-pub(super) fn file(settings: &[Setting], files: &[&str]) -> String {
+pub(super) fn file(settings: &[SetFlagAssignment], files: &[&str]) -> String {
     let merged = ValuesFiles::merge(files).unwrap_or_default();
     let values = read_yaml(merged.text())
         .ok()

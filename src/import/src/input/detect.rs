@@ -1,10 +1,10 @@
 //! Recognizes which chart or operator a resource or a set of Helm values is for.
 
 use super::evidence::{
-    ChartEvidence, best_match, bitnami_chart, guess_chart, identify_by_distinctive_keys,
+    ChartDetection, best_match, bitnami_chart, guess_chart, identify_by_distinctive_keys,
     is_unmistakable, is_unrelated, last_segment, mentions, of_reference, product,
 };
-use super::wrappers::Release;
+use super::wrappers::ExtractedRelease;
 use crate::deployment::SourceDeployment;
 use crate::key::Key;
 use crate::options::{Options, Source};
@@ -53,8 +53,8 @@ type ValuesBlock = (String, Source, bool);
 /// by the best match. The returned flag is true if another chart fits too.
 fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
     match identify_by_distinctive_keys(values) {
-        Some(ChartEvidence::For(source)) => Some((source, false)),
-        Some(ChartEvidence::Against) => None,
+        Some(ChartDetection::For(source)) => Some((source, false)),
+        Some(ChartDetection::Against) => None,
         None => guess_chart(values, name),
     }
 }
@@ -110,7 +110,7 @@ fn is_umbrella(values: &Key) -> bool {
 
 /// The sections of a release's values that are for a supported chart. An empty path stands for the
 /// top-level values.
-fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
+fn blocks(release: &ExtractedRelease, options: &Options) -> Vec<ValuesBlock> {
     let values = &release.values;
     let forced = options.from.filter(|source| source.is_chart());
     let at = |path: &str, found: Option<(Source, bool)>| {
@@ -145,8 +145,8 @@ fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
     let by_keys =
         || identify_by_distinctive_keys(values).filter(|_| is_related && !is_umbrella(values));
     match of_reference(&release.repository, &release.chart).or_else(by_keys) {
-        Some(ChartEvidence::For(source)) => return at("", Some(corrected(proven(source)))),
-        Some(ChartEvidence::Against) => return at("", forced.map(proven)),
+        Some(ChartDetection::For(source)) => return at("", Some(corrected(proven(source)))),
+        Some(ChartDetection::Against) => return at("", forced.map(proven)),
         None => {}
     }
     // Assume Bitnami's chart only from chart version 1 on. Other projects publish charts of the
@@ -195,7 +195,7 @@ fn blocks(release: &Release, options: &Options) -> Vec<ValuesBlock> {
     found
 }
 
-pub(super) fn deployments(release: &Release, options: &Options) -> Vec<SourceDeployment> {
+pub(super) fn deployments(release: &ExtractedRelease, options: &Options) -> Vec<SourceDeployment> {
     let deployment = |(path, source, is_ambiguous): ValuesBlock| {
         let (root, alias, chart_version) = if path.is_empty() {
             let chart = Some(last_segment(&release.chart))

@@ -7,7 +7,7 @@ use crate::table::is_one_of;
 
 /// The conclusion about which chart a block of values belongs to.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum ChartEvidence {
+pub(super) enum ChartDetection {
     For(Source),
     /// The block is for an unsupported chart, or fits several charts equally.
     Against,
@@ -82,7 +82,7 @@ pub(super) fn bitnami_chart(reference: &str) -> Option<Source> {
 }
 
 /// Identifies a chart by its publisher and name.
-pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartEvidence> {
+pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartDetection> {
     let (origin, name) = (
         format!("{repository} {chart}").to_lowercase(),
         last_segment(chart),
@@ -98,9 +98,9 @@ pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartEvidenc
     } else {
         return (bitnami_chart(chart).is_some()
             && is_one_of(&origin, "*groundhog2k* *pascaliske*"))
-        .then_some(ChartEvidence::Against);
+        .then_some(ChartDetection::Against);
     };
-    Some(ChartEvidence::For(source))
+    Some(ChartDetection::For(source))
 }
 
 /// Bitnami's chart for the product that an alias or file name suggests.
@@ -241,7 +241,7 @@ pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
 
 /// Identifies the chart of a section of Helm values by its image, or by keys that only one chart
 /// has. Those keys do not count if another chart matches more of the section.
-pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence> {
+pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartDetection> {
     if is_client(values) || is_other_product(&values.at("image.repository").text()) {
         return None;
     }
@@ -259,10 +259,10 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence
             .iter()
             .filter(|fit| is_outweighed && fit.is_conclusive());
         let sibling = conclusive.filter_map(|fit| fit.source).find(is_sibling);
-        return Some(ChartEvidence::For(sibling.unwrap_or(image)));
+        return Some(ChartDetection::For(sibling.unwrap_or(image)));
     }
     if is_old_rabbitmq(values) {
-        return Some(ChartEvidence::For(Source::BitnamiRabbitmq));
+        return Some(ChartDetection::For(Source::BitnamiRabbitmq));
     }
     let first = proven
         .first()
@@ -285,7 +285,7 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartEvidence
         first
             .source
             .filter(|_| is_clear)
-            .map_or(ChartEvidence::Against, ChartEvidence::For),
+            .map_or(ChartDetection::Against, ChartDetection::For),
     )
 }
 

@@ -19,10 +19,10 @@ use crate::rabbitmq::definitions::is_definitions;
 use crate::rabbitmq::references::ClusterReference;
 use crate::redis::files::{CONFIGURATION, has_directives};
 use crate::table::is_one_of;
-use wrappers::{Release, ReleaseExtractor};
+use wrappers::{ExtractedRelease, ReleaseExtractor};
 
 #[derive(Default)]
-pub(crate) struct Input {
+pub(crate) struct ParsedInput {
     /// The parsed documents, before any merging.
     pub documents: Vec<Key>,
     /// All input documents except Helm values files. Each Kubernetes `List` is unpacked, and
@@ -31,11 +31,11 @@ pub(crate) struct Input {
     pub warnings: Vec<String>,
     /// Whether a file is empty, as the output of a failed command would be.
     pub has_empty_file: bool,
-    releases: Vec<Release>,
+    releases: Vec<ExtractedRelease>,
     deployments: Vec<SourceDeployment>,
 }
 
-impl Input {
+impl ParsedInput {
     pub fn read(files: &[(String, Vec<u8>)], options: &Options) -> Result<Self, Error> {
         let mut input = Self::default();
         for (name, bytes) in files {
@@ -62,9 +62,9 @@ impl Input {
             input.releases.extend(unwrapper.releases(object)?);
         }
         if input.releases.is_empty() && (plain.is_given() || input.objects.is_empty()) {
-            input.releases.push(Release {
+            input.releases.push(ExtractedRelease {
                 values: plain,
-                ..Release::default()
+                ..ExtractedRelease::default()
             });
         }
         input.deployments = input

@@ -7,7 +7,7 @@ use crate::key::Key;
 
 /// A Helm release that was found in the input: its chart and its merged values.
 #[derive(Default)]
-pub(super) struct Release {
+pub(super) struct ExtractedRelease {
     pub id: String,
     pub name: String,
     pub namespace: String,
@@ -35,7 +35,7 @@ pub(super) struct ReleaseExtractor<'a> {
 }
 
 impl ReleaseExtractor<'_> {
-    pub fn releases(&mut self, object: &Key) -> Result<Vec<Release>, Error> {
+    pub fn releases(&mut self, object: &Key) -> Result<Vec<ExtractedRelease>, Error> {
         let spec = object.at("spec.template.spec spec");
         match object.child("kind").text().as_str() {
             "HelmRelease" | "HelmChart" => Ok(vec![self.flux(object, &spec)?]),
@@ -57,11 +57,11 @@ impl ReleaseExtractor<'_> {
         }
     }
 
-    fn flux(&mut self, object: &Key, spec: &Key) -> Result<Release, Error> {
+    fn flux(&mut self, object: &Key, spec: &Key) -> Result<ExtractedRelease, Error> {
         let name = object.at("metadata.name").text();
         let target = spec.child("targetNamespace").text();
         let is_prefixed = !target.is_empty() && object.child("kind").is("HelmRelease");
-        let mut release = Release {
+        let mut release = ExtractedRelease {
             id: format!("{}/{name}", object.child("kind").text()),
             name: spec
                 .child("releaseName")
@@ -139,11 +139,11 @@ impl ReleaseExtractor<'_> {
         Ok(release)
     }
 
-    fn argo(&mut self, object: &Key, spec: &Key, source: &Key) -> Result<Release, Error> {
+    fn argo(&mut self, object: &Key, spec: &Key, source: &Key) -> Result<ExtractedRelease, Error> {
         let (helm, name) = (source.child("helm"), object.at("metadata.name").text());
         let is_packaged =
             source.child("chart").is_given() || source.child("repoURL").text().starts_with("oci:");
-        let mut release = Release {
+        let mut release = ExtractedRelease {
             id: format!("{}/{name}", object.child("kind").text()),
             name: helm.child("releaseName").or(name).text(),
             namespace: spec.at("destination.namespace").text(),
@@ -171,9 +171,9 @@ impl ReleaseExtractor<'_> {
 
     /// Reads a release from an entry of kustomize's `helmCharts` or helmfile's `releases`. In both, the file's top-level
     /// namespace overrides that of the entry.
-    fn listed(&mut self, object: &Key, entry: &Key) -> Result<Release, Error> {
+    fn listed(&mut self, object: &Key, entry: &Key) -> Result<ExtractedRelease, Error> {
         let name = entry.at("releaseName name").text();
-        let mut release = Release {
+        let mut release = ExtractedRelease {
             id: format!("release/{name}"),
             name,
             namespace: object
@@ -207,7 +207,7 @@ impl ReleaseExtractor<'_> {
         Ok(release)
     }
 
-    fn require(&self, release: &mut Release, files: Vec<Key>) {
+    fn require(&self, release: &mut ExtractedRelease, files: Vec<Key>) {
         if files.len() > self.plain_count {
             release
                 .unread
@@ -232,7 +232,7 @@ fn typed(value: &Key) -> Key {
     }
 }
 
-impl Release {
+impl ExtractedRelease {
     fn set_all(&mut self, parameters: &Key, are_strings: bool) {
         for parameter in parameters.items() {
             let value = parameter.at("value values");

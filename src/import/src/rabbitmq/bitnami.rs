@@ -1,7 +1,7 @@
 //! Bitnami's `rabbitmq` chart. Before chart 7, the server settings were in a `rabbitmq` section.
 
 use super::{conf, definitions, nodes};
-use crate::bitnami::{self, IGNORED, Release};
+use crate::bitnami::{self, IGNORED, ImportedRelease};
 use crate::deployment::is_name;
 use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
@@ -174,7 +174,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         .chart_version
         .first()
         .map_or(has_legacy_keys, |major| *major < 7);
-    let release = Release::new(
+    let release = ImportedRelease::new(
         &mut draft,
         context,
         "rabbitmq",

@@ -2,7 +2,7 @@
 
 use super::bitnami::{plugin_port, watermark};
 use super::{conf, definitions, nodes};
-use crate::bitnami::{self, Release};
+use crate::bitnami::{self, ImportedRelease};
 use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
 use crate::prelude::*;
@@ -67,7 +67,7 @@ const ROOT: Table = &[
 pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
     let mut draft = ValuesDraft::new("rabbitmq", context.name())?;
-    let release = Release::other(&mut draft, context, "rabbitmq", (4, 3));
+    let release = ImportedRelease::other(&mut draft, context, "rabbitmq", (4, 3));
     let (count, auth) = (root.child("replicaCount"), root.child("auth"));
     if count.count(1) > 1 && !root.at("peerDiscoveryK8sPlugin.enabled").switch(false) {
         count.unsupported("without peer discovery, the source's nodes are separate brokers; migrate each of them into the new cluster");

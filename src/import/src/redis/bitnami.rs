@@ -2,7 +2,7 @@
 
 use super::conf::{RedisConfig, rename_command};
 use super::{security, sentinel};
-use crate::bitnami::{self, IGNORED, PARENTS, Release};
+use crate::bitnami::{self, IGNORED, ImportedRelease, PARENTS};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
 use crate::kubernetes::{pod, scheduling, storage};
 use crate::prelude::*;
@@ -195,7 +195,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         sentinel::chart(context, has_sentinel, layout.replicas),
         context.name(),
     )?;
-    let release = Release::new(
+    let release = ImportedRelease::new(
         &mut draft,
         context,
         layout.product,
@@ -296,7 +296,7 @@ fn configuration(
     conf.apply(draft);
 }
 
-fn without_sentinel(draft: &mut ValuesDraft, release: &Release<'_>, layout: &TopologyKeys) {
+fn without_sentinel(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let path = if layout.is_legacy {
         "cluster.slaveCount"
@@ -352,7 +352,7 @@ fn without_sentinel(draft: &mut ValuesDraft, release: &Release<'_>, layout: &Top
     }
 }
 
-fn with_sentinel(draft: &mut ValuesDraft, release: &Release<'_>, layout: &TopologyKeys) {
+fn with_sentinel(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, layout: &TopologyKeys) {
     let root = release.context.root();
     let (section, master) = (root.child("sentinel"), root.child(layout.role));
     for key in [&layout.architecture, &section.child("enabled")] {

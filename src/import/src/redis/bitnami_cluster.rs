@@ -2,7 +2,7 @@
 
 use super::conf::RedisConfig;
 use super::security;
-use crate::bitnami::{self, IGNORED, Release};
+use crate::bitnami::{self, IGNORED, ImportedRelease};
 use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
 use crate::prelude::*;
@@ -35,7 +35,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         ("redis", "redis-cluster")
     };
     let mut draft = ValuesDraft::new("redis-cluster", context.name())?;
-    let release = Release::new(&mut draft, context, chart, None);
+    let release = ImportedRelease::new(&mut draft, context, chart, None);
 
     shards(
         &mut draft,

@@ -2,7 +2,7 @@
 
 use super::conf::RedisConfig;
 use super::{security, sentinel};
-use crate::bitnami::{self, Release};
+use crate::bitnami::{self, ImportedRelease};
 use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
 use crate::options::Source;
@@ -86,7 +86,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     } else {
         ("redis", (8, 10))
     };
-    let release = Release::other(&mut draft, context, product, series);
+    let release = ImportedRelease::other(&mut draft, context, product, series);
     let (name, auth) = (&release.full_name, root.child("auth"));
     security::chart_password(
         &mut draft,

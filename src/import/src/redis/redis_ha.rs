@@ -2,7 +2,7 @@
 
 use super::conf::{RedisConfig, rename_command};
 use super::{security, sentinel};
-use crate::bitnami::{self, Release};
+use crate::bitnami::{self, ImportedRelease};
 use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
 use crate::kubernetes::{pod, scheduling, storage};
 use crate::prelude::*;
@@ -68,7 +68,7 @@ const ROOT: Table = &[
 pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
     let mut draft = ValuesDraft::new("redis-sentinel", context.name())?;
-    let release = Release::other(&mut draft, context, "redis-ha", (8, 8));
+    let release = ImportedRelease::other(&mut draft, context, "redis-ha", (8, 8));
     let count = root.child("replicas");
     sentinel::servers(&mut draft, count.count(3), &count);
     sentinel::count(&mut draft, count.count(3), &Key::default());
@@ -119,7 +119,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     Ok(draft)
 }
 
-fn password(draft: &mut ValuesDraft, release: &Release<'_>) {
+fn password(draft: &mut ValuesDraft, release: &ImportedRelease<'_>) {
     let root = release.context.root();
     let (enabled, key) = (root.child("auth"), root.child("authKey").or("auth"));
     if enabled.condition(false) {

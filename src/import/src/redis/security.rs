@@ -1,6 +1,6 @@
 //! Passwords, ACL users and TLS.
 
-use crate::bitnami::Release;
+use crate::bitnami::ImportedRelease;
 use crate::prelude::*;
 
 const CERTIFICATES: &str =
@@ -39,7 +39,7 @@ pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &Key) {
 /// the top-level values in the Redis Cluster chart and in old charts.
 pub(super) fn bitnami_password(
     draft: &mut ValuesDraft,
-    release: &Release<'_>,
+    release: &ImportedRelease<'_>,
     section: &Key,
     enabled: &Key,
     product: &str,
@@ -66,7 +66,7 @@ pub(super) fn bitnami_password(
 /// Secret which that chart creates.
 pub(super) fn chart_password(
     draft: &mut ValuesDraft,
-    release: &Release<'_>,
+    release: &ImportedRelease<'_>,
     section: &Key,
     enabled: &Key,
     own_key: &str,

@@ -2,7 +2,7 @@
 
 use super::conf::RedisConfig;
 use super::{accounts, security, sentinel};
-use crate::bitnami::Release;
+use crate::bitnami::ImportedRelease;
 use crate::kubernetes::service::{keep_name, service};
 use crate::kubernetes::{pod, storage};
 use crate::prelude::*;
@@ -106,7 +106,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         sentinel::chart(context, has_sentinel, replicas),
         context.name(),
     )?;
-    let release = Release::other(&mut draft, context, "valkey", (9, 1));
+    let release = ImportedRelease::other(&mut draft, context, "valkey", (9, 1));
     let name = &release.full_name;
     let mut conf = RedisConfig::default();
     users(&mut draft, &release, &mut conf);
@@ -201,7 +201,7 @@ fn volume(draft: &mut ValuesDraft, root: &Key, is_new: bool, has_replicas: bool)
     }
 }
 
-fn users(draft: &mut ValuesDraft, release: &Release<'_>, conf: &mut RedisConfig) {
+fn users(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, conf: &mut RedisConfig) {
     let auth = release.context.root().child("auth");
     let (enabled, existing) = (auth.child("enabled"), auth.child("usersExistingSecret"));
     if !enabled.condition(false) {

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_answers::Problem;
 use midships_client_redis::{Health, NodeId, Nodes, Role, Slot, Slots};
 
-use crate::landscape::{DiscoveredServer, Discovery, address, address_in, display_address, ranges};
+use crate::landscape::{
+    DiscoveredServer, DiscoveredTopology, address, address_in, display_address, ranges,
+};
 
 /// Finds disagreements between cluster nodes, and unassigned slots.
-pub(super) fn cluster_disagreements(landscape: &Discovery) -> Vec<Problem> {
+pub(super) fn cluster_disagreements(landscape: &DiscoveredTopology) -> Vec<Problem> {
     let Some(reference) = landscape.reference() else {
         return Vec::new();
     };
@@ -38,7 +40,7 @@ pub(super) fn cluster_disagreements(landscape: &Discovery) -> Vec<Problem> {
 }
 
 /// The address to show for each node ID.
-fn names(landscape: &Discovery) -> BTreeMap<&NodeId, String> {
+fn names(landscape: &DiscoveredTopology) -> BTreeMap<&NodeId, String> {
     let mut names = BTreeMap::new();
     for view in landscape.views() {
         for node in view.all().filter(|node| !node.host.is_empty()) {
@@ -85,7 +87,7 @@ fn by_slot(view: &Nodes) -> BTreeMap<Slot, &NodeId> {
 
 /// Describes the nodes that `view` lacks, or lists with another role than they report themselves.
 fn differences_of_nodes(
-    landscape: &Discovery,
+    landscape: &DiscoveredTopology,
     view: &Nodes,
     names: &BTreeMap<&NodeId, String>,
 ) -> Vec<String> {
@@ -119,7 +121,7 @@ fn role(role: &Role, names: &BTreeMap<&NodeId, String>) -> String {
 }
 
 /// The nodes that other nodes flag as failing.
-fn failures(landscape: &Discovery, names: &BTreeMap<&NodeId, String>) -> Vec<Problem> {
+fn failures(landscape: &DiscoveredTopology, names: &BTreeMap<&NodeId, String>) -> Vec<Problem> {
     let mut said: BTreeMap<(&NodeId, Health), usize> = BTreeMap::new();
     let views: Vec<&Nodes> = landscape.views().collect();
     for node in views.iter().flat_map(|view| view.all()) {
@@ -139,7 +141,7 @@ fn failures(landscape: &Discovery, names: &BTreeMap<&NodeId, String>) -> Vec<Pro
 }
 
 /// Finds disagreements among Sentinels, and between Sentinels and the monitored servers.
-pub(super) fn sentinel_disagreements(landscape: &Discovery) -> Vec<Problem> {
+pub(super) fn sentinel_disagreements(landscape: &DiscoveredTopology) -> Vec<Problem> {
     let mut problems = BTreeSet::new();
     let mut masters: BTreeMap<&str, BTreeMap<String, Vec<&str>>> = BTreeMap::new();
     let sentinels: Vec<&DiscoveredServer> = landscape
@@ -182,7 +184,7 @@ pub(super) fn sentinel_disagreements(landscape: &Discovery) -> Vec<Problem> {
 }
 
 /// The number of Sentinels that monitor the master `set`.
-fn sentinel_count(landscape: &Discovery, set: &str) -> usize {
+fn sentinel_count(landscape: &DiscoveredTopology, set: &str) -> usize {
     let watching = landscape.watching();
     watching.filter(|watched| watched.contains_key(set)).count()
 }
@@ -216,7 +218,7 @@ fn flagged_problems(
 
 /// The servers whose own role differs from the one that the Sentinels report.
 fn role_conflicts<'a>(
-    landscape: &Discovery,
+    landscape: &DiscoveredTopology,
     set: &str,
     masters: impl Iterator<Item = &'a String>,
 ) -> Vec<Problem> {

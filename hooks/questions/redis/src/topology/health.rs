@@ -4,14 +4,14 @@ use midships_answers::{Problem, ProblemKind};
 use midships_client_redis::{Health, Information, Migration, Nodes};
 
 use crate::figures;
-use crate::landscape::{DiscoveredServer, Discovery, address, display_address};
+use crate::landscape::{DiscoveredServer, DiscoveredTopology, address, display_address};
 use crate::topology::server::{ReplicationRole, Server, State, find_discovered};
 
 /// The percentage of `maxmemory` at which memory usage is reported as a problem.
 const MUCH_MEMORY_PERCENT: u64 = 90;
 
 /// The state of a server. Failure reports from its peers take precedence over its own response.
-pub(super) fn state(landscape: &Discovery, server: &Server) -> State {
+pub(super) fn state(landscape: &DiscoveredTopology, server: &Server) -> State {
     let said = match &server.id {
         Some(id) => state_from_peers(landscape, id),
         None => state_from_sentinels(landscape, &server.address),
@@ -28,7 +28,7 @@ pub(super) fn state(landscape: &Discovery, server: &Server) -> State {
 
 /// The state of a node according to its peers. It counts as failed only if a majority says so,
 /// because a single peer may itself be partitioned.
-fn state_from_peers(landscape: &Discovery, id: &str) -> Option<State> {
+fn state_from_peers(landscape: &DiscoveredTopology, id: &str) -> Option<State> {
     let views = landscape.views();
     let said: Vec<Health> = views
         .flat_map(Nodes::all)
@@ -48,7 +48,7 @@ fn state_from_peers(landscape: &Discovery, id: &str) -> Option<State> {
     }
 }
 
-fn state_from_sentinels(landscape: &Discovery, address: &str) -> Option<State> {
+fn state_from_sentinels(landscape: &DiscoveredTopology, address: &str) -> Option<State> {
     let mut worst = None;
     for watched in landscape.watching() {
         for watched in watched.values() {
@@ -71,7 +71,7 @@ fn state_from_sentinels(landscape: &Discovery, address: &str) -> Option<State> {
 }
 
 /// Finds the problems of individual servers.
-pub(super) fn server_problems(landscape: &Discovery, servers: &[Server]) -> Vec<Problem> {
+pub(super) fn server_problems(landscape: &DiscoveredTopology, servers: &[Server]) -> Vec<Problem> {
     let mut problems = Vec::new();
     for server in servers {
         problems.extend(replication_problem(server));

@@ -4,7 +4,7 @@ use midships_client_redis::Slots;
 use serde::Serialize;
 
 use crate::figures;
-use crate::landscape::{DiscoveredServer, Discovery};
+use crate::landscape::{DiscoveredServer, DiscoveredTopology};
 
 /// The replication role of a server.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize)]
@@ -126,7 +126,7 @@ impl Server {
 
 /// The responses of a server, if it responded.
 pub(super) fn find_discovered<'a>(
-    landscape: &'a Discovery,
+    landscape: &'a DiscoveredTopology,
     server: &Server,
 ) -> Option<&'a DiscoveredServer> {
     match &server.id {

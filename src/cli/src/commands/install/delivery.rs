@@ -14,8 +14,8 @@ use midships_publish::{
 use snafu::ResultExt;
 
 use super::loader::{ImageLoader, LOADED_PREFIX};
-use super::nodes::Nodes;
-use super::tools::{ClusterClients, problem, try_output};
+use super::nodes::ClusterNodes;
+use super::tools::{ClusterCommandBuilder, problem, try_output};
 use crate::arguments::InstallOptions;
 use crate::commands::offering::read_valid_offering;
 use crate::commands::output::shell_word;
@@ -45,7 +45,7 @@ enum DeliveryAction {
         images: Vec<Artifact>,
     },
     Load {
-        nodes: Nodes,
+        nodes: ClusterNodes,
         loader: ImageLoader,
         /// The images to load, each with the reference under which the nodes will know it.
         images: Vec<(String, Image)>,
@@ -55,7 +55,7 @@ enum DeliveryAction {
 
 impl ChartDelivery {
     pub fn prepare(
-        tools: &ClusterClients,
+        tools: &ClusterCommandBuilder,
         options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
@@ -67,7 +67,7 @@ impl ChartDelivery {
 
     fn through_registry(
         address: &str,
-        tools: &ClusterClients,
+        tools: &ClusterCommandBuilder,
         options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
@@ -106,8 +106,11 @@ impl ChartDelivery {
         }
         // Ignore a failure: listing nodes needs cluster-wide access, and an install must work
         // without it.
-        let nodes = Nodes::read(tools).ok();
-        let wanted = nodes.as_ref().map(Nodes::architectures).unwrap_or_default();
+        let nodes = ClusterNodes::read(tools).ok();
+        let wanted = nodes
+            .as_ref()
+            .map(ClusterNodes::architectures)
+            .unwrap_or_default();
         let (mut images, mut defaults) = (Vec::new(), Vec::new());
         for program in programs(options) {
             let built = build(program, &wanted, options, printer)?;
@@ -125,13 +128,13 @@ impl ChartDelivery {
     }
 
     fn into_nodes(
-        tools: &ClusterClients,
+        tools: &ClusterCommandBuilder,
         options: &InstallOptions,
         printer: &mut Printer<'_>,
     ) -> Result<Self, Error> {
         const USE_REGISTRY: &str =
             "pass --registry oci://HOST/PATH with a registry that the nodes can pull from";
-        let nodes = Nodes::read(tools).map_err(|error| {
+        let nodes = ClusterNodes::read(tools).map_err(|error| {
             problem(format!(
                 "{error}\nIf you may not list nodes, {USE_REGISTRY}"
             ))

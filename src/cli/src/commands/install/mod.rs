@@ -24,11 +24,11 @@ use self::delivery::ChartDelivery;
 use self::release::ReleaseState;
 pub(super) use self::tools::version_numbers;
 use self::tools::{
-    ClusterClients, output, parse_json_output, problem, shell_command_line, try_output,
+    ClusterCommandBuilder, output, parse_json_output, problem, shell_command_line, try_output,
 };
 use super::offering::read_valid_offering;
 use super::output::shell_word;
-use super::{Error, OutputSnafu, ReadSnafu, Verdict, WriteSnafu, package, write};
+use super::{CommandOutcome, Error, OutputSnafu, ReadSnafu, WriteSnafu, package, write};
 use crate::arguments::InstallOptions;
 use crate::printer::Printer;
 
@@ -36,10 +36,10 @@ use crate::printer::Printer;
 ///
 /// # Errors
 /// When an input is refused, the release may not be changed, or a program fails.
-pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<CommandOutcome, Error> {
     let options = &with_chart(options, printer)?;
     check_arguments(options)?;
-    let tools = ClusterClients::select(options)?;
+    let tools = ClusterCommandBuilder::select(options)?;
     let name = options.release.as_str();
     printer.note(format_args!(
         "Release {name}, namespace {}, context {}",
@@ -71,7 +71,7 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Verdic
                 .data(format_args!("Would {step}"))
                 .context(OutputSnafu)?;
         }
-        return Ok(Verdict::Done);
+        return Ok(CommandOutcome::Done);
     }
     delivery.deliver(scratch.path(), printer)?;
     // Delete the temporary directory now, because an interrupt during the long wait for Helm would leak it.
@@ -89,7 +89,7 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Verdic
         printer.data(notes).context(OutputSnafu)?;
     }
     printer.data(plan.next_steps()).context(OutputSnafu)?;
-    Ok(Verdict::Done)
+    Ok(CommandOutcome::Done)
 }
 
 /// Returns a copy of the options. If they name an offering file, the chart name and version are
@@ -124,7 +124,7 @@ fn check_arguments(options: &InstallOptions) -> Result<(), Error> {
     Ok(())
 }
 
-fn require_namespace(tools: &ClusterClients, options: &InstallOptions) -> Result<(), Error> {
+fn require_namespace(tools: &ClusterCommandBuilder, options: &InstallOptions) -> Result<(), Error> {
     let namespace = &tools.namespace;
     // Fail only on `NotFound`, because an account that may not read namespaces can still install.
     let found = try_output(tools.kubectl().args(["get", "namespace", namespace]))?;
@@ -139,7 +139,7 @@ fn require_namespace(tools: &ClusterClients, options: &InstallOptions) -> Result
 /// The inputs from which the `helm install` or `helm upgrade` command is built.
 struct InstallPlan<'a> {
     options: &'a InstallOptions,
-    tools: &'a ClusterClients,
+    tools: &'a ClusterCommandBuilder,
     existing: &'a ReleaseState,
     delivery: &'a ChartDelivery,
 }

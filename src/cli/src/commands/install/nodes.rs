@@ -6,14 +6,14 @@ use std::fs;
 use serde_json::Value;
 
 use super::loader::ImageLoader;
-use super::tools::{ClusterClients, problem, text};
+use super::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::Error;
 
 /// The Linux nodes, as the API server describes them.
-pub struct Nodes(Vec<Value>);
+pub struct ClusterNodes(Vec<Value>);
 
-impl Nodes {
-    pub fn read(tools: &ClusterClients) -> Result<Self, Error> {
+impl ClusterNodes {
+    pub fn read(tools: &ClusterCommandBuilder) -> Result<Self, Error> {
         let nodes = tools.list(&["nodes", "--selector=kubernetes.io/os=linux"])?;
         if nodes.is_empty() {
             return Err(problem("the cluster has no Linux node; add one"));
@@ -124,7 +124,8 @@ mod tests {
 
     #[test]
     fn local_clusters_are_recognized_by_their_nodes() {
-        let tool = |nodes: &[Value], machine| Nodes(nodes.to_vec()).detect_loader(machine, false);
+        let tool =
+            |nodes: &[Value], machine| ClusterNodes(nodes.to_vec()).detect_loader(machine, false);
         for (nodes, expected) in [
             (
                 vec![json!({"spec": {"providerID": "kind://docker/my-lab/my-lab-worker"}})],
@@ -151,7 +152,7 @@ mod tests {
     #[test]
     fn every_desktop_cluster_gets_a_loader_or_a_command_to_paste() {
         let running = |runtime: &str, count| {
-            Nodes(vec![
+            ClusterNodes(vec![
                 json!({"status": {"nodeInfo": {"containerRuntimeVersion": runtime}}});
                 count
             ])
@@ -174,7 +175,7 @@ mod tests {
         assert!(suggested("colima-work").unwrap().contains("--profile work"));
         assert!(suggested("colima").unwrap().contains("--profile default"));
         assert_eq!(suggested("production"), None);
-        let microk8s = Nodes(vec![
+        let microk8s = ClusterNodes(vec![
             json!({"metadata": {"labels": {"microk8s.io/cluster": "true"}}}),
         ]);
         assert!(microk8s.suggested_command("lab").is_some());

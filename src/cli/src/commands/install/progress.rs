@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::loader::LOADED_PREFIX;
-use super::tools::{ClusterClients, not_started, text};
+use super::tools::{ClusterCommandBuilder, not_started, text};
 use crate::commands::Error;
 use crate::printer::Printer;
 
@@ -21,7 +21,7 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 /// Runs Helm, and returns whether it has succeeded.
 pub fn follow(
     helm: &mut Command,
-    tools: &ClusterClients,
+    tools: &ClusterCommandBuilder,
     release: &str,
     printer: &mut Printer<'_>,
 ) -> Result<bool, Error> {

@@ -7,7 +7,7 @@ use midships_generate::read_yaml;
 use serde_json::Value;
 
 use super::tools::{
-    ClusterClients, items, json, output, parse_json_output, problem, text, try_output,
+    ClusterCommandBuilder, items, json, output, parse_json_output, problem, text, try_output,
     version_numbers,
 };
 use crate::arguments::InstallOptions;
@@ -43,7 +43,7 @@ pub struct DeployedRevision {
 impl ReleaseState {
     /// Reads the release from Helm's history. Fails if the release is in a state in which no flag allows
     /// `midships install` to change it.
-    pub fn read(tools: &ClusterClients, options: &InstallOptions) -> Result<Self, Error> {
+    pub fn read(tools: &ClusterCommandBuilder, options: &InstallOptions) -> Result<Self, Error> {
         let name = options.release.as_str();
         let history = match try_output(&mut tools.helm(&["history", name, "--output=json"]))? {
             Ok(history) => items(parse_json_output(&history)?),
@@ -106,7 +106,7 @@ impl ReleaseState {
 
 /// Whether midships has generated the release's chart. Other projects have charts named redis or rabbitmq too.
 fn is_generated(
-    tools: &ClusterClients,
+    tools: &ClusterCommandBuilder,
     computed: &Value,
     options: &InstallOptions,
 ) -> Result<bool, Error> {
@@ -291,7 +291,7 @@ mod tests {
         )
         .unwrap()
         .iter()
-        .map(set_values::Setting::field)
+        .map(set_values::SetFlagAssignment::field)
         .collect();
         assert_eq!(named, ["users", "shards.count", "labels.a.b"]);
         for (count, named) in [(4, &[][..]), (5, &[]), (3, &named)] {

@@ -3,8 +3,8 @@
 use midships_generate::read_yaml;
 use serde_json::Value;
 
-use super::nodes::Nodes;
-use super::tools::{ClusterClients, problem, text};
+use super::nodes::ClusterNodes;
+use super::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::Error;
 
 /// The default provisioner of minikube. It creates a directory only on the first node, and sets no node affinity on the volume.
@@ -13,13 +13,13 @@ const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Fails if the planned release would use minikube's default provisioner on several nodes. The
 /// check is skipped if the account may not list nodes or storage classes.
-pub fn check(tools: &ClusterClients, planned: &Value) -> Result<(), Error> {
+pub fn check(tools: &ClusterCommandBuilder, planned: &Value) -> Result<(), Error> {
     let classes = tools.list(&["storageclasses"]).unwrap_or_default();
     let classes: Vec<&Value> = classes
         .iter()
         .filter(|class| class["provisioner"] == MINIKUBE_PROVISIONER)
         .collect();
-    if classes.is_empty() || !Nodes::read(tools).is_ok_and(|nodes| nodes.count() > 1) {
+    if classes.is_empty() || !ClusterNodes::read(tools).is_ok_and(|nodes| nodes.count() > 1) {
         return Ok(());
     }
     let (objects, _) = read_yaml(text(planned, "/manifest")).unwrap_or_default();

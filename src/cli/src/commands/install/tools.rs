@@ -16,14 +16,14 @@ const OLDEST_HELM: [u64; 3] = [3, 14, 0];
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
 /// Builds Helm and kubectl commands for the cluster and namespace of an install.
-pub struct ClusterClients {
+pub struct ClusterCommandBuilder {
     kubeconfig: Option<PathBuf>,
     /// The kubeconfig context. `None` when running in a pod with its service account token.
     pub context: Option<String>,
     pub namespace: String,
 }
 
-impl ClusterClients {
+impl ClusterCommandBuilder {
     /// Checks Helm and kubectl, and resolves the kubeconfig context once, so that a concurrent
     /// `kubectl config use-context` cannot redirect later commands to another cluster.
     pub fn select(options: &InstallOptions) -> Result<Self, Error> {
