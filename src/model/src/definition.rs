@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::extension::Extensions;
+use crate::extension::ValuesExtensions;
 use crate::fields::certificates::Issuance;
 use crate::fields::network::{OperationPolicy, Policy};
 use crate::fields::pod::Security;
@@ -23,15 +23,15 @@ pub(crate) struct ChartDefinition {
     /// The chart's name.
     pub name: &'static str,
     /// The manifest fields (values declared outside the values struct), by the path of the group that they extend.
-    pub extensions: fn() -> Extensions,
+    pub extensions: fn() -> ValuesExtensions,
     /// The validation rules that read the fields in `extensions`, and therefore take the values as JSON.
     pub rules: fn() -> Vec<Rule<Value>>,
     /// The details of the chart's Redis, RabbitMQ or RocketMQ servers; `None` if it runs none.
-    pub servers: Option<Servers>,
+    pub servers: Option<ServerDefinition>,
 }
 
 /// The part of a [`ChartDefinition`] that describes servers.
-pub(crate) struct Servers {
+pub(crate) struct ServerDefinition {
     /// The name, English help and Chinese help of each role in `extraServices`.
     pub service_roles: &'static [[&'static str; 3]],
     /// The alerts, dashboard panels and key metrics.
@@ -87,7 +87,7 @@ impl ChartDefinition {
         Self {
             name,
             extensions: || {
-                Extensions::default()
+                ValuesExtensions::default()
                     .add::<Root>(&[""])
                     .add::<OperationPolicy>(&[""])
                     .add::<Security>(&["hook"])
@@ -100,8 +100,8 @@ impl ChartDefinition {
 }
 
 /// The manifest fields (values declared outside the values struct) that all charts with servers share. Each chart appends its own.
-pub(crate) fn server_extensions() -> Extensions {
-    Extensions::default()
+pub(crate) fn server_extensions() -> ValuesExtensions {
+    ValuesExtensions::default()
         .add::<Root>(&[""])
         .add::<ServerChecks>(&[""])
         .add::<Stop>(&[""])

@@ -3,7 +3,7 @@
 use crate::charts::MODELS;
 use crate::description::Description;
 use crate::manifest::{strip, strip_defaults};
-use crate::view::{Read, ReleaseValues};
+use crate::view::{FromFieldValue, ReleaseValues};
 
 fn descriptions() -> Vec<Description> {
     MODELS

@@ -5,7 +5,7 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::definition::{ChartDefinition, ProductFacts, Servers};
+use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition};
 use crate::description::{Description, DescriptionError};
 use crate::monitoring::forecast::Forecast;
 use crate::view::ReleaseValues;
@@ -45,7 +45,7 @@ pub(crate) fn of(chart: &str) -> Option<&'static ChartDefinition> {
 }
 
 /// The server details in a built-in chart's definition; `None` if the chart runs no servers.
-pub(crate) fn servers(chart: &str) -> Option<&'static Servers> {
+pub(crate) fn servers(chart: &str) -> Option<&'static ServerDefinition> {
     of(chart)?.servers.as_ref()
 }
 

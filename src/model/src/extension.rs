@@ -11,13 +11,13 @@ use serde_json::{Map, Value, json};
 use crate::fields::pod::{OtherResources, PodAdditions, Security};
 
 /// The fields of one struct, and the dotted path of the group that they extend.
-struct Extension {
+struct ValuesExtension {
     group: String,
     schema: fn() -> Value,
     defaults: fn() -> Value,
 }
 
-impl Extension {
+impl ValuesExtension {
     /// The keys that lead from the root to the group.
     fn steps(&self) -> impl Iterator<Item = &str> {
         self.group.split_terminator('.')
@@ -71,12 +71,12 @@ fn mark(schema: &mut Value, source: &Value) {
 
 /// The manifest fields of one chart. Within a group, they follow the fields of the values struct in the order in which they are added.
 #[derive(Default)]
-pub(crate) struct Extensions(Vec<Extension>);
+pub(crate) struct ValuesExtensions(Vec<ValuesExtension>);
 
-impl Extensions {
+impl ValuesExtensions {
     /// Adds the fields of `T` to each of the groups. The path of the root is empty.
     pub(crate) fn add<T: Default + JsonSchema + Serialize>(mut self, groups: &[&str]) -> Self {
-        self.0.extend(groups.iter().map(|group| Extension {
+        self.0.extend(groups.iter().map(|group| ValuesExtension {
             group: (*group).to_owned(),
             schema: || {
                 let settings =

@@ -13,7 +13,13 @@ use snafu::{ResultExt, Snafu, ensure};
 
 /// The former name of [`LegacyDifferences`].
 pub use self::rendering::LegacyDifferences as Legacy;
-pub use self::rendering::{Connection, INIT_PASSWORD, LegacyDifferences, Manifest, Rendering};
+/// The former name of [`ManifestJson`].
+pub use self::rendering::ManifestJson as Manifest;
+/// The former name of [`RenderTimeInput`].
+pub use self::rendering::RenderTimeInput as Rendering;
+pub use self::rendering::{
+    Connection, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
+};
 use crate::desired::{Desired, FORMAT};
 
 /// The ConfigMap key of the desired state. Every chart version writes it.
@@ -63,7 +69,7 @@ pub struct Input {
     pub revision: Option<u64>,
     /// The values that `desired.json` omits, and facts that the templates determined at render
     /// time.
-    pub rendering: Rendering,
+    pub rendering: RenderTimeInput,
     /// A description of the offering (a chart derived from a built-in one) that was installed, or
     /// null.
     pub offering: Value,
@@ -92,7 +98,7 @@ impl Input {
             desired: serde_json::from_value(document).context(MismatchSnafu)?,
             text,
             revision: revision(key),
-            rendering: Rendering::read(key).context(MismatchSnafu)?,
+            rendering: RenderTimeInput::read(key).context(MismatchSnafu)?,
             offering: optional("offering.json").unwrap_or_default(),
             published: optional("defaults.json").unwrap_or_default(),
         })

@@ -13,7 +13,7 @@ use crate::description::{Description, DescriptionError};
 pub use crate::names::{full_name, release_reference};
 use crate::risk::Assessment;
 use crate::rocketmq::brokers::Naming;
-use crate::rules::{self, Finding, Release, Rule, RuleText, Severity, Subject};
+use crate::rules::{self, Finding, Release, Rule, RuleInput, RuleText, Severity};
 use crate::view::ReleaseValues;
 
 /// Implemented by each chart's values struct. Its `Default` implementation supplies the chart's defaults.
@@ -181,7 +181,7 @@ impl Model {
                     namespace: release.namespace.clone(),
                 })
             });
-        let subject = Subject {
+        let subject = RuleInput {
             values,
             release: named.as_ref(),
         };
@@ -265,7 +265,7 @@ fn check<V: ChartValues>(
     let Some(values) = read::<V>(values) else {
         return Ok(Vec::new());
     };
-    let subject = Subject {
+    let subject = RuleInput {
         values: &values,
         release,
     };

@@ -40,12 +40,15 @@ pub struct Release {
 
 /// The input of a rule's check.
 #[derive(Debug)]
-pub struct Subject<'a, V> {
+pub struct RuleInput<'a, V> {
     /// All values, defaults included.
     pub values: &'a V,
     /// The release, if known. Rules about object names are skipped without it.
     pub release: Option<&'a Release>,
 }
+
+/// The former name of [`RuleInput`].
+pub use self::RuleInput as Subject;
 
 /// One field that breaks a rule.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -98,7 +101,7 @@ pub struct Rule<V> {
     /// Instructions for fixing a violation.
     pub hint: &'static str,
     /// The Rust implementation, which returns every violation.
-    pub check: fn(&Subject<V>) -> Vec<Violation>,
+    pub check: fn(&RuleInput<V>) -> Vec<Violation>,
     /// The same check as a Helm template, which writes a line `path|found` for each violation, in the same order and wording.
     ///
     /// It is rendered once per section, with `<< section >>` replaced by the section's name and `<< chart >>` by the chart's.
@@ -269,7 +272,7 @@ impl Finding {
 /// When the values cannot be serialized, which never happens for the structs of this crate.
 pub fn check<V: Serialize>(
     rules: &[Rule<V>],
-    subject: &Subject<V>,
+    subject: &RuleInput<V>,
     description: &Description,
 ) -> Result<Vec<Finding>, serde_json::Error> {
     let values = serde_json::to_value(subject.values)?;

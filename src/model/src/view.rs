@@ -26,7 +26,7 @@ use crate::rocketmq::brokers::{Naming, Timing};
 use crate::rocketmq::name_servers::NameServerSource;
 
 /// A Rust type that the view can convert a field's JSON value to.
-pub(crate) trait Read<'a> {
+pub(crate) trait FromFieldValue<'a> {
     /// Reads a field's value, which is null if the field is absent.
     fn read(value: &'a Value) -> Self;
 
@@ -69,11 +69,11 @@ impl<T: Copy + PartialEq> Choice<T> {
     }
 }
 
-/// Implements [`Read`] for fields that hold a single value. A test checks that `$parsed` can deserialize every value that the charts
-/// declare for the field.
+/// Implements [`FromFieldValue`] for fields that hold a single value. A test checks that `$parsed` can deserialize every value that the
+/// charts declare for the field.
 macro_rules! leaves {
     ($(impl[$($parameter:ident)?] $type:ty as $parsed:ty: |$value:ident| $read:expr;)+) => {$(
-        impl<'a $(, $parameter: Deserialize<'a>)?> Read<'a> for $type {
+        impl<'a $(, $parameter: Deserialize<'a>)?> FromFieldValue<'a> for $type {
             fn read($value: &'a Value) -> Self {
                 $read
             }
@@ -98,7 +98,7 @@ leaves! {
     };
 }
 
-impl<'a, T: Read<'a>> Read<'a> for Vec<T> {
+impl<'a, T: FromFieldValue<'a>> FromFieldValue<'a> for Vec<T> {
     fn read(value: &'a Value) -> Self {
         value
             .as_array()
@@ -138,18 +138,18 @@ macro_rules! groups {
                 #[doc = concat!("The field `", stringify!($field), "`.")]
                 #[must_use]
                 pub fn $field(self) -> $type {
-                    Read::read(&self.0[key(stringify!($field))])
+                    FromFieldValue::read(&self.0[key(stringify!($field))])
                 }
             )+
 
             /// Deserializes the whole group into `T`, the struct that declares it. Returns `None` if the values do not fit.
             #[must_use]
             pub fn parse<T: Deserialize<'a>>(self) -> Option<T> {
-                Read::read(self.0)
+                FromFieldValue::read(self.0)
             }
         }
 
-        impl<'a> Read<'a> for $group<'a> {
+        impl<'a> FromFieldValue<'a> for $group<'a> {
             fn read(value: &'a Value) -> Self {
                 Self(value)
             }
@@ -283,7 +283,7 @@ impl<'a> ReleaseValues<'a> {
     /// Parses `version` into the product's own version type. Returns `None` if it is absent or unknown.
     #[must_use]
     pub fn known_version<T: Deserialize<'a>>(self) -> Option<T> {
-        Read::read(&self.0["version"])
+        FromFieldValue::read(&self.0["version"])
     }
 
     /// Whether the chart has RocketMQ's `brokers` group, even if it is disabled.
@@ -338,7 +338,7 @@ mod tests {
         found
     }
 
-    pub(super) fn field<'a, T: Read<'a>>(group: &str, schemas: &[&'a Value], key: &str) {
+    pub(super) fn field<'a, T: FromFieldValue<'a>>(group: &str, schemas: &[&'a Value], key: &str) {
         let path = format!("{group}.{key}");
         T::check(&path, &below(&path, schemas, &format!("/properties/{key}")));
     }

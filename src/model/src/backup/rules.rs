@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::rules::schedule::{descending, descending_template};
 use crate::rules::select::select;
 use crate::rules::shared::{accepted, refused};
-use crate::rules::{Rule, Subject, Violation};
+use crate::rules::{Rule, RuleInput, Violation};
 
 /// Example values with backups enabled, more `backup` fields, and optionally more top-level fields.
 macro_rules! with_destination {
@@ -17,7 +17,7 @@ pub(crate) use with_destination;
 
 /// Requires ascending cron ranges, because Kubernetes rejects a CronJob with a descending one. Build `check` from [`descending_ranges`].
 #[must_use]
-pub const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
+pub const fn ranges_ascend<V>(check: fn(&RuleInput<V>) -> Vec<Violation>) -> Rule<V> {
     Rule {
         id: "backup-schedule-ranges-ascend",
         allowed: "cron ranges from a lower to a higher value",

@@ -20,14 +20,14 @@ pub const INIT_PASSWORD: &str = "init-password";
     clippy::struct_excessive_bools,
     reason = "the chart sets them independently"
 )]
-pub struct Rendering {
+pub struct RenderTimeInput {
     /// Whether the chart grants the RBAC rules for the hook's safety checks on Kubernetes objects.
     /// False for charts of version 0.1.
     #[serde(skip)]
     pub has_guards: bool,
     /// `manifest.json` as it is stored.
     #[serde(skip)]
-    pub manifest: Manifest,
+    pub manifest: ManifestJson,
     /// The values of `manifest.json` that the hook reads, with their defaults.
     #[serde(skip)]
     pub values: ManifestValues,
@@ -81,7 +81,7 @@ pub struct Rendering {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Manifest {
+pub struct ManifestJson {
     /// Whether the release keeps the defaults of an older chart.
     pub legacy_defaults: Option<bool>,
     /// The values that differ from their defaults, by dotted path.
@@ -121,7 +121,7 @@ pub struct Connection {
     pub early_owner: Option<String>,
 }
 
-impl Rendering {
+impl RenderTimeInput {
     /// Reads the keys of a hook ConfigMap of any chart version.
     ///
     /// # Errors
@@ -240,7 +240,8 @@ mod tests {
 
     fn read(changed: &Map<String, Value>) -> Vec<(String, Value)> {
         let stored = json!({"values": changed}).to_string();
-        let rendering = Rendering::read(|key| (key == "manifest.json").then(|| stored.clone()));
+        let rendering =
+            RenderTimeInput::read(|key| (key == "manifest.json").then(|| stored.clone()));
         fields(&rendering.unwrap().values)
     }
 

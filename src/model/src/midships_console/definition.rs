@@ -4,14 +4,14 @@
 use super::fleet::FleetRoot;
 use super::{CHART, fleet_rules};
 use crate::definition::ChartDefinition;
-use crate::extension::Extensions;
+use crate::extension::ValuesExtensions;
 use crate::fields::network::Policy;
 use crate::fields::root::Root;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
-        Extensions::default()
+        ValuesExtensions::default()
             .add::<Root>(&[""])
             .add::<FleetRoot>(&[""])
             .add::<Policy>(&["networkPolicy"])

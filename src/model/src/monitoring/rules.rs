@@ -62,7 +62,11 @@ pub(crate) const NEED_RECENT_SAMPLES: Spec = Spec {
 
 pub(crate) const LABELS_ARE_FREE: Spec = Spec {
     id: "alert-labels-are-not-reserved",
-    allowed: static_str!(Buffer::listing("names other than ", RESERVED_LABELS, ", ")),
+    allowed: static_str!(ConstStringBuilder::listing(
+        "names other than ",
+        RESERVED_LABELS,
+        ", "
+    )),
     hint: "rename the label; use alerts.severities to change a severity, and \
                alerts.resourceLabels to match the ruleSelector of Prometheus",
     check: each_entry(

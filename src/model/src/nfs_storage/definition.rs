@@ -2,14 +2,14 @@
 
 use super::CHART;
 use crate::definition::ChartDefinition;
-use crate::extension::Extensions;
+use crate::extension::ValuesExtensions;
 use crate::fields::network::Policy;
 use crate::fields::root::Root;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
-        Extensions::default()
+        ValuesExtensions::default()
             .add::<Root>(&[""])
             .add::<Policy>(&["networkPolicy"])
             .pods(&["provisioner.pod"])

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::topology::TopologyFields;
 use super::values::CHART;
-use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Readiness};
 use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
@@ -45,7 +45,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             STOP_KEEPS_DATA,
         ]
     },
-    servers: Some(Servers {
+    servers: Some(ServerDefinition {
         service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
         catalog: &crate::monitoring::rabbitmq::CATALOG,
         quorum: Some(Quorum {
@@ -90,13 +90,13 @@ const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
     r#""replicas":1,"persistence":{"storage":{"mode":"EmptyDir"}}"#
 );
 
-const USERS: Index = Index {
+const USERS: ListKeyIndex = ListKeyIndex {
     name: "users",
     list: "topology.users",
     key: is_set("{item}.secretName").select(&ITEM_NAME, &literal("")),
 };
 
-const PERMITTED_USERS: Index = Index {
+const PERMITTED_USERS: ListKeyIndex = ListKeyIndex {
     name: "permitted",
     list: "topology.permissions",
     key: text("{item}.user"),

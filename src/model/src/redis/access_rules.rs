@@ -29,7 +29,7 @@ const OPTIONAL_COMMANDS: &[&str] = &[
 
 pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: Spec = Spec {
     id: "disabled-commands-are-optional",
-    allowed: static_str!(Buffer::listing("", OPTIONAL_COMMANDS, ", ")),
+    allowed: static_str!(ConstStringBuilder::listing("", OPTIONAL_COMMANDS, ", ")),
     hint: "replication or the hook Jobs may need other commands; deny them to applications in the rules of authentication.users",
     check: each(
         "tuning.disabledCommands",

@@ -26,24 +26,24 @@ pub const SAVE_POINTS: &str = "300 1";
 /// attempt.
 pub const FIRST_FENCE: u64 = 1_000_000_000;
 
-/// The key of [`Record::status`].
+/// The key of [`StandbyRecord::status`].
 pub const STATUS: &str = "status";
-/// The key of [`Record::intent`].
+/// The key of [`StandbyRecord::intent`].
 pub const INTENT: &str = "intent";
-/// The key of [`Record::stop`].
+/// The key of [`StandbyRecord::stop`].
 pub const STOP: &str = "stop";
-/// The key of [`Record::handover`].
+/// The key of [`StandbyRecord::handover`].
 pub const HANDOVER: &str = "handover";
-/// The key of [`Record::promotion`].
+/// The key of [`StandbyRecord::promotion`].
 pub const PROMOTION: &str = "promotion";
-/// The key of [`Record::accepted`].
+/// The key of [`StandbyRecord::accepted`].
 pub const ACCEPTED: &str = "accepted";
-/// The key of [`Record::origin`].
+/// The key of [`StandbyRecord::origin`].
 pub const ORIGIN: &str = "origin";
-/// The key of [`Record::promoted`].
+/// The key of [`StandbyRecord::promoted`].
 pub const PROMOTED: &str = "promoted";
-/// A wildcard for [`Record::accepted`]. It confirms that local data that was not replicated from
-/// the other site may be replaced by any of that site's backup logs.
+/// A wildcard for [`StandbyRecord::accepted`]. It confirms that local data that was not
+/// replicated from the other site may be replaced by any of that site's backup logs.
 pub const ANY_CHAIN: &str = "any";
 /// A key of the continuous backup's ConfigMap. Its value is `FENCE CHAIN`, and means that the
 /// backup log with the ID `CHAIN` has every write from before a demotion blocked writes with the
@@ -53,19 +53,19 @@ pub const DRAINED: &str = "drained";
 /// the other site that this site has become a standby.
 pub const SEALED: &str = "sealed";
 /// A key of the continuous backup's ConfigMap. It holds the ID of the promotion
-/// ([`Record::intent`]) that has been published to the backup storage for the other site.
+/// ([`StandbyRecord::intent`]) that has been published to the backup storage for the other site.
 pub const ANNOUNCED: &str = "announced";
 
 /// The parsed content of the ConfigMap `FULLNAME-standby`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Record {
+pub struct StandbyRecord {
     /// The last replication status from the process that feeds the standby's servers.
     pub status: Option<Status>,
     /// The ID of a promotion that must be announced to the other site through the backup storage.
     pub intent: Option<u64>,
     /// A request to stop replicating to all shards at the same point in time.
-    pub stop: Option<Stop>,
+    pub stop: Option<StopRequest>,
     /// The data that the servers had when they were demoted.
     pub handover: Option<Dataset>,
     /// The data that is being promoted. It is removed when every server has joined the cluster.
@@ -79,7 +79,10 @@ pub struct Record {
     pub promoted: Option<String>,
 }
 
-impl Record {
+/// The former name of [`StandbyRecord`].
+pub use self::StandbyRecord as Record;
+
+impl StandbyRecord {
     /// Reads the data of the ConfigMap.
     #[must_use]
     pub fn read(data: &BTreeMap<String, String>) -> Self {
@@ -126,7 +129,7 @@ pub struct Status {
     pub awaits_promotion: bool,
     /// Why the standby is not a current copy.
     pub trouble: Option<StandbyProblem>,
-    /// The response to [`Record::stop`].
+    /// The response to [`StandbyRecord::stop`].
     pub stop: Option<StopResponse>,
 }
 
@@ -146,7 +149,7 @@ impl Status {
 /// The class of a [`StandbyProblem`], which determines the action that it needs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
-pub enum Cause {
+pub enum ProblemCause {
     /// The values or a Secret must be corrected.
     Misconfigured,
     /// A sync or a promotion was declined because it could lose data. It needs the user's confirmation.
@@ -156,12 +159,15 @@ pub enum Cause {
     Interrupted,
 }
 
+/// The former name of [`ProblemCause`].
+pub use self::ProblemCause as Cause;
+
 /// Why a standby is not a current copy, or cannot be promoted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct StandbyProblem {
     /// The category, which determines the action needed.
-    pub cause: Cause,
+    pub cause: ProblemCause,
     /// The values field or Kubernetes object that has the problem.
     pub object: String,
     /// A description of the problem for the user.
@@ -181,7 +187,7 @@ impl StandbyProblem {
     /// Creates a problem report with an empty `chain`.
     #[must_use]
     pub fn new(
-        cause: Cause,
+        cause: ProblemCause,
         object: &str,
         why: impl Into<String>,
         remedy: impl Into<String>,
@@ -200,7 +206,7 @@ impl StandbyProblem {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Stop {
+pub struct StopRequest {
     /// The ID of this promotion attempt.
     pub id: u64,
     /// Whether the user has forced the promotion (`replication.forcePromotion`).
@@ -209,7 +215,10 @@ pub struct Stop {
     pub time: String,
 }
 
-/// The response to a [`Stop`] request, from the process that feeds the standby's servers.
+/// The former name of [`StopRequest`].
+pub use self::StopRequest as Stop;
+
+/// The response to a [`StopRequest`], from the process that feeds the standby's servers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
@@ -277,7 +286,7 @@ pub use self::ShardServer as Holder;
 /// identifies the content of a volume.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Stream {
+pub struct DataOrigin {
     /// The ID of the chain, an unbroken log within the continuous backup. IDs sort by time.
     pub chain: String,
     /// The index of the shard.
@@ -287,7 +296,10 @@ pub struct Stream {
     source: u32,
 }
 
-impl Stream {
+/// The former name of [`DataOrigin`].
+pub use self::DataOrigin as Stream;
+
+impl DataOrigin {
     const MAGIC: &str = "fee0";
 
     /// Identifies one shard of the log `chain` in the continuous backup that `source` names.
@@ -348,12 +360,12 @@ mod tests {
 
     #[test]
     fn a_replication_id_names_its_source_chain_and_shard() {
-        let stream = Stream::new("east/shop/orders", "20260131T020000Z-0013fa", 2, 3);
+        let stream = DataOrigin::new("east/shop/orders", "20260131T020000Z-0013fa", 2, 3);
         // Volumes store this text.
         assert_eq!(stream.id()[12..], *"202601310200000013fa00020003");
-        assert_eq!(Stream::new("a", "", 0, 1).source, 0xe40c_292c);
-        let parsed = Stream::parse(&stream.id()).unwrap();
+        assert_eq!(DataOrigin::new("a", "", 0, 1).source, 0xe40c_292c);
+        let parsed = DataOrigin::parse(&stream.id()).unwrap();
         assert!(parsed == stream && parsed.is_of("east/shop/orders") && !parsed.is_of("west"));
-        assert_eq!(Stream::parse(&"fee0".repeat(10)), None);
+        assert_eq!(DataOrigin::parse(&"fee0".repeat(10)), None);
     }
 }

@@ -9,8 +9,8 @@ use super::server::Resize;
 use super::version::Version;
 use crate::backup::continuous::ContinuousBackup;
 use crate::backup::rules::with_destination;
-use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
-use crate::extension::Extensions;
+use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
+use crate::extension::ValuesExtensions;
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
 use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
@@ -36,7 +36,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             STOP_KEEPS_DATA,
         )
     },
-    servers: Some(Servers {
+    servers: Some(ServerDefinition {
         service_roles: &[
             ["Master", "The server.", "该服务器"],
             [
@@ -79,7 +79,7 @@ pub(crate) fn restart_refusal(
 
 /// Appends to `first` the fields that all Redis charts have outside their values struct. `pods` lists the paths of the chart's `pod`
 /// groups.
-pub(crate) fn family_extensions(first: Extensions, pods: &[&str]) -> Extensions {
+pub(crate) fn family_extensions(first: ValuesExtensions, pods: &[&str]) -> ValuesExtensions {
     first
         .add::<ServerRoot>(&[""])
         .add::<LogFilesRoot>(&[""])
@@ -127,7 +127,7 @@ pub(crate) const STOP_KEEPS_DATA: Rule<Value> = stop_keeps_data!(
     r#""persistence":{"mode":"None","storage":{"mode":"EmptyDir"}}"#
 );
 
-const USERS: Index = Index {
+const USERS: ListKeyIndex = ListKeyIndex {
     name: "users",
     list: "authentication.users",
     key: ITEM_NAME,

@@ -1,7 +1,7 @@
 //! Checks that the server image is the product and version that `version` names. The chart derives `redis.conf` and the
 //! downgrade check from `version`, so another image may not start, or may write data that a later upgrade cannot read.
 
-use super::servers::Servers;
+use super::servers::ServerValues;
 use super::version::Version;
 use crate::rules::Rule;
 use crate::rules::shared::{accepted, because, one_if, refused};
@@ -9,7 +9,7 @@ use crate::rules::shared::{accepted, because, one_if, refused};
 /// Official tags that follow the newest release.
 const FLOATING: [&str; 4] = ["latest", "alpine", "bookworm", "trixie"];
 
-pub(crate) const fn image_matches_version<V: Servers>() -> Rule<V> {
+pub(crate) const fn image_matches_version<V: ServerValues>() -> Rule<V> {
     Rule {
         id: "image-matches-version",
         allowed: "an image with the product, major and minor version that the version field names",

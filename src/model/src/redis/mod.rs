@@ -96,7 +96,7 @@ redis_values! {
     backup: RedisBackup,
     tuning: Tuning::default(),
 
-    impl Servers {
+    impl ServerValues {
         /// The estimate allows time for one restart of the server.
         fn estimate_seconds(&self) -> u32 {
             OPERATION_SECONDS.saturating_add(self.restart_seconds())
@@ -197,7 +197,7 @@ impl Default for Metrics {
 mod tests {
     use super::*;
     use crate::fields::Bytes;
-    use crate::redis::servers::Servers;
+    use crate::redis::servers::ServerValues;
 
     #[test]
     fn memory_for_data_is_less_where_a_second_process_writes() {

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::cluster_standby::{Cause, Record, StandbyProblem};
+use super::cluster_standby::{ProblemCause, StandbyProblem, StandbyRecord};
 
 const ROLE: &str = "replication.role";
 const SOURCE: &str = "replication.source";
@@ -18,7 +18,7 @@ pub const CHECK_SOURCE: &str = "replication.source must equal the other site's b
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Presence {
+pub struct SiteStatus {
     /// Whether a promotion has begun since the site last became a standby.
     pub is_promoted: bool,
     /// The ID of the backup log (chain) that the site replays; empty before its first sync.
@@ -27,13 +27,16 @@ pub struct Presence {
     pub updated: i64,
 }
 
-impl Presence {
+/// The former name of [`SiteStatus`].
+pub use self::SiteStatus as Presence;
+
+impl SiteStatus {
     /// How often a standby writes this status, in microseconds.
     pub const INTERVAL: i64 = 10_000_000;
 
     /// Derives a site's status from its standby ConfigMap.
     #[must_use]
-    pub fn of(record: &Record, now: i64) -> Self {
+    pub fn of(record: &StandbyRecord, now: i64) -> Self {
         Self {
             is_promoted: record.intent.is_some() || record.promotion.is_some(),
             follows: record
@@ -48,7 +51,7 @@ impl Presence {
     /// Whether the other site, which wrote this status, is a standby that does not replay the backup log that this site left at its
     /// demotion. `record` has the ID of that log.
     #[must_use]
-    pub fn follows_another(&self, record: &Record) -> bool {
+    pub fn follows_another(&self, record: &StandbyRecord) -> bool {
         let own = record
             .handover
             .as_ref()
@@ -66,7 +69,7 @@ impl Presence {
 /// How much of the other site's continuous backup the servers of a standby replay.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Following {
+pub enum ReplayCoverage {
     /// The servers follow the other site's newest backup log, which has every write from before
     /// that site's demotion.
     Everything,
@@ -77,6 +80,9 @@ pub enum Following {
     Nothing,
 }
 
+/// The former name of [`ReplayCoverage`].
+pub use self::ReplayCoverage as Following;
+
 /// Checks that the other site accepts no writes, and has accepted no writes that this site lacks.
 ///
 /// `is_recording` is whether the other site wrote its newest backup log as a primary.
@@ -84,14 +90,19 @@ pub enum Following {
 /// # Errors
 /// When either condition cannot be proven. Finding nothing at `replication.source` is no proof, because that location may be wrong.
 pub fn check_promotion(
-    record: &Record,
-    presence: Option<&Presence>,
+    record: &StandbyRecord,
+    presence: Option<&SiteStatus>,
     is_recording: bool,
-    following: Following,
+    following: ReplayCoverage,
     now: i64,
 ) -> Result<(), StandbyProblem> {
     let refuse = |field, why: &str, remedy: &str| {
-        Err(StandbyProblem::new(Cause::Declined, field, why, remedy))
+        Err(StandbyProblem::new(
+            ProblemCause::Declined,
+            field,
+            why,
+            remedy,
+        ))
     };
     if is_recording {
         return refuse(
@@ -110,21 +121,21 @@ pub fn check_promotion(
     }
     let own = record.handover.as_ref().map(|it| it.chain.as_str());
     match (following, presence.filter(|it| it.is_current(now))) {
-        (Following::Everything, _) => Ok(()),
-        (Following::Part, _) => refuse(
+        (ReplayCoverage::Everything, _) => Ok(()),
+        (ReplayCoverage::Part, _) => refuse(
             ROLE,
             "the other site became a standby without storing its last writes",
             "promote the other site instead",
         ),
-        (Following::Nothing, None) => refuse(
+        (ReplayCoverage::Nothing, None) => refuse(
             SOURCE,
             "no running standby reports there, so nothing proves that the other site has not been promoted",
             &format!("first correct it with the role Standby: {CHECK_SOURCE}"),
         ),
         // Accept only a standby that replays the backup log that this site left at its demotion.
         // Any other standby may belong to a different cluster.
-        (Following::Nothing, Some(other)) if own == Some(&other.follows) => Ok(()),
-        (Following::Nothing, Some(_)) => refuse(
+        (ReplayCoverage::Nothing, Some(other)) if own == Some(&other.follows) => Ok(()),
+        (ReplayCoverage::Nothing, Some(_)) => refuse(
             SOURCE,
             "the standby that reports there does not follow this site",
             &format!("wait until it has synced, or correct the source: {CHECK_SOURCE}"),

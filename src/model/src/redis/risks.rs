@@ -6,7 +6,7 @@ use super::authentication::{Authentication, PasswordSource};
 use super::image_rules::contradicts;
 use super::persistence::PersistenceMode;
 use super::server::Eviction;
-use super::servers::Servers;
+use super::servers::ServerValues;
 use crate::fields::StorageMode;
 use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
@@ -20,7 +20,12 @@ const MEMORY_LIMIT: &str = "server.resources.limits.memory";
 
 /// Adds the upgrade risks that the servers of all Redis charts share. `replicas` is the number of replicas that each master has throughout
 /// the upgrade.
-pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &mut Assessment) {
+pub(crate) fn servers<V: ServerValues>(
+    old: &V,
+    new: &V,
+    replicas: u32,
+    assessment: &mut Assessment,
+) {
     let (before, after) = (old.groups(), new.groups());
     // If the image tag is pinned and unchanged, a lower `version` only corrects the value and is
     // not a downgrade.
@@ -113,7 +118,7 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
     assess_modules(old, new, assessment);
 }
 
-fn assess_modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+fn assess_modules<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment) {
     let has_bundled = |values: &V| {
         values
             .groups()
@@ -141,7 +146,7 @@ fn assess_modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
     }
 }
 
-fn assess_memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+fn assess_memory<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment) {
     let evicts = |values: &V| values.groups().memory.policy != Eviction::Nothing;
     let limit = |values: &V| values.groups().server.resources.limits.memory.mebibytes();
     let shrinks = new.data_megabytes() < old.data_megabytes();

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::features::{HAS_THREADS, HAS_TLS, VERSION};
 use super::server::{LEAST_DATA, MEMORY_BESIDE_DATA};
-use super::servers::Servers;
+use super::servers::ServerValues;
 use super::small_volume::{COPIES_OF_APPEND_ONLY_FILES, COPIES_OF_SNAPSHOTS};
 use crate::rules::prelude::*;
 use crate::rules::select::select;
@@ -115,7 +115,7 @@ pub const OWNED_VOLUMES: [&str; 7] = [
 const DATA: Int = helper("dataMegabytes");
 
 /// Computes the numbers that the rules read with `helper(NAME)`. In the chart, Helm named templates compute the same numbers.
-fn helpers(values: &impl Servers, name: &str) -> Option<u64> {
+fn helpers(values: &impl ServerValues, name: &str) -> Option<u64> {
     match name {
         "dataMegabytes" => values.data_megabytes(),
         "stopSeconds" => Some(values.stop_seconds().into()),
@@ -124,11 +124,11 @@ fn helpers(values: &impl Servers, name: &str) -> Option<u64> {
     }
 }
 
-fn field(values: &impl Servers, path: &str) -> Value {
+fn field(values: &impl ServerValues, path: &str) -> Value {
     select(&values.groups(), path)
 }
 
-/// `rule!` for any [`Servers`]. The check can read only the fields of [`Servers::groups`].
+/// `rule!` for any [`ServerValues`]. The check can read only the fields of [`ServerValues::groups`].
 macro_rules! server_rule {
     ($spec:expr) => {
         rule!($spec, helpers, field)
@@ -137,7 +137,7 @@ macro_rules! server_rule {
 
 /// Requires a minimum `maxmemory`, and enough headroom between it and the container's memory limit.
 #[must_use]
-pub const fn memory_fits<V: Servers>() -> Rule<V> {
+pub const fn memory_fits<V: ServerValues>() -> Rule<V> {
     const LIMIT: Text = text("server.resources.limits.memory");
     const FOUND: Text = message!("{} MB of maxmemory with a limit of {}", DATA, LIMIT);
     const TOTAL: Int = DATA.plus(&number(MEMORY_BESIDE_DATA));
@@ -173,7 +173,7 @@ pub const fn memory_fits<V: Servers>() -> Rule<V> {
 
 /// Requires a volume large enough for all copies of the data that coexist during a snapshot or an AOF rewrite.
 #[must_use]
-pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
+pub const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
     const MODE: Text = text("persistence.mode");
     const SIZE: Text = text("persistence.storage.size");
     const COPIES: Int = MODE.is("Snapshots").select(
@@ -229,7 +229,7 @@ pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
 
 /// Requires a termination grace period long enough for the server to save its data before it is killed.
 #[must_use]
-pub const fn grace_period_covers_stop<V: Servers>() -> Rule<V> {
+pub const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
     const PATH: &str = "server.pod.terminationGracePeriodSeconds";
     const SET: Int = int(PATH);
     const NEEDED: Int = helper("stopSeconds");
@@ -253,7 +253,7 @@ pub const fn grace_period_covers_stop<V: Servers>() -> Rule<V> {
 
 /// Requires a hook Job deadline of at least the estimated duration of an operation.
 #[must_use]
-pub const fn deadline_covers_estimate<V: Servers>(examples: &'static [Example]) -> Rule<V> {
+pub const fn deadline_covers_estimate<V: ServerValues>(examples: &'static [Example]) -> Rule<V> {
     let rule = server_rule!(common::deadline_covers_estimate!(
         helper("estimateSeconds"),
         &[
@@ -267,7 +267,7 @@ pub const fn deadline_covers_estimate<V: Servers>(examples: &'static [Example]) 
 
 /// Refuses multiple I/O threads before Redis 6.0, which introduced them.
 #[must_use]
-pub const fn threads_are_of_version_6<V: Servers>() -> Rule<V> {
+pub const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
     const THREADS: Int = int("tuning.threads");
     server_rule!(Spec {
         id: "threads-are-of-version-6",
@@ -290,7 +290,7 @@ pub const fn threads_are_of_version_6<V: Servers>() -> Rule<V> {
 
 /// Refuses TLS before Redis 6.0, which introduced it.
 #[must_use]
-pub const fn tls_is_of_version_6<V: Servers>() -> Rule<V> {
+pub const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         id: "tls-is-of-version-6",
         allowed: "TLS only on version 6.0 or newer",
@@ -311,7 +311,7 @@ pub const fn tls_is_of_version_6<V: Servers>() -> Rule<V> {
 
 /// Requires a certificate Secret when TLS is enforced.
 #[must_use]
-pub const fn tls_has_certificates<V: Servers>() -> Rule<V> {
+pub const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         examples: &[
             accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
@@ -323,7 +323,7 @@ pub const fn tls_has_certificates<V: Servers>() -> Rule<V> {
 
 /// Refuses `redis.conf` directives that the chart manages.
 #[must_use]
-pub const fn configuration_is_not_owned<V: Servers>() -> Rule<V> {
+pub const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         id: "configuration-is-not-owned",
         allowed: "keys that the chart does not manage",
@@ -354,7 +354,7 @@ pub const fn configuration_is_not_owned<V: Servers>() -> Rule<V> {
 
 /// Refuses resource requests above the container's limits.
 #[must_use]
-pub const fn requests_are_within_limits<V: Servers>() -> Rule<V> {
+pub const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
     shared::requests_within_limits!(
         &["server", "metrics", "hook"],
         &[
@@ -373,7 +373,7 @@ pub const fn requests_are_within_limits<V: Servers>() -> Rule<V> {
 
 /// Refuses labels that the chart sets itself.
 #[must_use]
-pub const fn labels_are_not_owned<V: Servers>() -> Rule<V> {
+pub const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         sections: &[
             "commonLabels",
@@ -398,7 +398,7 @@ pub const fn labels_are_not_owned<V: Servers>() -> Rule<V> {
 
 /// Refuses duplicate environment variables in the server container, and those that the chart reserves.
 #[must_use]
-pub const fn environment_is_distinct<V: Servers>() -> Rule<V> {
+pub const fn environment_is_distinct<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::environment_is_distinct!(
         "each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom",
         &["server"],
@@ -414,7 +414,7 @@ pub const fn environment_is_distinct<V: Servers>() -> Rule<V> {
 
 /// Refuses duplicate volume names in the server pod, and those that the chart uses.
 #[must_use]
-pub const fn volumes_are_distinct<V: Servers>() -> Rule<V> {
+pub const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::volumes_are_distinct!(
         &OWNED_VOLUMES,
         &["server"],
@@ -430,7 +430,7 @@ pub const fn volumes_are_distinct<V: Servers>() -> Rule<V> {
 
 /// Requires each extra volume mount to refer to one of the extra volumes.
 #[must_use]
-pub const fn mounted_volumes_exist<V: Servers>() -> Rule<V> {
+pub const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         sections: &["server"],
         examples: &[
@@ -448,7 +448,7 @@ pub const fn mounted_volumes_exist<V: Servers>() -> Rule<V> {
 
 /// Refuses extra volume mounts at the paths of the chart's own volumes.
 #[must_use]
-pub const fn mounts_are_not_owned<V: Servers>() -> Rule<V> {
+pub const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
     server_rule!(pods::mounts_are_not_owned!(
         &OWNED_MOUNT_PATHS,
         &["server"],
@@ -466,7 +466,7 @@ pub const fn mounts_are_not_owned<V: Servers>() -> Rule<V> {
 
 /// Requires a label selector or a CIDR in each NetworkPolicy client.
 #[must_use]
-pub const fn network_clients_select<V: Servers>() -> Rule<V> {
+pub const fn network_clients_select<V: ServerValues>() -> Rule<V> {
     server_rule!(Spec {
         examples: &[
             accepted(

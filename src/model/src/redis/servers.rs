@@ -21,7 +21,7 @@ use crate::fields::network::NetworkPolicy;
 /// A borrowed view of the field groups that all Redis charts have.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Groups<'a> {
+pub struct SharedFieldGroups<'a> {
     /// The product and its version.
     pub version: Version,
     /// Labels of all objects.
@@ -44,10 +44,13 @@ pub struct Groups<'a> {
     pub hook: &'a Hook,
 }
 
+/// The former name of [`SharedFieldGroups`].
+pub use self::SharedFieldGroups as Groups;
+
 /// Implemented by the values of each chart that runs Redis or Valkey servers.
-pub trait Servers: 'static {
+pub trait ServerValues: 'static {
     /// Borrows the field groups that all Redis charts share.
-    fn groups(&self) -> Groups<'_>;
+    fn groups(&self) -> SharedFieldGroups<'_>;
 
     /// The estimated maximum duration of an operation, in seconds.
     fn estimate_seconds(&self) -> u32;
@@ -102,6 +105,9 @@ pub trait Servers: 'static {
     }
 }
 
+/// The former name of [`ServerValues`].
+pub use self::ServerValues as Servers;
+
 impl Tuning {
     /// The runtime directives that depend only on `tuning` fields. Directives that some versions lack are omitted.
     pub(super) fn online_settings(&self) -> Vec<(&'static str, String)> {
@@ -149,7 +155,10 @@ impl Tuning {
 }
 
 /// The desired value of each directive that can be changed with `CONFIG SET`, given `maxmemory` in MB.
-pub(crate) fn online(groups: &Groups<'_>, data_megabytes: Option<u64>) -> BTreeMap<String, String> {
+pub(crate) fn online(
+    groups: &SharedFieldGroups<'_>,
+    data_megabytes: Option<u64>,
+) -> BTreeMap<String, String> {
     let tuning = groups.tuning;
     let set = &tuning.configuration;
     let others = ONLINE.iter().map(|(key, otherwise)| {

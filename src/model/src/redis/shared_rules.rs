@@ -72,7 +72,8 @@ macro_rules! chart_values {
                 &[$crate::redis::image_rules::image_matches_version()];
 
             fn managed_keys() -> Vec<(String, String)> {
-                let online = $crate::redis::servers::Servers::online_settings(&Self::default());
+                let online =
+                    $crate::redis::servers::ServerValues::online_settings(&Self::default());
                 $crate::redis::settings::managed_keys(online)
             }
 
@@ -81,7 +82,7 @@ macro_rules! chart_values {
             }
 
             fn estimate(&self, _: &[String]) -> Option<u32> {
-                Some($crate::redis::servers::Servers::estimate_seconds(self))
+                Some($crate::redis::servers::ServerValues::estimate_seconds(self))
             }
         }
     };

@@ -2,7 +2,7 @@
 
 use schemars::Schema;
 
-/// Declares a Redis chart's `Values`, with `Default` and `Servers`.
+/// Declares a Redis chart's `Values`, with `Default` and `ServerValues`.
 ///
 /// The chart's own fields are written `name: Type = default`, in blocks that place them between the shared fields, because forms and
 /// `values.yaml` follow the field order. `topology` must contain `server`.
@@ -17,7 +17,7 @@ macro_rules! redis_values {
         }
         backup: $backup:ty,
         tuning: $tuning:expr,
-        impl Servers { $($method:item)* }
+        impl ServerValues { $($method:item)* }
     ) => {
         #[derive(Clone, Debug, serde::Deserialize, Eq, schemars::JsonSchema, PartialEq, serde::Serialize)]
         #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -130,9 +130,9 @@ macro_rules! redis_values {
             }
         }
 
-        impl $crate::redis::servers::Servers for Values {
-            fn groups(&self) -> $crate::redis::servers::Groups<'_> {
-                $crate::redis::servers::Groups {
+        impl $crate::redis::servers::ServerValues for Values {
+            fn groups(&self) -> $crate::redis::servers::SharedFieldGroups<'_> {
+                $crate::redis::servers::SharedFieldGroups {
                     version: self.version,
                     common_labels: &self.common_labels,
                     server: &self.server,

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::replication::{self, ClusterSites};
 use super::shards::Redirects;
 use super::{CHART, standby_rules};
-use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ServerDefinition, server_extensions};
 use crate::redis::definition::{
     IS_OWN_SERVICE, IS_VOLATILE, PRODUCT, family_extensions, family_rules, restart_refusal,
 };
@@ -32,7 +32,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         rules.extend(standby_rules::rules());
         rules
     },
-    servers: Some(Servers {
+    servers: Some(ServerDefinition {
         service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
         catalog: &crate::monitoring::redis::CATALOG,
         quorum: Some(Quorum {

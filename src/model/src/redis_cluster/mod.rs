@@ -71,7 +71,7 @@ redis_values! {
     backup: ClusterBackup,
     tuning: Tuning { databases: DATABASES, ..Tuning::default() },
 
-    impl Servers {
+    impl ServerValues {
         fn online_settings(&self) -> BTreeMap<String, String> {
             let mut settings = online(&self.groups(), self.data_megabytes());
             let shards = &self.shards;
@@ -174,7 +174,7 @@ pub type Desired = crate::desired::Desired<Values>;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::redis::servers::Servers;
+    use crate::redis::servers::ServerValues;
     use crate::redis::version::Version;
 
     #[test]

@@ -2,7 +2,7 @@
 //! and the server details that shared code needs.
 
 use super::CHART;
-use crate::definition::{ChartDefinition, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ServerDefinition, server_extensions};
 use crate::fields::claims::Claims;
 use crate::redis::definition::{
     IS_OWN_SERVICE, PRODUCT, STOP_KEEPS_DATA, family_extensions, family_rules, restart_refusal,
@@ -31,7 +31,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             STOP_KEEPS_DATA,
         )
     },
-    servers: Some(Servers {
+    servers: Some(ServerDefinition {
         service_roles: &[
             [
                 "Master",

@@ -100,7 +100,7 @@ redis_values! {
     backup: RedisBackup,
     tuning: Tuning::default(),
 
-    impl Servers {
+    impl ServerValues {
         fn online_settings(&self) -> BTreeMap<String, String> {
             let mut settings = online(&self.groups(), self.data_megabytes());
             let servers = &self.servers;
@@ -173,7 +173,7 @@ pub type Desired = crate::desired::Desired<Values>;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::redis::servers::Servers;
+    use crate::redis::servers::ServerValues;
 
     #[test]
     fn times_follow_from_the_number_of_servers_and_sentinels() {

@@ -10,7 +10,7 @@ use super::constants::CHART;
 use super::name_servers::ExtraNameServers;
 use super::{conversion, recording, user_rules};
 use crate::backup::rules::schedules_ascend;
-use crate::definition::{ChartDefinition, ProductFacts, Servers, server_extensions};
+use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
 use crate::fields::StorageMode;
 use crate::fields::claims::Claims;
 use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
@@ -74,7 +74,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             STOP_KEEPS_DATA,
         ]
     },
-    servers: Some(Servers {
+    servers: Some(ServerDefinition {
         service_roles: &[
             [
                 "NameServer",

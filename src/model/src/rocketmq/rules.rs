@@ -180,7 +180,7 @@ impl ChartValues for Values {
 mod tests {
     use super::*;
     use crate::rules::tests::lay_over;
-    use crate::rules::{Subject, check};
+    use crate::rules::{RuleInput, check};
 
     #[test]
     fn each_rule_names_the_paths_of_its_examples_and_no_other_rule_does() {
@@ -215,7 +215,7 @@ mod tests {
         ] {
             let mut values = serde_json::to_value(Values::default()).unwrap();
             lay_over(&mut values, serde_json::from_str(given).unwrap());
-            let subject = Subject {
+            let subject = RuleInput {
                 values: &serde_json::from_value(values).unwrap(),
                 release: None,
             };

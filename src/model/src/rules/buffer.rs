@@ -1,12 +1,12 @@
 //! Builds strings at compile time, because rule tables are constants.
 
 /// A string under construction. Exceeding its capacity is a compile error.
-pub(crate) struct Buffer {
+pub(crate) struct ConstStringBuilder {
     bytes: [u8; 8192],
     length: usize,
 }
 
-impl Buffer {
+impl ConstStringBuilder {
     pub(super) const EMPTY: Self = Self {
         bytes: [0; _],
         length: 0,
@@ -36,7 +36,7 @@ impl Buffer {
     }
 }
 
-/// The content of a constant [`Buffer`] as a `&'static str`. The unused capacity is not kept in the binary.
+/// The content of a constant [`ConstStringBuilder`] as a `&'static str`. The unused capacity is not kept in the binary.
 macro_rules! static_str {
     ($buffer:expr) => {{
         const CONTENT: &[u8] = $buffer.as_bytes();

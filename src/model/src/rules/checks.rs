@@ -6,13 +6,13 @@ use super::expression::{Bool, Expression, Node, Text};
 /// under which it runs.
 #[derive(Clone, Copy)]
 pub(crate) struct Check {
-    pub(super) action: Action,
+    pub(super) action: CheckAction,
     pub(super) conditions: &'static [Bool],
     pub(super) related: &'static [&'static str],
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Action {
+pub(super) enum CheckAction {
     Report(&'static str, Node),
     Group(&'static [Check]),
     FirstOf(&'static [Check]),
@@ -21,7 +21,7 @@ pub(super) enum Action {
 }
 
 impl Check {
-    const fn new(action: Action) -> Self {
+    const fn new(action: CheckAction) -> Self {
         Self {
             action,
             conditions: &[],
@@ -51,37 +51,37 @@ pub(crate) const fn reject<T>(field: Expression<T>) -> Check {
         _ => "",
     };
     assert!(!path.is_empty(), "use report for a computed value");
-    Check::new(Action::Report(path, field.0))
+    Check::new(CheckAction::Report(path, field.0))
 }
 
 /// Reports a path with a description of what was found.
 pub(crate) const fn report(path: &'static str, found: Text) -> Check {
-    Check::new(Action::Report(path, found.0))
+    Check::new(CheckAction::Report(path, found.0))
 }
 
 /// Runs all checks.
 pub(crate) const fn group(checks: &'static [Check]) -> Check {
-    Check::new(Action::Group(checks))
+    Check::new(CheckAction::Group(checks))
 }
 
 /// Runs only the first check whose conditions hold.
 pub(crate) const fn first_of(checks: &'static [Check]) -> Check {
-    Check::new(Action::FirstOf(checks))
+    Check::new(CheckAction::FirstOf(checks))
 }
 
 /// Runs a check for each `{item}` of a list.
 pub(crate) const fn each(list: &'static str, check: &'static Check) -> Check {
-    Check::new(Action::Each(list, None, check))
+    Check::new(CheckAction::Each(list, None, check))
 }
 
 /// Like [`each`], but also detects duplicates: `IS_REPEATED` is true if an earlier item has the
 /// same key, and the path `{first}` refers to that item.
 pub(crate) const fn each_keyed(list: &'static str, key: Text, check: &'static Check) -> Check {
-    Check::new(Action::Each(list, Some(key), check))
+    Check::new(CheckAction::Each(list, Some(key), check))
 }
 
 /// Runs a check for each entry of a map. In the check, `KEY` and `ENTRY_VALUE` refer to the current
 /// entry, and `{entry}` is its path.
 pub(crate) const fn each_entry(map: &'static str, check: &'static Check) -> Check {
-    Check::new(Action::EachEntry(map, check))
+    Check::new(CheckAction::EachEntry(map, check))
 }

@@ -1,8 +1,8 @@
 //! Translates a check into a Go template at compile time. A failed assertion here is a compile error.
 
-use super::buffer::Buffer;
-use super::checks::{Action, Check};
-use super::expression::{Bool, Index, Kind, Node, Operator};
+use super::buffer::ConstStringBuilder;
+use super::checks::{Check, CheckAction};
+use super::expression::{Bool, FieldType, ListKeyIndex, Node, Operator};
 
 /// Loops over a slice in a `const fn`, where `for` loops are not allowed.
 macro_rules! for_each {
@@ -16,7 +16,7 @@ macro_rules! for_each {
 }
 
 /// The template that writes a line `path|found` for each violation.
-pub(crate) const fn template(check: &Check) -> Buffer {
+pub(crate) const fn template(check: &Check) -> ConstStringBuilder {
     let mut writer = TemplateWriter::EMPTY;
     writer.check(check);
     writer.indexes.push(writer.body.as_bytes());
@@ -26,8 +26,8 @@ pub(crate) const fn template(check: &Check) -> Buffer {
 struct TemplateWriter {
     /// The template statements that build the rule's lookup tables of list keys. They are written
     /// before `body`.
-    indexes: Buffer,
-    body: Buffer,
+    indexes: ConstStringBuilder,
+    body: ConstStringBuilder,
     /// The values paths of the list and the map that enclosing loops iterate over; empty outside
     /// such loops.
     list: &'static str,
@@ -36,8 +36,8 @@ struct TemplateWriter {
 
 impl TemplateWriter {
     const EMPTY: Self = Self {
-        indexes: Buffer::EMPTY,
-        body: Buffer::EMPTY,
+        indexes: ConstStringBuilder::EMPTY,
+        body: ConstStringBuilder::EMPTY,
         list: "",
         map: "",
     };
@@ -65,25 +65,25 @@ impl TemplateWriter {
         self.raw("\n{{- end }}")
     }
 
-    const fn action(&mut self, action: &Action) -> &mut Self {
+    const fn action(&mut self, action: &CheckAction) -> &mut Self {
         match action {
-            Action::Report(path, found) => {
+            CheckAction::Report(path, found) => {
                 self.raw("\n").path(path.as_bytes());
                 self.raw("|{{ ").node(found).raw(" }}")
             }
-            Action::Group(checks) => {
+            CheckAction::Group(checks) => {
                 for_each!(check in checks => self.check(check));
                 self
             }
-            Action::FirstOf(checks) => self.branches(checks),
-            Action::Each(list, None, check) => self.range(list).check(check).end_range(),
-            Action::Each(list, Some(key), check) => {
+            CheckAction::FirstOf(checks) => self.branches(checks),
+            CheckAction::Each(list, None, check) => self.range(list).check(check).end_range(),
+            CheckAction::Each(list, Some(key), check) => {
                 self.raw("\n{{- $seen := dict }}").range(list);
                 self.raw("\n{{- $identity := ").node(&key.0).raw(" }}");
                 self.check(check);
                 self.raw("\n{{- $_ := set $seen $identity 1 }}").end_range()
             }
-            Action::EachEntry(map, check) => {
+            CheckAction::EachEntry(map, check) => {
                 assert!(self.map.is_empty(), "map loops cannot be nested");
                 self.map = map;
                 self.raw("\n{{- range $key, $value := ").field(map);
@@ -110,10 +110,10 @@ impl TemplateWriter {
         match *node {
             Node::Number(number) => self.number(number),
             Node::Literal(text) => self.quoted(text),
-            Node::Field(Kind::Int, path) => self.raw("(int ").field(path).raw(")"),
+            Node::Field(FieldType::Int, path) => self.raw("(int ").field(path).raw(")"),
             // Helm fills in no defaults inside list items, so treat a missing field as the empty
             // string.
-            Node::Field(Kind::Text, path) if strip(path.as_bytes(), b"{item}").is_some() => {
+            Node::Field(FieldType::Text, path) if strip(path.as_bytes(), b"{item}").is_some() => {
                 self.raw("(default \"\" ").field(path).raw(" | toString)")
             }
             Node::Field(_, path) => self.field(path),
@@ -153,7 +153,7 @@ impl TemplateWriter {
         }
     }
 
-    const fn declare(&mut self, index: &Index) {
+    const fn declare(&mut self, index: &ListKeyIndex) {
         let mut writer = Self::EMPTY;
         writer.raw("\n{{- $").raw(index.name).raw(" := dict }}");
         writer.range(index.list).raw("\n{{- $_ := set $");

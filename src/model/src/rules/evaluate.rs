@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::checks::{Action, Check};
-use super::expression::{Bool, Index, Kind, Node};
+use super::checks::{Check, CheckAction};
+use super::expression::{Bool, FieldType, ListKeyIndex, Node};
 use super::{Release, Violation};
 use crate::condition::at;
 use crate::names::full_name;
 
 /// The data that a check reads.
-pub(crate) struct Input<'a> {
+pub(crate) struct EvaluationInput<'a> {
     pub release: Option<&'a Release>,
     /// The value at a path; null if absent.
     pub field: &'a dyn Fn(&str) -> Value,
@@ -21,7 +21,7 @@ pub(crate) struct Input<'a> {
     pub helper: &'a dyn Fn(&str) -> Option<u64>,
 }
 
-impl Input<'_> {
+impl EvaluationInput<'_> {
     /// The violations of a check in all sections.
     pub(crate) fn violations(&self, check: &Check, sections: &[&str]) -> Vec<Violation> {
         let in_section = |section| {
@@ -43,7 +43,7 @@ impl Input<'_> {
 
 /// The input and the variables of the enclosing loops.
 struct EvaluationContext<'a> {
-    input: &'a Input<'a>,
+    input: &'a EvaluationInput<'a>,
     indexes: &'a RefCell<BTreeMap<&'static str, BTreeSet<String>>>,
     section: &'a str,
     item: &'a Value,
@@ -69,16 +69,20 @@ impl EvaluationContext<'_> {
         Some(violations)
     }
 
-    fn run_action(&self, action: &Action) -> Option<Vec<Violation>> {
+    fn run_action(&self, action: &CheckAction) -> Option<Vec<Violation>> {
         let mut results = Vec::new();
         match action {
-            Action::Report(path, found) => {
+            CheckAction::Report(path, found) => {
                 let found = self.text(found).unwrap_or_default();
                 results.push(vec![Violation::new(self.path(path), found)]);
             }
-            Action::Group(checks) => results.extend(checks.iter().filter_map(|one| self.run(one))),
-            Action::FirstOf(checks) => results.extend(checks.iter().find_map(|one| self.run(one))),
-            Action::Each(list, key, check) => {
+            CheckAction::Group(checks) => {
+                results.extend(checks.iter().filter_map(|one| self.run(one)))
+            }
+            CheckAction::FirstOf(checks) => {
+                results.extend(checks.iter().find_map(|one| self.run(one)))
+            }
+            CheckAction::Each(list, key, check) => {
                 let mut seen = BTreeMap::new();
                 for (index, item) in self.field(list).as_array()?.iter().enumerate() {
                     let item_path = &format!("{}[{index}]", self.path(list));
@@ -92,7 +96,7 @@ impl EvaluationContext<'_> {
                     results.extend(scope.run(check));
                 }
             }
-            Action::EachEntry(map, check) => {
+            CheckAction::EachEntry(map, check) => {
                 let map_path = &self.path(map);
                 for (key, value) in self.field(map).as_object()? {
                     let scope = EvaluationContext {
@@ -112,10 +116,12 @@ impl EvaluationContext<'_> {
         Some(match *node {
             Node::Number(number) => number.into(),
             Node::Literal(text) => text.into(),
-            Node::Field(Kind::Bool, path) => is_truthy(&self.field(path)).into(),
-            Node::Field(Kind::Int, path) => self.field(path).as_i64().unwrap_or_default().into(),
-            Node::Field(Kind::Text, path) => display(&self.field(path)).into(),
-            Node::Field(Kind::Json, path) => self.field(path),
+            Node::Field(FieldType::Bool, path) => is_truthy(&self.field(path)).into(),
+            Node::Field(FieldType::Int, path) => {
+                self.field(path).as_i64().unwrap_or_default().into()
+            }
+            Node::Field(FieldType::Text, path) => display(&self.field(path)).into(),
+            Node::Field(FieldType::Json, path) => self.field(path),
             Node::Helper(name) => (self.input.helper)(&self.path(name))?.into(),
             Node::FullName(chart) => full_name(chart, &self.input.release?.name).into(),
             Node::ReleaseName => self.input.release?.name.as_str().into(),
@@ -156,7 +162,7 @@ impl EvaluationContext<'_> {
         })
     }
 
-    fn keys(&self, index: &Index) -> BTreeSet<String> {
+    fn keys(&self, index: &ListKeyIndex) -> BTreeSet<String> {
         let list = self.field(index.list);
         let items = list.as_array().into_iter().flatten();
         let key = |item| EvaluationContext { item, ..*self }.text(&index.key.0);

@@ -16,7 +16,7 @@ use crate::fields::Bytes;
 pub(crate) enum Node {
     Number(u64),
     Literal(&'static str),
-    Field(Kind, &'static str),
+    Field(FieldType, &'static str),
     Helper(&'static str),
     FullName(&'static str),
     ReleaseName,
@@ -33,12 +33,12 @@ pub(crate) enum Node {
     IsIn(&'static Node, &'static [&'static str]),
     /// Whether the operator holds between the operand and any of the strings.
     MatchesAny(&'static Operator, &'static Node, &'static [&'static str]),
-    Lookup(&'static Index, &'static Node),
+    Lookup(&'static ListKeyIndex, &'static Node),
 }
 
 /// The type that a field is converted to.
 #[derive(Clone, Copy)]
-pub(crate) enum Kind {
+pub(crate) enum FieldType {
     Bool,
     Int,
     Text,
@@ -88,22 +88,22 @@ pub(crate) const IS_REPEATED: Bool = typed(Node::IsRepeated);
 
 /// Whether a field is present and is not false, zero or empty.
 pub(crate) const fn is_set(path: &'static str) -> Bool {
-    typed(Node::Field(Kind::Bool, path))
+    typed(Node::Field(FieldType::Bool, path))
 }
 
 /// An integer field; 0 if absent.
 pub(crate) const fn int(path: &'static str) -> Int {
-    typed(Node::Field(Kind::Int, path))
+    typed(Node::Field(FieldType::Int, path))
 }
 
 /// A string, enum or quantity field; empty if absent.
 pub(crate) const fn text(path: &'static str) -> Text {
-    typed(Node::Field(Kind::Text, path))
+    typed(Node::Field(FieldType::Text, path))
 }
 
 /// A field of any type.
 pub(crate) const fn json(path: &'static str) -> Json {
-    typed(Node::Field(Kind::Json, path))
+    typed(Node::Field(FieldType::Json, path))
 }
 
 pub(crate) const fn number(value: u64) -> Int {
@@ -267,7 +267,7 @@ impl Text {
 }
 
 /// The keys of a list's items, for checking references to them. It is built once per rule and section.
-pub(crate) struct Index {
+pub(crate) struct ListKeyIndex {
     /// The name of its template variable, unique within a rule.
     pub name: &'static str,
     pub list: &'static str,
@@ -275,7 +275,7 @@ pub(crate) struct Index {
     pub key: Text,
 }
 
-impl Index {
+impl ListKeyIndex {
     pub(crate) const fn contains(&'static self, key: &'static Text) -> Bool {
         typed(Node::Lookup(self, &key.0))
     }

@@ -32,7 +32,7 @@ macro_rules! volumes_are_distinct {
     ($reserved:expr, $sections:expr, $examples:expr $(,)?) => {
         Spec {
             id: "volumes-are-distinct",
-            allowed: static_str!(Buffer::listing(
+            allowed: static_str!(ConstStringBuilder::listing(
                 "each name once, and none of the reserved names ",
                 $reserved,
                 ", "
@@ -55,7 +55,7 @@ macro_rules! mounts_are_not_owned {
         const PATH: Text = text("{item}.mountPath");
         Spec {
             id: "mounts-are-not-owned",
-            allowed: static_str!(Buffer::listing(
+            allowed: static_str!(ConstStringBuilder::listing(
                 "directories other than ",
                 $reserved,
                 " and "
@@ -73,7 +73,7 @@ macro_rules! mounts_are_not_owned {
 
 pub(crate) use {environment_is_distinct, mounts_are_not_owned, volumes_are_distinct};
 
-const VOLUMES: Index = Index {
+const VOLUMES: ListKeyIndex = ListKeyIndex {
     name: "volumes",
     list: "{section}.pod.volumes",
     key: ITEM_NAME,

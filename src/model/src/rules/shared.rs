@@ -6,11 +6,11 @@ use std::fmt::Display;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::evaluate::Input;
+use super::evaluate::EvaluationInput;
 pub use super::examples::{RELEASE, accepted, named, refused};
 use super::select::select;
 use super::spec::{Spec, rule, template};
-use super::{Example, Rule, Subject, Violation, common};
+use super::{Example, Rule, RuleInput, Violation, common};
 use crate::fields::Resources;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::network::NetworkPolicy;
@@ -19,7 +19,7 @@ use crate::fields::network::NetworkPolicy;
 pub const LONGEST_STATEFUL_SET: usize = 52;
 
 /// The Rust check of a rule, which the chart supplies.
-type CheckFn<V> = fn(&Subject<V>) -> Vec<Violation>;
+type CheckFn<V> = fn(&RuleInput<V>) -> Vec<Violation>;
 
 /// Returns one violation at `path` if `wrong` is true, and none otherwise.
 #[must_use]
@@ -215,7 +215,7 @@ fn in_maps(spec: &Spec, maps: &[(&str, &BTreeMap<String, String>)]) -> Vec<Viola
 
 /// Runs a rule that reads only one group of the values, located at `section`.
 fn in_group(spec: &Spec, section: &str, group: &impl Serialize) -> Vec<Violation> {
-    let input = Input {
+    let input = EvaluationInput {
         release: None,
         field: &|path| {
             let relative = path.strip_prefix(section).unwrap_or(path);

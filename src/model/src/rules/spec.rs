@@ -2,7 +2,7 @@
 //! [`Rule`] are derived.
 
 use super::checks::Check;
-use super::{Example, Rule, Subject, Violation};
+use super::{Example, Rule, RuleInput, Violation};
 
 /// A declarative validation rule. It has the fields of a [`Rule`], but a single `check` replaces
 /// the Rust function and the Helm template. Any chart with the fields that it reads can use it.
@@ -33,7 +33,7 @@ impl Spec {
     pub(crate) const fn into_rule<V>(
         self,
         template: &'static str,
-        check: fn(&Subject<V>) -> Vec<Violation>,
+        check: fn(&RuleInput<V>) -> Vec<Violation>,
     ) -> Rule<V> {
         Rule {
             id: self.id,
@@ -67,7 +67,7 @@ macro_rules! rule {
     ($spec:expr, $helper:expr, $field:expr) => {{
         const SPEC: $crate::rules::spec::Spec = $spec;
         SPEC.into_rule($crate::rules::spec::template!(SPEC), |subject| {
-            let input = $crate::rules::evaluate::Input {
+            let input = $crate::rules::evaluate::EvaluationInput {
                 release: subject.release,
                 field: &|path| $field(subject.values, path),
                 helper: &|name| $helper(subject.values, name),

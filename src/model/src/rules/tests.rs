@@ -93,7 +93,7 @@ pub(crate) fn examples_hold<V: ChartValues>() {
                 name: example.release.to_owned(),
                 namespace: "shop".to_owned(),
             };
-            let subject = Subject {
+            let subject = RuleInput {
                 values: &values,
                 release: Some(&release),
             };

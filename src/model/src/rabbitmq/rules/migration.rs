@@ -3,7 +3,7 @@
 use crate::rules::prelude::*;
 
 const IS_ENABLED: Bool = is_set("migration.enabled");
-const PLUGINS: Index = Index {
+const PLUGINS: ListKeyIndex = ListKeyIndex {
     name: "plugins",
     list: "plugins",
     key: ITEM,

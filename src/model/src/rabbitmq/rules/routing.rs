@@ -29,7 +29,7 @@ pub(super) const DELIVERY_LIMIT_APPLIES: Spec = Spec {
 
 const EXCHANGE: Text = text("{item}.deadLetterExchange");
 const ROUTING_KEY: Text = text("{item}.deadLetterRoutingKey");
-const BOUND_EXCHANGES: Index = Index {
+const BOUND_EXCHANGES: ListKeyIndex = ListKeyIndex {
     name: "bound",
     list: "topology.bindings",
     key: in_vhost!(text("{item}.source")),

@@ -84,22 +84,22 @@ macro_rules! in_vhost {
 }
 pub(super) use in_vhost;
 
-const VHOSTS: Index = Index {
+const VHOSTS: ListKeyIndex = ListKeyIndex {
     name: "vhosts",
     list: "topology.vhosts",
     key: ITEM_NAME,
 };
-const USERS: Index = Index {
+const USERS: ListKeyIndex = ListKeyIndex {
     name: "users",
     list: "topology.users",
     key: ITEM_NAME,
 };
-const EXCHANGES: Index = Index {
+const EXCHANGES: ListKeyIndex = ListKeyIndex {
     name: "exchanges",
     list: "topology.exchanges",
     key: in_vhost!(ITEM_NAME),
 };
-pub(super) const QUEUES: Index = Index {
+pub(super) const QUEUES: ListKeyIndex = ListKeyIndex {
     name: "queues",
     list: "topology.queues",
     key: in_vhost!(ITEM_NAME),
@@ -368,7 +368,7 @@ pub(super) const POLICY_KEYS_ARE_VALID: Spec = Spec {
 const DEFINITION: Json = json("{item}.definition");
 /// The upstream is compared as JSON, so that a number does not match a name.
 const UPSTREAM: Text = DEFINITION.get(&literal("federation-upstream")).encoded();
-const UPSTREAMS: Index = Index {
+const UPSTREAMS: ListKeyIndex = ListKeyIndex {
     name: "upstreams",
     list: "topology.federationUpstreams",
     key: in_vhost!(json("{item}.name").encoded()),

@@ -4,7 +4,7 @@ use super::*;
 use crate::redis::Values;
 use crate::redis::persistence::PersistenceMode;
 use crate::redis::rules_of_servers::is_owned;
-use crate::redis::servers::Servers;
+use crate::redis::servers::ServerValues;
 use crate::redis::version::Version;
 
 #[test]
