@@ -74,7 +74,8 @@ pub fn run(arguments: &CreateArguments) -> Result<(), Failure> {
             })
         }));
     }
-    // The CronJob controller appends the scheduled time in minutes since 1970.
+    // Recognize a scheduled Job by its name, to which the CronJob controller appends the scheduled
+    // time in minutes since 1970.
     let minutes = job_name().and_then(|name| name.rsplit('-').next()?.parse::<u64>().ok());
     let trigger = if minutes.is_some_and(|it| (25_000_000..100_000_000).contains(&it)) {
         "schedule"
@@ -123,7 +124,8 @@ fn before_upgrade(
     if applied.file.rendering.is_stopped() {
         return Ok("no backup taken: the release is stopped".to_owned());
     }
-    // A standby that has lost its primary serves no snapshot, and its promotion must not fail for that.
+    // A standby that has lost its primary serves no snapshot. The upgrade that promotes it must not
+    // fail just because no backup can be taken.
     if applied
         .file
         .desired

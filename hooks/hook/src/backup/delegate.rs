@@ -22,7 +22,7 @@ pub fn spec() -> Option<Value> {
     serde_json::from_str(&std::env::var("MIDSHIPS_BACKUP_JOB").ok()?).ok()
 }
 
-/// Returns `PVC NAME` if the PVC does not exist.
+/// Returns the text `PVC NAME`, for use in a message, if the PVC `name` does not exist.
 pub fn missing_claim(release: &ReleaseHandle, name: &str) -> Result<Option<String>, Problem> {
     let claims = release.request(async |client| client.list::<PersistentVolumeClaim>("").await)?;
     Ok(claims

@@ -24,7 +24,8 @@ fn disarm(release: &ReleaseHandle) -> Result<(), Problem> {
     release.apply(CONFIGURATION, &[(ADMIT, "true".to_owned())].into(), &[])
 }
 
-/// Before an upgrade: a release that already serves clients must not start to reject them.
+/// Runs before an upgrade, and keeps the gate open if the release already serves clients, so that
+/// the upgrade does not start to reject them.
 pub fn keep_open(release: &ReleaseHandle) -> Result<(), Problem> {
     match release.config_map(CONFIGURATION)? {
         Some(map) if !map.data.contains_key(AWAIT) => disarm(release),

@@ -89,8 +89,8 @@ impl ReleaseSettings {
         )
     }
 
-    /// The `backup` section of the values. The Redis Cluster type is a superset of those of all
-    /// other charts.
+    /// The `backup` section of the values. It is parsed as the type of the Redis Cluster chart,
+    /// which has all the fields of the other charts' `backup` sections.
     pub fn backup(&self) -> Result<ClusterBackup, Problem> {
         self.section("backup")
     }

@@ -59,8 +59,9 @@ pub fn is_valid(
     {
         return Ok(true);
     }
-    // The PVC UIDs prove nothing with HostPath storage, or after a replica's PVC was replaced.
-    // Clients cannot write to new volumes yet, so any key must come from a kept volume.
+    // Fall back to checking whether the servers have keys, because the PVC UIDs prove nothing with
+    // HostPath storage, or after a replica's PVC was replaced. Clients cannot write to new volumes
+    // yet, so any key must come from a volume of the earlier installation.
     Ok(
         matches!(subject, BackupOrRestoreServers::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
     )

@@ -174,7 +174,7 @@ pub fn conclude(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(),
     }))
 }
 
-/// Runs once per request of a `redis-restore` release.
+/// Runs the restore that a release of the `redis-restore` chart requests, once for each request.
 fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Failure> {
     let (own, values) = (
         &settings.release,

@@ -208,8 +208,8 @@ impl<'a> RestoreRequest<'a> {
         }
     }
 
-    /// Resets the server limits that killed restores raised and never lowered again. Those of the
-    /// restore that this run resumes are kept.
+    /// Resets the server limits that killed restores raised and never lowered again. The limits of
+    /// `resumed`, the restore that this run continues, stay raised.
     fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
         let BackupOrRestoreServers::Redis(servers) = &self.subject else {
             return;
@@ -229,7 +229,8 @@ impl<'a> RestoreRequest<'a> {
         }
     }
 
-    /// Continues the saved checkpoint if it belongs to the same request as `fresh`.
+    /// Runs the restore. It resumes from the saved checkpoint if that belongs to the same request
+    /// as `fresh`, and otherwise starts from `fresh`.
     pub fn run(&self, control: &Control, fresh: Checkpoint) -> Result<String, Problem> {
         let saved = control
             .checkpoint::<Checkpoint>()
@@ -276,7 +277,8 @@ impl<'a> RestoreRequest<'a> {
         };
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
         let summary = match &self.subject {
-            // The first pass checks the backup, and the second writes it.
+            // A Redis backup is read twice, first to check it and then to write it, so keep local
+            // copies of its files.
             BackupOrRestoreServers::Redis(servers) => {
                 self.restore_keys(control, servers, &source.clone().keeping_copies(), state)?
             }
@@ -294,7 +296,8 @@ impl<'a> RestoreRequest<'a> {
         state: &mut Checkpoint,
     ) -> Result<String, Problem> {
         let mut recording = Recording::read(&self.store, self.identities.clone())?;
-        // The restore itself is recorded too, so a retry must not resolve `latest` again.
+        // A retry reuses the saved restore point instead of resolving `latest` again, because the
+        // continuous backup also records the writes of the restore itself.
         let pinned = state.point.as_deref().and_then(Point::parse);
         if let Some(point) = pinned.filter(|_| *moment == RecoveryTarget::Latest) {
             control.log(&format!(
@@ -352,7 +355,8 @@ impl<'a> RestoreRequest<'a> {
         state: &mut Checkpoint,
     ) -> Result<String, Problem> {
         let copy = LiveCopy::start(control, live, target)?;
-        // Keys of the interrupted attempt may be outdated, and only `overwrite` allows replacing them.
+        // If the source has changed since an interrupted attempt, the keys that the attempt copied
+        // may be outdated. Replacing them requires `overwrite`.
         if let Some(change) = state
             .activity
             .as_ref()

@@ -14,14 +14,14 @@ use midships_model::backup::location::{Addressing, Authentication, Checksum, S3,
 use super::arguments::StoreArguments;
 use crate::input::late_secrets;
 
-// The mount points in the template shared/backup.
+// The paths at which the chart template `shared/backup` mounts the Job's volumes and Secrets.
 const VOLUME: &str = "/backup/volume";
 const CREDENTIALS: &str = "/backup/credentials";
 const AUTHORITY: &str = "/backup/ca/ca.crt";
 pub const SPOOL: &str = "/backup/spool";
 const IDENTITY: &str = "/backup/age/identity";
 
-/// Names a Secret of the store that the Job mounts and that does not exist.
+/// Describes the first Secret for the backup storage that the Job mounts but that does not exist.
 pub fn missing_secret() -> Option<String> {
     let mounts = [
         (Some(Path::new(CREDENTIALS)), "S3 credentials"),

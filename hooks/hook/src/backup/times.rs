@@ -83,8 +83,8 @@ fn parse_at(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     })
 }
 
-/// Resolves a time of day to one within the last 12 hours. An earlier time more likely has the
-/// wrong zone than means yesterday.
+/// Resolves a time of day to a date and time within the last 12 hours. Returns `None` for an
+/// earlier time, which is more likely given in the wrong time zone than meant as yesterday.
 fn recent(time: Time, now: DateTime) -> Option<DateTime> {
     let days = [now.date(), now.date().yesterday().ok()?];
     let is_recent = |then: &DateTime| *then <= now && now.duration_since(*then).as_hours() < 12;
@@ -102,7 +102,8 @@ fn split_zone(text: &str) -> (&str, &str) {
 }
 
 fn zone_of(name: &str) -> Option<TimeZone> {
-    // Go and kubectl print an abbreviation after the offset.
+    // Keep only the offset in a text such as `+0100 CET`. Go and kubectl print the zone's
+    // abbreviation after the offset.
     let name = name
         .split(' ')
         .next()

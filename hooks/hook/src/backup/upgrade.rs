@@ -17,7 +17,8 @@ const TASK: Task = Task {
     log: note,
 };
 
-/// Before an upgrade: a Redis release that already serves clients must not start to reject them.
+/// Runs before an upgrade, and makes sure that a Redis release which already serves clients does
+/// not start to reject them when the upgrade turns on `restore`.
 pub fn keep_open(file: &DesiredFile) -> Result<(), Failure> {
     let settings = ReleaseSettings::of(file.clone());
     if settings.section::<Restore>("restore")?.enabled && settings.is_redis() {

@@ -38,7 +38,8 @@ pub fn serve_sandbox() -> Result<(), Failure> {
     let (failed, failure) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || failed.send(sandbox::serve(Path::new(SOCKET), installed_program())));
     let served = connection::block_on(async {
-        // The first process of a container ignores a signal that it does not handle.
+        // Handle SIGTERM explicitly, because the first process of a container ignores a signal for
+        // which it has no handler.
         let mut terminate = signal(SignalKind::terminate())?;
         tokio::select! {
             _ = terminate.recv() => Ok(()),

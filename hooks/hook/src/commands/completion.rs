@@ -19,7 +19,8 @@ pub(super) fn visible(command: &Command) -> Command {
         let mut arguments = command.get_arguments();
         !arguments.any(|it| it.get_id() == id && it.is_hide_set())
     };
-    // Clap rejects a group that names an absent flag.
+    // Omit the argument groups that contain a hidden flag, because Clap rejects a group that names
+    // an absent flag.
     let groups = command
         .get_groups()
         .filter(|it| it.get_args().all(is_visible));
@@ -39,7 +40,8 @@ pub(super) fn script(shell: Shell, mut program: Command) -> String {
     // Buffered, because the generator panics on a closed pipe.
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut program, "midships-hook", &mut script);
-    // The Bash generator spells a hyphen in the program's name in two ways, so its case labels would never match.
+    // Unify the two ways in which the Bash generator spells the hyphen in the program's name.
+    // Otherwise the script's `case` labels would never match.
     String::from_utf8_lossy(&script).replace("midships__subcmd__hook", "midships__hook")
 }
 

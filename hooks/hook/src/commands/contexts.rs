@@ -12,7 +12,8 @@ use crate::kubernetes::connection::runtime;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// After this long without another response, text output shows what has arrived.
+/// How long text output waits for the next cluster's response before it prints the responses that
+/// have arrived.
 const STRAGGLER: Duration = Duration::from_millis(1500);
 
 /// The contexts to query, or `None` for the ordinary output about one cluster.
@@ -119,7 +120,8 @@ fn one_line(text: &str) -> String {
         .replace(char::is_control, "")
 }
 
-/// A table whose first column is the cluster. A cluster without a response is a row with `Unknown` at `state` and its cause at the end.
+/// Formats a table whose first column is the cluster. A cluster that did not respond gets one row,
+/// with `Unknown` in the column at index `state` and the error in the last column.
 pub fn cluster_table<T, const N: usize, const WIDE: usize>(
     titles: [&'static str; N],
     state: usize,

@@ -257,7 +257,8 @@ fn examine_one(namespace: Option<&str>, release: &str, probes: bool, output: Out
     })
 }
 
-/// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
+/// Reads the replication sites. It searches all namespaces if the caller may list them, because a
+/// linked release may be in any namespace.
 async fn survey(api: &UserKubernetesClient, namespace: Option<&str>) -> ClusterSites {
     let listed = match releases(api, None).await {
         Err(_) if namespace.is_some() => releases(api, namespace).await,

@@ -213,7 +213,8 @@ pub(super) async fn found(
             ]
             .contains(&name)
         });
-        // Most releases exist in only some clusters.
+        // Report a missing release only if a single cluster is queried. With several contexts, most
+        // releases exist in only some of the clusters.
         if found.releases.is_empty() && context.is_none() {
             let why = "was not found; check the name and --namespace".to_owned();
             found.unknown.push(UnreadablePart {
@@ -331,7 +332,7 @@ pub fn operations(arguments: &ReleaseSelection, contexts: &[String]) -> Exit {
                         operations,
                     });
                 }
-                // Some charts have no operations.
+                // Skip a release for which no operations are found, because some charts have none.
                 Err(refusal) if refusal.status == 404 => {}
                 Err(refusal) => told.problems.push(Problem::new(release, refusal.detail)),
             }

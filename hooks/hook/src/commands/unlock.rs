@@ -75,7 +75,8 @@ pub fn unlock(arguments: &UnlockArguments) -> Exit {
 }
 
 async fn try_unlock(arguments: &UnlockArguments) -> Result<String, UnlockError> {
-    // Helm locks a release with all its subcharts.
+    // Ignore the subchart in `RELEASE/FULLNAME`, because Helm locks a release together with all its
+    // subcharts.
     let release = arguments.release.split('/').next().unwrap_or_default();
     let clock = Clock::start();
     let client = Client::connect(arguments.namespace.as_deref()).await?;
@@ -161,8 +162,9 @@ async fn mark(
     clock: Clock,
     since: Moment,
 ) -> Result<(), UnlockError> {
-    // A Job may have started between the first check and the taking of the lease. It cannot act
-    // now, but it would conflict with a second Helm client.
+    // Check for Jobs again, because one may have started between the first check and the taking of
+    // the lease. Without the lease that Job cannot act, but it would conflict with a second Helm
+    // client.
     refuse_while_a_job_runs(client, found).await?;
     if !found.is_empty()
         && clock.now().saturating_sub(since) + longest_request() > DURATION_MILLISECONDS

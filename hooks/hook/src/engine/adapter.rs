@@ -35,8 +35,8 @@ pub trait Adapter {
         command: &Self::Command,
     ) -> impl Future<Output = Result<(), CommandFault>>;
 
-    /// The pods that a command evicts or deletes. Their logs are saved. Before an eviction, the
-    /// replacement pod is checked.
+    /// The pods that a command evicts or deletes. The hook saves their logs, and before an eviction
+    /// it checks that the replacement pod would be admitted.
     fn removed_pods(_command: &Self::Command) -> PodRemoval {
         PodRemoval::NONE
     }

@@ -17,14 +17,15 @@ use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// One run of a hook Job.
+/// The settings with which a hook Job executes the operations of one phase.
 #[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct PhaseExecution<'a> {
     /// The clock of this process.
     pub clock: Clock,
     /// The phase to run.
     pub phase: Phase,
-    /// The full name of the release, unless it is an operation chart.
+    /// The full name of the release. `None` for a chart that only runs an operation on other
+    /// releases, such as a topic transfer.
     pub cluster: Option<&'a str>,
     /// This Job's rank among the Jobs that compete for the lease.
     pub succession: Option<&'a JobRank>,
@@ -179,7 +180,8 @@ impl<'a> PhaseExecution<'a> {
     }
 }
 
-/// Runs the checks of the operations without journal and lease. Returns `None` if one has steps to run, which needs both.
+/// Runs only the checks of the operations, which need neither the journal nor the lease. Returns
+/// `None` if an operation has steps to run, because steps need both.
 fn validate_only<W, S>(
     world: &mut W,
     operations: &Operations<S>,

@@ -66,7 +66,8 @@ impl LogFilter {
                 | Report::NothingToDo { .. }
                 | Report::StepStarted(_) => false,
                 Report::StepActing { attempt, .. } => attempt.is_power_of_two(),
-                // Failures are in the summary at the end of the log.
+                // Omit failed outcomes here, because the summary at the end of the log reports
+                // them.
                 Report::Ended { outcome, .. } => matches!(
                     outcome,
                     Outcome::Done { changed: true } | Outcome::Superseded

@@ -22,10 +22,12 @@ use crate::output::log;
 /// How long reading logs may delay a command, for example on a dead node. The lease always leaves
 /// at least 2 s more than the command itself needs.
 const READ_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// How long storing may take. The pod is shutting down meanwhile, and the lease is valid for 4 s after any command.
+/// The timeout for storing the captured logs. The pod is shutting down meanwhile, and the lease is
+/// valid for 4 s after any command.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 const LINES: u32 = 1_000;
-/// Limits the Job's memory if the lines are very long.
+/// The maximum number of bytes read from one log. It limits the Job's memory use if the lines are
+/// very long.
 const BYTES: u32 = 1 << 20;
 
 /// The pods that a change evicts or deletes.
@@ -55,7 +57,8 @@ pub struct LogSaver {
 }
 
 impl LogSaver {
-    /// Masks the credentials that are mounted in a directory, since a Job may not read Secrets through the API.
+    /// Creates a log saver that masks the credentials mounted in the directory `credentials`. They
+    /// are read from files, because a Job may not read Secrets through the API.
     pub fn new(full_name: &str, credentials: Option<&Path>) -> Self {
         let mut redactor = Redactor::default();
         let files = credentials.and_then(|directory| fs::read_dir(directory).ok());

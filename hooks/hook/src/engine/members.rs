@@ -84,7 +84,8 @@ pub struct SwitchoverAndRebuildAdapter {
     pub checks_admission: bool,
 }
 
-/// The [`unbroken_since`] of each pod when its whole group was last seen in sync.
+/// For each pod, the time that [`unbroken_since`] returned when the pod's whole group was last seen
+/// in sync. If that time is still the same, the pod has lost no data since.
 pub type InSyncRecord = BTreeMap<String, Moment>;
 
 /// The time since which a server has provably lost no data in a restart.

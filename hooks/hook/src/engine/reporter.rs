@@ -16,7 +16,8 @@ use crate::output::log;
 pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
                                `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
 
-/// Milliseconds between two diagnoses. Also the delay before the first, which lets new pods be scheduled.
+/// The interval in milliseconds between two diagnoses of why pods do not start. The first diagnosis
+/// waits this long too, so that new pods can be scheduled.
 const DIAGNOSIS_INTERVAL: u64 = 8_000;
 
 /// The log and the Events of one run.
@@ -26,7 +27,8 @@ pub struct Reporter {
     /// The cluster whose pods are diagnosed. A topic transfer has none.
     cluster: Option<String>,
     filter: LogFilter,
-    /// Whether a start was announced, so that the end gets an Event too.
+    /// Whether an Event was created for the start of an operation, so that its end gets an Event
+    /// too.
     announced: bool,
     next_diagnosis: Option<Moment>,
     findings: Vec<Finding>,

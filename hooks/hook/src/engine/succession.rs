@@ -41,7 +41,8 @@ const LONGEST_DELAY: u64 = 366 * 24 * 60 * MINUTE;
 pub enum Trigger {
     /// Helm's pre-upgrade or pre-rollback hook.
     PreUpgrade,
-    /// Helm's post hook, or the console, which uses the same Job name.
+    /// Helm's post-install, post-upgrade or post-rollback hook. A Job that the console starts has
+    /// the same name, and so counts as this trigger too.
     PostUpgrade,
     /// The self-healing schedule.
     Schedule,
@@ -118,7 +119,8 @@ pub struct JobRank {
     /// Whether the Job acts on the release's values. A backup does not, so it neither waits for an
     /// apply nor marks one as finished.
     pub reads_values: bool,
-    /// The start of an upgrade that Helm has recorded as failed, so that no apply follows.
+    /// The start time of an upgrade that Helm has recorded as failed. Helm will not apply its
+    /// manifests, so this Job need not wait for that.
     pub failed_upgrade: Option<Moment>,
 }
 
@@ -181,7 +183,8 @@ impl JobRank {
             job.ok().flatten().filter(|job| job.is_unfinished)
         };
         match self.trigger {
-            // Helm deletes this Job before it creates the next one with the same name.
+            // A pre-upgrade Job never has a successor, because Helm deletes it before it creates
+            // the next Job with the same name.
             Trigger::PreUpgrade => false,
             Trigger::Schedule => {
                 active("before").await.is_some() || active("after").await.is_some()
@@ -221,7 +224,8 @@ impl JobRank {
     /// Decides this Job's priority for the lease, from the state that earlier Jobs have recorded in
     /// it.
     pub fn rank(&self, marks: &UpgradeStateInLease, lease: &LeaseRecord, now: Moment) -> Priority {
-        // An action reads the values after it has the lease, so its age does not matter.
+        // A newer upgrade does not supersede a user's action, because the action reads the values
+        // only after it has the lease.
         let is_action = self.trigger == Trigger::Manual && self.reads_values;
         let is_superseded =
             self.is_older_than(marks.upgrade_started) && self.refusal_since_start(marks).is_none();
@@ -230,7 +234,8 @@ impl JobRank {
             _ if self.apply_time_left(marks, now).is_some() => Priority::Yield,
             Trigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => Priority::Queue,
             Trigger::PreUpgrade => Priority::Preempt,
-            // Epoch 0: the post-install hook has not run yet.
+            // Self-healing yields while the lease's epoch is 0, which means that the post-install
+            // hook has not run yet.
             Trigger::Schedule if lease.epoch == 0 => Priority::Yield,
             _ => Priority::Queue,
         }

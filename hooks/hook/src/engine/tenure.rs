@@ -19,7 +19,8 @@ use crate::output::log;
 const TICK: Duration = Duration::from_millis(500);
 /// The interval between two renewals: a fifth of the lease's duration.
 const RENEWAL: Duration = Duration::from_secs(3);
-/// How long a run may only check or wait before it yields to a newer Job.
+/// How long a run may hold the lease without running an operation, while it only checks or waits,
+/// before it gives the lease up to a newer Job.
 const IDLE: Duration = Duration::from_secs(6);
 const WRITE_ATTEMPTS: usize = 3;
 
@@ -115,7 +116,8 @@ impl LeaseKeeperState {
             .block_on(self.signals.arrived())
             .filter(|_| !self.is_ending)
         {
-            // The current stage only checks or waits, and the next run repeats it.
+            // Release the lease and exit. This is safe between operations, because the current
+            // stage only checks or waits, and the next run repeats it.
             self.write(false, false);
             log::line(
                 self.clock.now(),
@@ -230,7 +232,9 @@ impl LeaseKeeper {
     pub fn take_back(&self, is_interrupted: bool) {
         let mut state = self.state();
         if std::mem::take(&mut state.is_lent) {
-            // The engine may have confirmed an unanswered write by reading it back. The next renewal shows whether it was applied.
+            // Assume that the lease is held, even if the engine's last write got no response: the
+            // engine may have confirmed that write by reading the lease back. The next renewal
+            // shows whether the write was applied.
             (state.hold, state.operated) = (LeaseOwnership::Held, Instant::now());
         }
         state.is_ending |= is_interrupted;
@@ -254,7 +258,7 @@ impl LeaseKeeper {
 
     fn read<T>(&self, extract: impl FnOnce(&Store) -> T) -> T {
         let state = &mut *self.state();
-        // After a failure, the last version that was read still applies.
+        // If the read fails, use the version of the lease that was read last.
         let _ = state.runtime.block_on(state.store.read_lease());
         extract(&state.store)
     }

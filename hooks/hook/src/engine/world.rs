@@ -52,7 +52,8 @@ pub struct RealWorld<F> {
     pub log_saver: Option<LogSaver>,
     /// Whether this is a first install, which polls more often because a user is waiting.
     pub is_first_install: bool,
-    /// The cluster whose servers are evicted only if their replacements would be admitted.
+    /// The full name of the release for which evictions are checked: its servers are evicted only
+    /// if Kubernetes would admit their replacement pods.
     pub checked_cluster: Option<String>,
     /// Why the last eviction was declined, if a retry would get the same denial.
     veto: Option<Problem>,
@@ -258,7 +259,8 @@ impl<F: Adapter> World for RealWorld<F> {
     fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
         self.check().map_err(CommandFault::Interrupted)?;
         let (client, removal) = (self.store.client(), F::removed_pods(command));
-        // Every command of every operation passes here, so no trigger can omit these checks.
+        // Check that the command may stop or evict its pods. Every command of every operation
+        // passes through this method, so no kind of Job can omit these checks.
         let risk = self.family.stop_refusal(client, command);
         self.veto = self.runtime.block_on(risk);
         if let (PodRemoval::Evicted(pod), Some(cluster), None) =
@@ -362,7 +364,7 @@ impl<F: Adapter> World for RealWorld<F> {
         }
         let now = self.clock.now();
         if self.stopped.is_some() {
-            // After a signal there is no time for Events.
+            // After a termination signal there is no time to create Events, so only log the report.
             log::line(now, &report.to_string());
         } else {
             self.runtime

@@ -13,8 +13,8 @@ const USUAL_REACH: u64 = 10;
 /// One count of stored items, such as keys or queues, read from a running server.
 #[derive(Clone, Debug, Default)]
 pub struct DataCount {
-    /// The plural name of the counted items, with their location. It is stored, so rewording it
-    /// skips the comparison once.
+    /// The plural name of the counted items, with their location. It is the key under which a stop
+    /// stores the count, so if it is reworded, the next start skips the comparison.
     pub name: String,
     pub value: u64,
     /// How many requests since the server's start may have lowered the value.
@@ -46,7 +46,8 @@ impl DataCount {
         self.value.saturating_sub(margin)
     }
 
-    /// Whether the server must have started with less than `floor`.
+    /// Whether the server must have started with fewer than `floor` items, even allowing for all
+    /// that clients may have removed since.
     pub fn is_below(&self, floor: u64) -> bool {
         self.value.saturating_add(self.most_removed) < floor
     }

@@ -151,9 +151,9 @@ pub struct RunContext<'a> {
     pub access: &'a SecretMounts,
     /// The values that `desired.json` omits.
     pub manifest: &'a ManifestValues,
-    /// `None` when `plan` previews both upgrade phases.
+    /// The hook phase. `None` when `plan` previews both upgrade phases.
     pub phase: Option<Phase>,
-    /// False for `plan`.
+    /// True for the `run` command, and false for `plan`.
     pub is_run: bool,
     /// Which operations run.
     pub scope: OperationScope,
@@ -162,7 +162,7 @@ pub struct RunContext<'a> {
     /// Whether a PVC is being deleted, in which case its server may be excluded from failovers on
     /// purpose.
     pub has_deleted_claim: bool,
-    /// Present if the servers' pods have less memory than the values say.
+    /// The actual memory limit of the servers' pods, if it is lower than the limit in the values.
     pub memory_limit: Option<midships_questions_releases::memory_limits::LoweredLimit>,
     /// The pods whose data the user has agreed to lose: those that were down when a `discard…`
     /// field was turned on. `None` if no such field allows more than a scale-in.
@@ -176,8 +176,8 @@ pub enum OperationScope {
     Usual,
     /// Like [`Self::Usual`], but a scheduled self-healing run may also perform a rolling restart.
     HealingRestarts,
-    /// The usual operations, plus a repair that Helm's hooks skip: making a master writable,
-    /// although an administrator may have made it read-only.
+    /// The operations of [`Self::Usual`], plus a repair that Helm's hooks skip: making a master
+    /// writable, although an administrator may have made it read-only.
     Reconcile,
     /// Only the rebalancing of queue leaders.
     Rebalance,
@@ -254,7 +254,7 @@ pub trait Release {
     /// The volume size in MiB that a server needs for `used` MiB of data, and why.
     fn volume_for(&self, used: u64) -> (u64, &'static str);
 
-    /// Names a Secret that the Job mounts and that does not exist.
+    /// Describes a Secret that the Job mounts but that does not exist, if there is one.
     fn missing_secret(&self, access: &SecretMounts) -> Option<String> {
         late_secrets::missing(access)
     }
@@ -279,7 +279,8 @@ pub trait Release {
         Ok(())
     }
 
-    /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
+    /// Checks the values against the running servers. It runs both before and after an upgrade,
+    /// since the pre-upgrade hook can be skipped, but not in scheduled self-healing.
     fn preflight(&self, _values: &Value, _access: &SecretMounts) -> Result<(), Failure> {
         Ok(())
     }

@@ -153,7 +153,9 @@ impl DesiredFile {
             DESIRED => Some(String::from_utf8_lossy(&text).into_owned()),
             _ => std::fs::read_to_string(path.with_file_name(key)).ok(),
         })?;
-        // The kubelet creates this link in the volumes that it projects, which come from the pod's own namespace.
+        // Check the namespace only if the file is mounted from this pod's own namespace. The
+        // kubelet creates the link `..data` in the volumes that it projects, so the link shows
+        // that.
         if path.with_file_name("..data").exists() {
             namespace::check(&file.desired.namespace, namespace::own().as_deref())
                 .map_err(|problem| Error::Copied { problem })?;
@@ -225,7 +227,8 @@ impl DesiredFile {
     }
 }
 
-/// Whether the chart was rendered without a cluster, as Argo CD does. There is then no Helm release, and `lookup` found nothing.
+/// Whether the chart was rendered without access to a cluster, as Argo CD renders it. There is then
+/// no Helm release, and Helm's `lookup` function found nothing.
 pub fn is_offline() -> bool {
     std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
 }

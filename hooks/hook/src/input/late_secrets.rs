@@ -1,4 +1,5 @@
-//! Secrets that the same apply creates, directly or through a controller such as cert-manager or External Secrets.
+//! Handles Secrets that do not exist before an upgrade, because the upgrade itself creates them,
+//! directly or through a controller such as cert-manager or External Secrets.
 
 use std::path::Path;
 use std::time::Duration;
@@ -21,7 +22,7 @@ pub fn is_empty(mount: &Path) -> bool {
     })
 }
 
-/// Names a Secret for access to the servers that does not exist.
+/// Describes the credentials Secret or the TLS Secret, if the Job mounts it but it does not exist.
 pub fn missing(access: &SecretMounts) -> Option<String> {
     let mounts = [
         (&access.credentials, "the credentials Secret"),
@@ -33,7 +34,8 @@ pub fn missing(access: &SecretMounts) -> Option<String> {
         .map(|(_, name)| name.to_owned())
 }
 
-/// Waits until `missing` names nothing. After a timeout, the code that reads the Secret reports it.
+/// Waits until `missing` returns `None`, which means that all Secrets are mounted. A timeout is not
+/// reported here, but by the code that reads the Secret.
 pub fn wait(missing: impl Fn() -> Option<String>) {
     wait_with(missing, log::note, std::thread::sleep);
 }

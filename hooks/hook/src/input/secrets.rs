@@ -17,7 +17,7 @@ pub enum SecretDefect {
     TrailingNewline,
     /// The Secret or the key does not exist.
     Missing,
-    /// Servers cannot use it, for this reason.
+    /// Servers cannot use the value. The text gives the reason.
     Unusable(&'static str),
 }
 
@@ -42,7 +42,8 @@ struct MountedSecretKey {
     name: String,
     /// The file that it is mounted as.
     file: &'static str,
-    /// An optional key holds a former credential, which only has to be usable.
+    /// Whether the key must exist. An optional key holds a former credential, which only has to be
+    /// usable.
     is_required: bool,
 }
 

@@ -14,7 +14,8 @@ use crate::output::log;
 /// The environment variable with the name of a Job's pod.
 pub const IDENTITY: &str = "MIDSHIPS_IDENTITY";
 
-/// A Tokio runtime whose scheduler is compiled once, instead of twice for each type of future.
+/// A Tokio runtime whose `block_on` erases the type of the future. Tokio's scheduler code is then
+/// compiled once, instead of twice for each type of future.
 #[derive(Debug)]
 pub struct Runtime(tokio::runtime::Runtime);
 
@@ -66,7 +67,8 @@ pub fn with_client<T>(
     block_on(async { work(&Client::connect(Some(namespace)).await?).await })?
 }
 
-/// Runs a command. An error goes to standard error, and its exit code asks for a retry.
+/// Runs an async command on a new runtime. An error is printed to standard error, and gives
+/// [`Exit::Crash`], the exit code that allows a retry.
 pub fn run_command(
     command: impl Future<Output = Result<Exit, Box<dyn std::error::Error>>>,
 ) -> Exit {

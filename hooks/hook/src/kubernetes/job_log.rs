@@ -95,7 +95,8 @@ async fn relay(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Fail
                 reason = why;
             }
             Ok(JobPodState::Started { log, exit_code }) => {
-                // A retry has a log of its own.
+                // Print only the new lines. If the log does not continue the printed text, it
+                // belongs to a retry of the Job, so print all of it.
                 let news = log.strip_prefix(printed.as_str()).unwrap_or(&log);
                 news.lines().for_each(print);
                 printed = log;

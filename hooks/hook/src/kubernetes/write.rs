@@ -124,7 +124,8 @@ impl ConfirmedWrite<'_> {
             return Some(("refused", message.to_owned(), Exit::Refused));
         }
         let (person, place) = self.release?;
-        // An incident must not wait for the permission to create Events.
+        // Only warn if the Event cannot be created. A missing permission for Events must not block
+        // a fix during an incident.
         if let Err(refusal) = preview.record(person, place).await {
             log::complain(&format!("WARNING: this change leaves no Event: {refusal}"));
         }

@@ -62,7 +62,8 @@ pub struct DataLossConsentInputs<'a> {
 struct DataLossConsentScope {
     given: Moment,
     down: BTreeSet<String>,
-    /// The values of [`DataLossOptInField::sizes`] that the servers may still have.
+    /// The sizes of the release, as read by [`DataLossOptInField::sizes`], that the running servers
+    /// may still have. They are used to recognize a scale-in.
     sizes: [Option<u64>; 2],
 }
 
@@ -72,7 +73,8 @@ pub struct DataLossConsent {
     /// The pods whose data the user has agreed to lose: those that were down when the chart's
     /// `discard…` field was turned on. `None` if the field allows no more than a scale-in.
     pub given_up: Option<BTreeSet<String>>,
-    /// The JSON pointers of the fields that are on and allow nothing, each with the value that the operations get instead.
+    /// The `discard…` fields that are on but must have no effect in this run, by JSON pointer. Each
+    /// maps to the "off" value that the operations see instead.
     pub withheld: BTreeMap<String, Value>,
     /// The lease keys that this run must write, with their values.
     pub marks: Vec<(&'static str, String)>,
@@ -81,7 +83,8 @@ pub struct DataLossConsent {
 }
 
 impl DataLossConsent {
-    /// Decides from the run's values and the lease.
+    /// Determines which data loss this run may cause, from its values and the consent recorded in
+    /// the lease.
     pub fn of(
         chart: &str,
         values: &Value,

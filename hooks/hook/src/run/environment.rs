@@ -207,7 +207,7 @@ pub trait Environment: Kubernetes {
         operation: &MemberOperation,
     ) -> Result<PlanningOutcome<MemberStep>, Failure>;
 
-    /// The state of the groups with these names, as far as they respond.
+    /// Queries the state of the groups with these names. Servers that do not respond stay unknown.
     fn observe_members(
         &self,
         members: SwitchoverAndRebuildAdapter,

@@ -41,7 +41,8 @@ const POLLS: u32 = 240;
 #[derive(Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct InstalledRelease {
-    /// The revision that this run belongs to and, before the apply, the applied one.
+    /// The Helm revision that this run belongs to. In the pre-upgrade phase, it also has the
+    /// revision that is currently applied.
     pub rollout: Rollout,
     /// The objects when the run started. Pods that need no restart count as up to date.
     pub live: Snapshot,
@@ -82,7 +83,8 @@ fn description(chart: &'static str, model: &Model) -> Option<Arc<Description>> {
     known.entry(chart).or_insert_with(describe).clone()
 }
 
-/// Reads the objects. After an apply, it waits until the revisions of the StatefulSets are known.
+/// Reads the release's Kubernetes objects. After Helm has applied the manifests, it first waits
+/// until the StatefulSet controller has observed the change.
 fn read_settled(env: &impl Environment, rollout: &Rollout) -> Result<Snapshot, Failure> {
     for _ in 0..POLLS {
         let live = env.snapshot(&rollout.scope())?;
@@ -428,8 +430,8 @@ impl InstalledRelease {
         ))
     }
 
-    /// Refuses new violations of advisory rules. The templates can distinguish them from existing
-    /// violations only with `lookup`.
+    /// Refuses violations of advisory rules that the applied values did not already have. The
+    /// chart's templates can make that distinction only if Helm's `lookup` works.
     pub fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
             .compare(Model::new_violations)

@@ -100,7 +100,8 @@ impl<'a, E: Environment> Run<'a, E> {
             installation.origin(),
             &found,
         );
-        // The family never sees a field that does not apply to this run, so it cannot discard data because of one.
+        // Turn off the `discard…` fields that do not apply to this run, so that the family's
+        // operations cannot discard data because of them.
         for (pointer, off) in &run.consent.withheld {
             run.file.set(pointer, off.clone());
         }
@@ -184,7 +185,8 @@ impl<'a, E: Environment> Run<'a, E> {
             == Some(Trigger::Schedule)
     }
 
-    /// Returns the installation if there is one and `applies` accepts it.
+    /// Returns the state of the installed release, if there is one and the predicate `applies` is
+    /// true for it.
     pub fn when(
         &self,
         applies: impl FnOnce(&InstalledRelease) -> bool,

@@ -8,7 +8,7 @@ use crate::input::arguments::{Action, Phase};
 /// How far a run has come when it writes the connection Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ConnectionSecretPhase {
-    /// Nothing has changed yet. Only checks that the name is free.
+    /// The run has changed nothing yet, and only checks that the Secret's name is free.
     Checking,
     /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
     Pending,
@@ -225,8 +225,8 @@ const SWITCHOVER: &[Stage] = &[CheckCredentials, RequireNoPlan, Switchover];
 /// The stages of the `rebalance` command, in which [`Operate`] runs only that operation.
 const REBALANCE: &[Stage] = &[CheckCredentials, RequireNoPlan, Operate];
 
-/// The stages of the `rebuild` command. [`Discard`] decides per member whether an unfinished plan
-/// forbids it.
+/// The stages of the `rebuild` command. There is no [`RequireNoPlan`], because [`Discard`] decides
+/// for each member whether an unfinished plan forbids its rebuild.
 const REBUILD: &[Stage] = &[
     CheckCredentials,
     Discard,

@@ -121,7 +121,9 @@ pub fn download(
     Ok(format!("saved {summary}, in {}", directory.display()))
 }
 
-/// Divides the groups, which need these `sizes`, into as few batches as fit in `room`. Each batch reads the recording again.
+/// Divides the broker groups into as few batches as possible, because each batch reads the
+/// continuous backup again. `sizes` is the disk space that each group needs, and a batch must fit
+/// in `room` bytes.
 fn batches(sizes: &[u64], room: u64) -> Result<Vec<Range<usize>>, Problem> {
     let mut batches: Vec<Range<usize>> = Vec::new();
     for (number, size) in sizes.iter().copied().enumerate() {
@@ -165,7 +167,8 @@ pub fn run(
     }
     let directory =
         ScratchDirectory(scratch.join(format!("midships-drill-{}", std::process::id())));
-    // The kubelet evicts pods when the node's disk is 90% full, or when a pod exceeds its limit.
+    // Measure the usable disk space first. The kubelet evicts pods when the node's disk is 90%
+    // full, or when a pod exceeds its ephemeral storage limit.
     let disk = fill::runtime()?
         .block_on(StoreLocation::Directory(directory.0.clone()).run(&["volume"], &[]))?;
     let limit = storage::ephemeral_limit().map_or(u64::MAX, |bytes| bytes.saturating_sub(OVERHEAD));
@@ -264,7 +267,7 @@ impl TemporaryBroker {
 
 impl Drop for TemporaryBroker {
     fn drop(&mut self) {
-        // A start script may run Java as its child.
+        // Kill the whole process group, because a start script may run Java as its child.
         let _ = Command::new("sh")
             .args(["-c", &format!("kill -9 -{} 2>/dev/null", self.process.id())])
             .status();

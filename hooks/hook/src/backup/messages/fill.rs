@@ -65,7 +65,7 @@ pub struct BrokerGroupDestination<'a> {
     pub places: Vec<StoreLocation<'a>>,
     /// The metadata tables that the group has before the restore.
     pub tables: Tables,
-    /// How long its brokers keep a commit log file, if that is known.
+    /// How long the group's brokers keep a commit log file, if that is known.
     pub retention: Option<Duration>,
 }
 
@@ -233,8 +233,8 @@ impl StoreWriter<'_> {
         })
     }
 
-    /// Writes the buffered whole blocks and file ends. If `is_last`, also writes the remaining
-    /// bytes.
+    /// Writes the buffered commit log bytes that fill whole blocks or complete a commit log file.
+    /// If `is_last`, also writes the remaining bytes.
     fn flush(&self, number: usize, pending: &mut LogBuffer, is_last: bool) -> Result<(), Problem> {
         let GroupPlan { file_size, .. } = self.plan.groups[number];
         loop {

@@ -296,7 +296,9 @@ impl RestoreJob<'_> {
         ))
     }
 
-    /// The members of each group, if all respond and none has a client's message. `earlier` is the point of a finished restore.
+    /// Returns the brokers of each group. Fails if a broker does not respond or already has a
+    /// client's message. `earlier` is the restore point of a finished restore, for the error
+    /// message.
     fn empty_groups(&self, earlier: Option<Point>) -> Result<Vec<Vec<BrokerStatus>>, Problem> {
         let groups: Vec<Vec<_>> = self
             .members()
@@ -395,7 +397,8 @@ impl RestoreJob<'_> {
         })
     }
 
-    /// Restarts the brokers on their staged stores, and waits until they serve. Returns a problem if that can no longer happen.
+    /// Restarts the brokers on their staged stores, and waits until they serve. Returns a problem
+    /// if a broker can no longer load its staged store.
     fn load(&self, staged: &StagedStores) -> Result<Option<Problem>, Problem> {
         let places: Vec<_> = self
             .places()

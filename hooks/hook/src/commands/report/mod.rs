@@ -51,7 +51,8 @@ pub fn report(arguments: &ReportArguments) -> Exit {
         let missing = Box::pin(write(file, name, api, place))
             .await
             .map_err(|error| {
-                // A truncated archive is of no use, and the write error is the one to report.
+                // Delete the truncated archive. Ignore a failure to do so, and report the write
+                // error.
                 let _ = fs::remove_file(path);
                 Refusal::conflict(format!("cannot write {shown}: {error}"))
             })?;

@@ -215,7 +215,7 @@ async fn saved_logs(
     };
     for log in saved.list() {
         let name = format!("saved-logs/{}.log", log.id.trim_end_matches(".gz"));
-        // The archive masks the release's secrets.
+        // An empty redactor is enough here, because `archive.text` masks the release's secrets.
         if let Some(text) = archive.known(&name, saved.text(&log.id, &Redactor::default())) {
             archive.text(&name, &text)?;
         }

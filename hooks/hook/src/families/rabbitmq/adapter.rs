@@ -106,7 +106,8 @@ impl RabbitmqAdapter {
             return Err(failure);
         }
         if self.slow_write.borrow().is_some() {
-            // The rest of the batch is skipped. The step observes what is left and issues it again.
+            // Skip the rest of the batch while a slow write is still running. The step then
+            // observes which writes are left, and issues them again.
             return Ok(());
         }
         self.rebalances

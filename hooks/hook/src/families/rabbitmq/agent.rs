@@ -153,7 +153,7 @@ fn authenticate(headers: &HeaderMap) -> Result<(), ErrorResponse> {
     let given = headers
         .get(header::AUTHORIZATION)
         .and_then(|value| value.to_str().ok()?.strip_prefix("Basic "));
-    // Comparing digests does not reveal how much of the password matched.
+    // Compare hashes, so that the time taken does not reveal how much of the password matched.
     if given.map(hash) == Some(hash(&expected)) {
         return Ok(());
     }

@@ -92,7 +92,8 @@ impl HealthCheck {
         let fields =
             json!({"durable": true, "arguments": {"x-queue-type": "quorum", "x-expires": 600_000}});
         for ordinal in 0..self.replicas {
-            // Declaring on every node ensures that each knows the queue before it routes to it.
+            // Declare the queue on every node, so that each node knows it before routing a message
+            // to it.
             self.client
                 .declare(&self.address(ordinal), &id, &fields)
                 .await?;

@@ -24,8 +24,8 @@ pub const ADMIN_PASSWORD: &str = "password";
 pub const COOKIE: &str = "cookie";
 const DEFINITIONS: &str = "definitions";
 
-/// The names of the parts of a RabbitMQ definition that come from a Secret. A user or a file has
-/// only one such part, which has this empty name.
+/// The names of the parts of a RabbitMQ definition that come from a Secret, such as a shovel's two
+/// URIs. `WHOLE` is for a user or a file, which has only one such part.
 pub const WHOLE: &str = "";
 pub const URI: &str = "uri";
 pub const SOURCE_URI: &str = "src-uri";
@@ -45,7 +45,8 @@ pub fn read(directory: &Path, file: &str) -> io::Result<SecretString> {
     Ok(text.into())
 }
 
-/// Erlang ignores whitespace at the end of the cookie file.
+/// Hashes an Erlang cookie without its trailing whitespace, which Erlang ignores in the cookie
+/// file.
 pub fn cookie_digest(cookie: &SecretString) -> String {
     hash(cookie.expose_secret().trim_end())
 }
@@ -228,7 +229,8 @@ pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
         .try_for_each(|source| source.load(directory).map(drop))
 }
 
-/// The first object that the kubelet has not mounted.
+/// Describes the first Secret or ConfigMap key that the values name and the kubelet has not
+/// mounted.
 pub fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
     let source = MountedKey::all(file)
         .into_iter()

@@ -96,7 +96,8 @@ pub async fn declare(
         .await
         .map_err(|error| Error::Invalid {
             why: match (id, error.status()) {
-                // The server's message can quote the URI with its password.
+                // Report only the HTTP status, because the server's message can quote the URI with
+                // its password.
                 (Id::Upstream(..) | Id::Shovel(..), Some(status)) => {
                     format!("{id}: HTTP {status}; check its settings and the URI in its Secret")
                 }
@@ -119,7 +120,8 @@ async fn import(
     export.grant(&credentials.administrator);
     export.grant(INTERNAL_USER);
     if *json != *file.as_bytes() {
-        // Importing an inferred virtual host would reset the settings of an existing one.
+        // Leave the virtual hosts that already exist out of the import. Importing one that was only
+        // inferred from the file would reset its settings.
         let existing = client.bookkeeping(address).await?;
         export.remove("vhosts", |vhost| {
             Id::of("vhosts", vhost).is_some_and(|id| existing.contains_key(&id))

@@ -68,7 +68,8 @@ async fn read(
         member.is_ready &= is_running(&node);
         let dependent = queues.iter().filter(|queue| depends_on(queue, &node));
         member.sole_copies = dependent.map(describe).collect();
-        // A replica that is online may still be catching up, which only the node itself reports.
+        // Also ask the node which quorums depend on it. A queue replica that is online may still be
+        // catching up, which only the node itself reports.
         if member.is_ready && member.sole_copies.is_empty() {
             let critical = client.quorum_critical(&address(ordinal)).await;
             member.sole_copies = critical.map_err(|error| Unanswered {

@@ -51,7 +51,8 @@ pub const FAMILY: ProductFamily = ProductFamily {
             }))
         })
     }],
-    // A release has many Secrets, which `credentials` checks.
+    // A RabbitMQ release has no single credentials Secret. It has many, which the module
+    // `credentials` checks.
     secret: |_| None,
     commands: FamilyCommands::of::<RabbitmqCommand>(),
     task: Some(messages::redrive_in_job),

@@ -20,7 +20,8 @@ use super::loss;
 /// The read timeout. It is long because a node responds slowly while it tries to reach a member
 /// that is down.
 pub const READ_TIMEOUT: Duration = Duration::from_secs(30);
-/// A node aborts a membership change when its client disconnects, so this exceeds the node's own timeouts.
+/// The write timeout. It exceeds the node's own timeouts, because a node aborts a membership change
+/// when its client disconnects.
 const WRITE_TIMEOUT: Duration = Duration::from_mins(3);
 const CONTAINER: &str = "rabbitmq";
 
@@ -94,7 +95,8 @@ impl NodeClient {
         })
     }
 
-    /// Whether the nodes with data all use another Erlang cookie than the one with this digest, so that no rotation has begun.
+    /// Whether no node with data uses the Erlang cookie whose digest is `cookie`, which means that
+    /// a rotation to that cookie has not begun. Returns false if no node reports data.
     pub async fn have_other_cookie(&self, replicas: u32, cookie: &str) -> bool {
         let reports = (0..replicas).map(|ordinal| report(&self.reader, &self.names, ordinal));
         let reports = futures::future::join_all(reports).await;
@@ -147,7 +149,7 @@ impl NodeClient {
                     )
                     .await?;
                 let rows: Vec<Value> = serde_json::from_str(&output)?;
-                // A replica that is down has no offset.
+                // Skip the rows that do not parse, because a replica that is down has no offset.
                 Answer::StreamReplicas(
                     rows.into_iter()
                         .filter_map(|row| serde_json::from_value(row).ok())

@@ -68,7 +68,8 @@ pub struct DesiredQueueTypes {
     declared: BTreeMap<String, &'static str>,
     /// The old and the new default of the other virtual hosts, if the upgrade changes it.
     setting: Option<[String; 2]>,
-    /// Whether the upgrade changes a default, so that it must not go unchecked.
+    /// Whether the upgrade changes a default queue type. Such an upgrade is refused if the existing
+    /// queues cannot be checked.
     pub is_changed: bool,
 }
 
@@ -102,7 +103,8 @@ impl DesiredQueueTypes {
         let old = default_queue_type(vhost);
         let (field, new) = match (self.declared.get(name), &self.setting) {
             (Some(new), _) => ("topology.vhosts", *new),
-            // Older servers report no type for a virtual host that inherits it.
+            // Accept `classic` as the old type too, because older servers report no type for a
+            // virtual host that inherits the default.
             (None, Some([from, new])) if from == old || old == "classic" => (SETTING, new.as_str()),
             _ => return None,
         };
@@ -129,8 +131,8 @@ impl DesiredQueueTypes {
         })
     }
 
-    /// Refuses a new default type that would reject clients. If no node responds, an upgrade that
-    /// changes no default passes, because it may be the repair.
+    /// Refuses a new default queue type that would reject clients. If no node responds, an upgrade
+    /// that changes no default is allowed, because that upgrade may be what repairs the cluster.
     pub async fn check(&self, nodes: &NodeClient, replicas: u32) -> Result<(), Problem> {
         let matters = |name: &str, vhost: &Value| self.change(name, vhost).is_some();
         if let Some((vhosts, queues)) = survey(nodes, replicas, matters).await {
@@ -193,8 +195,8 @@ impl RemovedVhosts {
         ))
     }
 
-    /// Returns a problem if a kept default type would reject clients. If no node responds, the
-    /// rollback passes, because it may be the repair.
+    /// Returns a problem if the default queue type that a virtual host keeps would reject clients.
+    /// If no node responds, the rollback is allowed, because it may be what repairs the cluster.
     pub async fn obstacle(&self, nodes: &NodeClient, replicas: u32) -> Option<Problem> {
         self.names.first()?;
         let matters = |name: &str, _: &Value| self.names.iter().any(|it| it == name);

@@ -34,7 +34,7 @@ use crate::output::failure::Failure;
 pub struct RabbitmqRelease {
     pub file: rabbitmq::Desired,
     pub revision: Option<u64>,
-    /// Whether the apply may create Secrets that the values name.
+    /// Whether Secrets that the values name may be created only when Helm applies the manifests.
     pub creates_secrets: bool,
     /// `topology.allowDefaultQueueTypeChange`.
     pub allows_type_change: bool,
@@ -216,7 +216,8 @@ impl Release for RabbitmqRelease {
         let is_early = is_before && self.creates_secrets;
         let credentials =
             Credentials::read(file, credentials::directory(context.access), is_early)?;
-        // The hook itself does not use TLS, so an expired certificate must not block repairs.
+        // Check the certificate only before an upgrade. The hook itself does not use TLS, so an
+        // expired certificate must not block repairs.
         if is_before {
             self.check_tls(context.access, is_early)?;
         }

@@ -59,7 +59,8 @@ async fn dependent_queues(read: &impl NodeReader, peer: u32, node: &String) -> O
     let Answer::Queues(mut classic) = read(peer, PodQuery::Depths).await.ok()? else {
         return None;
     };
-    // With Mnesia, the placement omits a queue whose node has been down since the cluster started.
+    // Add the node's classic queues that are missing from `placed`. With Mnesia, that list omits a
+    // queue whose node has been down since the cluster started.
     classic.retain(|queue| {
         queue.node == *node && queue.kind == QueueType::Classic && queue.messages.is_none()
     });

@@ -20,8 +20,8 @@ use crate::engine::adapter::{self, Adapter, PodRemoval, ServerCallError as _};
 use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 
-/// How long one command starts new slot migrations. Those in progress continue until the command's
-/// timeout, and the next command finishes the rest.
+/// The time during which one command keeps starting slot migrations. Migrations in progress
+/// continue until the command's timeout, and the next command finishes the rest.
 const GO: Duration = Duration::from_secs(2);
 /// The connect timeout. Together with the response timeout, it equals the timeout of a command.
 const CONNECT: Duration = Duration::from_secs(1);
@@ -77,7 +77,8 @@ pub struct RedisAdapter {
 /// replace it (a takeover).
 #[derive(Debug)]
 struct TakeoverConnection {
-    /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.
+    /// The client for the external Redis. An error is reported only when that server is queried,
+    /// because its Secret may be deleted after the cutover.
     client: Result<client::Client, Problem>,
     /// The address suffixes, after the pod name, of the release's own servers and Sentinels.
     own_suffixes: Vec<String>,
@@ -166,7 +167,8 @@ impl RedisAdapter {
                 object: "slots".to_owned(),
                 why: error.to_string(),
             })),
-            // Imports continue on the servers, where the next observation finds them.
+            // A timeout is not a failure. The slot imports continue on the servers, where the next
+            // observation finds them.
             Ok(Ok(())) | Err(_) => Ok(()),
         }
     }

@@ -19,8 +19,8 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// The poll interval. After a standby server has connected to its primary, it takes at most this
-/// long until the agent blocks it from resynchronizing unchecked.
+/// The poll interval. After a standby server has connected to its primary, the agent needs at most
+/// this long to block the server's next resynchronization until the primary has been checked.
 const TICK: Duration = Duration::from_millis(500);
 /// How long a problem lasts before it is reported.
 const GRACE: Duration = Duration::from_secs(5);
@@ -46,7 +46,8 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
         let (mut state, mut recorded, mut healthy) =
             (State::read(&stored.data), None, Instant::now());
         loop {
-            // The kubelet updates the password and the CA in place.
+            // Create the clients again for each poll, because the kubelet updates the mounted
+            // password and CA in place.
             let clients = RedisClients {
                 own: client(access)?,
                 source: source::of_takeover(desired),
@@ -74,7 +75,9 @@ pub fn run(desired: &Desired, access: &SecretMounts) -> Result<Exit, Failure> {
             }
             if tokio::time::timeout(TICK, termination.recv()).await.is_ok() {
                 lock_all(&clients, &addresses).await;
-                // Helm deletes the ConfigMap and the Role just after the Deployment.
+                // Wait briefly before checking whether the agent is being removed or only
+                // restarted. On removal, Helm deletes the ConfigMap and the Role just after the
+                // Deployment.
                 tokio::time::sleep(4 * TICK).await;
                 let is_removed = matches!(
                     api.ask(&query).await,

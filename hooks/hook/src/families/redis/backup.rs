@@ -29,8 +29,8 @@ pub(super) fn subject(
     desired: &Desired,
     access: &SecretMounts,
 ) -> Result<BackupOrRestoreServers, Problem> {
-    // The Job's mounts come from the values of an upgrade or of redis-restore, which may differ
-    // from those of the running servers.
+    // Detect TLS from the running servers' port. The Job's mounts come from the values of an
+    // upgrade or of a `redis-restore` release, which may differ from those of the running servers.
     let uses_tls = desired.port == redis::TLS_PORT;
     if uses_tls && access.tls.is_none() {
         return Err(Problem::new(

@@ -118,7 +118,7 @@ impl HealthCheck<'_> {
         Server { pod, address }: &Server,
         master: &str,
     ) -> CheckResult<String> {
-        // The Sentinels of a standby monitor nothing.
+        // On a standby, only ping the Sentinels, because they monitor no master.
         let command: &[&str] = if self.is_standby() {
             &["PING"]
         } else {
@@ -134,7 +134,8 @@ fn problem(state: &Information) -> Option<String> {
     if state.text("master_link_status") == Some("down") {
         return Some("is not replicating from its master".to_owned());
     }
-    // Without cluster-require-full-coverage, the state is ok even if slots are not served.
+    // Also count the served slots. Without `cluster-require-full-coverage`, `cluster_state` is `ok`
+    // even if some slots are not served.
     let (status, slots) = (
         state.text("cluster_state")?,
         state.value::<u16>("cluster_slots_ok")?,

@@ -18,7 +18,8 @@ use crate::kubernetes::write::{ApprovalFlags, ConfirmedWrite, WriteResult};
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// By default, a server responds to nothing during the first 5 seconds of a script.
+/// The timeouts exceed 5 seconds, because by default a server responds to no request during the
+/// first 5 seconds of a script.
 const TIMEOUTS: Timeouts = Timeouts {
     connect: Duration::from_secs(8),
     answer: Duration::from_secs(8),

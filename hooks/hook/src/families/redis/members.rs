@@ -82,7 +82,8 @@ impl RedisMembers {
         let server = self.server(&member.pod)?;
         let information = self.information(server).await.ok()?;
         if information.text("role") == Some("master") {
-            // An empty server that has not joined the cluster also calls itself a master.
+            // In a Redis Cluster, count a server as a master only if it owns slots. An empty server
+            // that has not joined the cluster also reports the master role.
             let nodes = if kind == Kind::Coordinated {
                 Some(
                     self.client
@@ -111,7 +112,8 @@ impl RedisMembers {
             && !information
                 .all()
                 .any(|(name, value)| name.starts_with("db") && value.starts_with("keys="));
-        // Data that was loaded from disk has no offset.
+        // Give a server that has keys an offset of at least 1, because data that was loaded from
+        // disk has no replication offset.
         member.offset = member
             .offset
             .map(|offset| offset.max((!member.is_empty).into()));
@@ -136,8 +138,8 @@ impl RedisMembers {
         }
         let is_fed = self.desired.is_cluster_standby();
         for (member, report) in members.iter_mut().zip(&reports).filter(|_| is_fed) {
-            // A standby's pod is ready before its first sync, but holds no copy of the data until
-            // then.
+            // Count a standby's server as ready only once it has synced or has keys. Its pod is
+            // ready before the first sync, but holds no copy of the data until then.
             let stream = report
                 .as_ref()
                 .and_then(|it| Stream::parse(it.text("master_replid")?));
@@ -284,7 +286,8 @@ impl ReplicaGroupClient for RedisMembers {
     fn groups(&self) -> Vec<Group> {
         let desired = &self.desired;
         let kind = match desired.watch() {
-            // Every server of a standby replicates from the other site.
+            // A standby's servers are peers without a master, because each replicates from the
+            // primary site.
             _ if desired.is_standby() => Kind::Peers,
             _ if desired.is_cluster() => Kind::Coordinated,
             Some(_) if desired.version.number() >= (6, 2) => Kind::Monitored,

@@ -37,7 +37,8 @@ use crate::input::secrets::SecretReference;
 use crate::kubernetes::connection::block_on;
 use crate::output::failure::Failure;
 
-/// The setting in which `election.sh` reads the ordinals of servers without data, as bits. It has no effect outside a Redis Cluster.
+/// The Redis setting through which the hook passes `election.sh` the ordinals of the servers
+/// without data, as a bit mask. The setting has no other effect outside a Redis Cluster.
 const BLANK_ORDINALS: &str = "cluster-announce-port";
 
 /// The user's password Secret, if the values name one.
@@ -125,7 +126,7 @@ impl Release for Desired {
             password: password.to_owned().into(),
             previous: None,
         });
-        // Older Sentinels have no users.
+        // Test the login on the Sentinels only if their version supports ACL users.
         let watch = self.watch().filter(|_| self.version.has_sentinel_users());
         let sentinels = watch.into_iter().flat_map(|watch| &watch.sentinels);
         is_rejected(&client, self.servers().chain(sentinels))
@@ -141,14 +142,16 @@ impl Release for Desired {
         {
             return Err(problem.into());
         }
-        // The check of the credentials reports a certificate that is missing or untrusted.
+        // Check that the certificate can be used on the cluster bus. Ignore a missing or untrusted
+        // certificate here, because the check of the credentials reports it.
         if let Some(directory) = &access.tls
             && let Err(problem) = check_bus_usage(self, directory)
             && ServerCertificate::read(directory).is_ok()
         {
             return Err(problem.into());
         }
-        // A parent chart may create the Secrets in the same install.
+        // Skip these checks if the Secrets cannot be read yet, because a parent chart may create
+        // them in the same install.
         let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
         else {
             return Ok(());

@@ -10,11 +10,11 @@ use midships_operations_redis::Desired;
 use super::{credentials, tls};
 use crate::input::late_secrets;
 
-// The mount points in the template shared/macros.
+// The paths at which the chart template `shared/macros` mounts the source's Secrets.
 const CREDENTIALS: &str = "/etc/midships-source/credentials";
 const TLS: &str = "/etc/midships-source/tls";
 
-/// Names a Secret of the source that the Job mounts and that does not exist.
+/// Describes the first Secret for the source that the Job mounts but that does not exist.
 pub fn missing_secret() -> Option<String> {
     [(CREDENTIALS, "password"), (TLS, "CA")]
         .into_iter()

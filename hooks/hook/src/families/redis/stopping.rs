@@ -59,8 +59,9 @@ pub async fn risk(
     }
 }
 
-/// Returns why restarting a server would lose data. A server that is down may restart, and one
-/// whose TLS settings change was checked before the apply.
+/// Returns why restarting a server would lose data. A server that is down may restart. So may a
+/// server that the Job cannot reach because its TLS settings change: it was checked before Helm
+/// applied the manifests.
 pub async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -> Option<StopRisk> {
     match information(client, server, "default").await {
         Err(error @ CallError::NotLetIn { .. }) if needs_proof => Some(unverified(server, &error)),
@@ -68,7 +69,8 @@ pub async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -
     }
 }
 
-/// Whether only a save can show that the server would keep its data. A save that fails during the shutdown comes too late.
+/// Whether the server has to save a snapshot now, to prove that it would keep its data. If the save
+/// during its shutdown failed, it would be too late to cancel the stop.
 fn needs_save(info: &Information, is_whole_release: bool) -> bool {
     let is_only_copy = is_whole_release
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
@@ -148,7 +150,8 @@ fn count(name: String, info: &Information) -> DataCount {
     count
 }
 
-/// One count for each shard whose master responds. A standby follows its primary, so it has none.
+/// Counts the keys without a TTL in each shard whose master responds. Returns no counts for a
+/// standby, because it gets its data from its primary.
 pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
     let is_kept = !desired.requirements.is_ephemeral && !desired.is_standby();
     let shards = desired.shards.iter().filter(|_| is_kept);

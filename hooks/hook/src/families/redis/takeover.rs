@@ -42,7 +42,8 @@ struct SourceActivity {
 
 impl TakeoverSource {
     pub fn of(values: &Value) -> Option<Self> {
-        // Read the raw values, because the effective settings of a primary have no host.
+        // Parse the values as the user set them, because the effective replication settings of a
+        // primary omit the source's host.
         let values = ReleaseValues::of(values);
         let replication: Replication = values.replication().parse()?;
         let settings: Takeover = values.takeover().parse()?;
@@ -67,7 +68,8 @@ impl TakeoverSource {
         self
     }
 
-    /// Refuses a source that cannot be replicated, and the end of a takeover whose source has writes of its own.
+    /// Refuses a source that does not allow replication. Also refuses turning off
+    /// `takeover.enabled` if clients have written to the source since the cutover.
     pub async fn refusal(&self) -> Option<Problem> {
         if self.is_standby {
             let mut server = self.client.connect(&self.address).await.ok()?;
@@ -124,7 +126,8 @@ impl TakeoverSource {
         warnings
     }
 
-    /// The ACL users of all servers, because replication does not copy them within the source either.
+    /// Collects the ACL users from every server of the source, because replication does not copy
+    /// users even between the source's own servers.
     async fn users(&self) -> BTreeSet<String> {
         let mut users = BTreeSet::new();
         for (_, mut server, _) in self.servers().await {

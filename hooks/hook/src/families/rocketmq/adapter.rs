@@ -224,8 +224,9 @@ impl RocketmqAdapter {
         Ok(log)
     }
 
-    /// Changes a broker's settings without invalidating comparisons. On IPv6, the time of the last
-    /// settings change is used as the start time, so the change would look like a restart.
+    /// Runs `change`, which changes a broker's settings, and keeps reporting the broker's earlier
+    /// start time. On IPv6, the time of the last settings change is used as the start time, so the
+    /// change would otherwise look like a restart and invalidate the comparisons of its commit log.
     pub async fn keeping_boot<T, E>(
         &self,
         broker: &Broker,
@@ -233,7 +234,8 @@ impl RocketmqAdapter {
     ) -> Result<T, E> {
         let before = self.commit_log(broker).await;
         let result = change.await?;
-        // A broker cannot have restarted between three consecutive responses.
+        // Map the new start time to the earlier one. The broker has responded before, to and after
+        // the change, so it cannot have restarted in between.
         if let (Ok(before), Ok(after)) = (before, self.commit_log(broker).await) {
             self.boots
                 .lock()
@@ -268,7 +270,8 @@ impl Adapter for RocketmqAdapter {
             Query::Rocketmq { address, .. } if let Some((topic, queue)) = query.as_queue_end() => {
                 let end = self.bound(address, topic, queue, true).await?;
                 Ok(Answer::Rocketmq(client::Answer {
-                    // The client does not return the version with this response.
+                    // Use a placeholder, because the client does not return the broker's version
+                    // with this response.
                     version: client::ProductVersion(0),
                     reply: client::Reply::Offset(Some(end)),
                 }))

@@ -67,7 +67,8 @@ pub(super) fn client(
     file: &rocketmq::Desired,
     access: &SecretMounts,
 ) -> Result<Client, Problem> {
-    // Before an upgrade, the mounts follow the new values and `file` has the running ones.
+    // Use the mounted CA only if the running servers use TLS. Before an upgrade, the Job's mounts
+    // follow the new values, while `file` has the values of the running servers.
     let tls = &file.values.tls;
     let mount = access
         .tls

@@ -192,7 +192,8 @@ impl HealthCheck {
         let Some(presented) = self.presented.take() else {
             return;
         };
-        // External name servers have their own certificates.
+        // Check only the release's own servers, because external name servers have their own
+        // certificates.
         let brokers = self.desired.brokers.iter().map(|broker| &broker.address);
         let own = |server: &&String| {
             let mut pods = self.desired.own_name_servers.iter();

@@ -59,7 +59,7 @@ impl LogComparisons {
         }
     }
 
-    /// The part of the retained messages that a broker holds.
+    /// The range of a broker's commit log that is still within the retention period.
     pub fn extent(&self, log: &CommitLog) -> LogRange {
         LogRange::new(
             log.retained_start(self.retention, Clock::start().now()),
@@ -129,10 +129,12 @@ impl LogComparisons {
         Some(checked)
     }
 
-    /// Describes the data that a replica has and its master lacks. The operation handles brokers
-    /// that do not respond.
+    /// Describes the data that a replica has and its master lacks. Brokers that do not respond are
+    /// ignored here, because the scale-in operation handles them.
     async fn only_on(&self, client: &Client, replica: &Broker, master: &Broker) -> Option<String> {
-        // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
+        // Compare the commit logs only if `master` is configured as the master. The Role of a
+        // revision without replicas may lack `pods/exec`, and a rollback to that revision must
+        // remain possible.
         if master.is_master()
             && let Err(risk @ (Risk::Diverged | Risk::Older)) =
                 self.compare(client, replica, master).await?
@@ -148,7 +150,8 @@ impl LogComparisons {
         Some(format!("it {text}"))
     }
 
-    /// Refuses a scale-in that removes a replica with messages of its own. The operation then checks the offsets until the apply.
+    /// Refuses a scale-in that removes a replica with messages that its master lacks. After this
+    /// check, the scale-in operation keeps checking the offsets until Helm applies the manifests.
     pub async fn check_removed_replicas(
         &self,
         client: &Client,

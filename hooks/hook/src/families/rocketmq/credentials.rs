@@ -187,7 +187,7 @@ pub async fn refusal(
     join_all(asked).await.into_iter().flatten().next()
 }
 
-/// The masters of a transfer that a name server lists.
+/// The masters on the source and target side of a topic transfer, as the name servers list them.
 pub async fn masters_of(client: &Client, wish: &TransferRequest) -> Vec<Broker> {
     let asked = wish
         .name_servers

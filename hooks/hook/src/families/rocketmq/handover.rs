@@ -103,7 +103,8 @@ impl SwitchoverTracker {
         }
     }
 
-    /// From now on, a pair with this pod counts as uncompared unless [`Self::compare`] has succeeded for it.
+    /// Requires a comparison for every pair of replica and master that includes this pod. Such a
+    /// pair counts as uncompared until [`Self::compare`] has succeeded for it.
     pub fn require(&self, pod: &str) {
         self.examined.borrow_mut().insert(pod.to_owned());
     }
@@ -179,7 +180,8 @@ impl SwitchoverTracker {
         });
     }
 
-    /// Fills in a replica's member from the comparison, which is valid for the start times `boots`.
+    /// Records in `member` how a replica differs from its master. The comparison is valid only if
+    /// the two brokers' current start times, `boots`, are those at which they were compared.
     /// Returns a description of the data that is never replicated from the master.
     pub fn describe(
         &self,
@@ -264,7 +266,8 @@ impl SwitchoverTracker {
         let [copy, own] = self.tables(pair).await.map_err(|why| fault(replica, why))?;
         let (servers, positions) = (self.servers.pooled(), own.unfetched_offsets(&copy));
         let commit = async |position: &Position| {
-            // A broker accepts no commit for some of its internal groups.
+            // Ignore failures for system consumer groups, because a broker accepts no commit for
+            // some of them.
             let committed = queues::commit(&servers, replica, position, position.offset).await;
             committed
                 .err()

@@ -102,7 +102,8 @@ impl RocketmqMembers {
             member.has_kept_writes |= member.intact_since.is_some() && line.ends_with(" first");
         }
         if election.is_some() {
-            // A broker that follows the controllers truncates its log to the elected master's.
+            // With controllers, a broker cannot have diverged, because it truncates its commit log
+            // to match the elected master's.
             member.lineage = Lineage::Shared;
         }
         member.fenced_until = settings
@@ -119,7 +120,7 @@ impl RocketmqMembers {
         Some(log)
     }
 
-    /// Each replica with its master, if one of the two has this pod.
+    /// Returns the `[replica, master]` pairs that include this pod.
     async fn pairs(&self, pod: &str) -> Vec<[&Broker; 2]> {
         let (brokers, group) = (
             &self.desired.brokers,
@@ -134,7 +135,7 @@ impl RocketmqMembers {
         replicas.map(|replica| [replica, master]).collect()
     }
 
-    /// Adds how the replicas differ from their master outside their logs.
+    /// Records in `members` how each replica's queues and metadata differ from its master's.
     async fn describe_handovers(
         &self,
         members: &mut [Member],

@@ -37,7 +37,7 @@ const TASK: Task = Task {
     yields: true,
     log: note,
 };
-/// A synchronous master may wait 5 seconds for its replicas.
+/// The call timeout allows for a synchronous master, which may wait 5 seconds for its replicas.
 const TIMEOUTS: Timeouts = Timeouts {
     connect: Duration::from_secs(3),
     call: Duration::from_secs(10),

@@ -21,7 +21,8 @@ pub(super) fn check_names(file: &ClusterValues, access: &SecretMounts) -> Result
     if !desired.own_name_servers.is_empty() {
         return Ok(());
     }
-    // A parent chart may create the TLS Secret, or the name servers, in the same install.
+    // Tolerate a missing TLS Secret and name servers that do not respond, because a parent chart
+    // may create them in the same install.
     let encryption = tls::encryption(access.tls.as_deref(), file.values.tls.enforced);
     let client = Client::new(Timeouts::default()).encrypting_with(encryption.ok().flatten());
     let servers = &desired.name_servers;

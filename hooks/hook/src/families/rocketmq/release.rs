@@ -56,7 +56,8 @@ impl Release for DesiredRelease {
     fn addresses(&self) -> Vec<String> {
         match self {
             Self::Rocketmq { file } => addresses(&file.desired()),
-            // A transfer discovers its brokers, and waits for those that do not respond.
+            // A topic transfer has no fixed addresses. It discovers its brokers, and itself waits
+            // for those that do not respond.
             Self::TopicTransfer(_) => Vec::new(),
         }
     }
@@ -378,7 +379,8 @@ fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
     }
     with_client(namespace, async |client| {
         match client.delete_job(&format!("{full_name}-transfer")).await {
-            // The Role of an older chart does not allow this, so the Job waits for the lease.
+            // Ignore a 403, because the Role of an older chart does not allow this deletion. This
+            // Job then waits for the transfer to release the lease.
             Ok(_) | Err(midships_client_kubernetes::Error::Refused { code: 403, .. }) => Ok(()),
             Err(error) => Err(error.into()),
         }

@@ -22,7 +22,7 @@ use crate::output::log;
 
 /// Names the certificate for which the pods were restarted, so that a later run does not restart them again.
 const ANNOTATION: &str = "midships/certificate";
-/// The time in which a proxy that can reload the certificate does so.
+/// How long a proxy that supports reloading may take to load a renewed certificate.
 const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 
 /// Starts a rolling update of each workload whose servers present another certificate than `directory` has.
@@ -38,7 +38,8 @@ pub async fn restart_stale(
     );
     let servers = rocketmq::Client::new(Timeouts::default())
         .encrypting_with(tls::encryption(Some(directory), true)?);
-    // While a server is down, restarting another one could cost the quorum.
+    // Servers count as stale only if all of them respond and one has an old certificate. While a
+    // server is down, restarting another could cost the quorum.
     let are_stale = async |addresses: &[String]| {
         let states =
             join_all(addresses.iter().map(

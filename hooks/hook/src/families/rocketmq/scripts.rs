@@ -127,7 +127,8 @@ pub fn encrypted(arguments: &AwaitTlsArguments) -> Exit {
         let (mut known, mut said) = (BTreeSet::new(), None);
         let mut since = Instant::now();
         loop {
-            // A name server that was restarted knows no brokers for a while.
+            // Accumulate the brokers across polls, because a name server lists none for a while
+            // after a restart.
             known.extend(listed(client, arguments).await);
             let lacking = untrusted(client, &known).await;
             let now = Instant::now();

@@ -13,7 +13,8 @@ use crate::kubernetes::connection;
 use crate::output::exit::Exit;
 use crate::output::log;
 
-/// Polls before the container fails. The kubelet restarts it, and a waiting hook Job can report the reason meanwhile.
+/// How many times the Service is polled before the container fails. The kubelet then restarts the
+/// container, and a waiting hook Job can report the reason meanwhile.
 const POLLS: u32 = 25;
 
 /// The options of `service-address`.

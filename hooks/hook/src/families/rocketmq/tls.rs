@@ -100,7 +100,8 @@ pub async fn refusal(client: &Client, wanted: &DesiredRelease, is_before: bool) 
         (true, true) => TlsMode::Enforcing,
     };
     let servers = match wanted {
-        // After the apply, the servers may not have restarted with the new settings yet.
+        // Skip the check after Helm has applied the manifests, because the servers may not have
+        // restarted with the new settings yet.
         DesiredRelease::Rocketmq { .. } if !is_before => return None,
         DesiredRelease::Rocketmq { file } => {
             let desired = file.desired();

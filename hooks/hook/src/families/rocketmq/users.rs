@@ -30,7 +30,8 @@ fn refusal(user: &DeclaredUser, why: impl Into<String>, remedy: &str) -> Problem
     )
 }
 
-/// Whether a `plain_acl.yml` has an account. Brokers import those at each start.
+/// Whether `accounts`, the text of a `plain_acl.yml`, has an account with this name. Brokers import
+/// these accounts at each start.
 fn lists(accounts: &str, name: &str) -> bool {
     let mut names = accounts.lines().filter_map(|line| {
         let value = line
@@ -75,7 +76,8 @@ impl Users {
         {
             return None;
         }
-        // The apply may create the Secrets.
+        // In the pre-upgrade phase, the users' Secrets may not exist yet if the same upgrade
+        // creates them.
         let is_early = context.phase == Some(Phase::Before) && file.creates_secrets;
         if file.creates_secrets && !is_early && context.scope == OperationScope::Usual {
             let missing = || declared.iter().find(|user| secret_key(user).is_none());

@@ -15,7 +15,7 @@ pub struct ClusterValues {
     pub file: rocketmq::Desired,
     /// The values that `desired.json` omits.
     pub manifest: ManifestValues,
-    /// Whether the apply may create Secrets that the values name.
+    /// Whether Secrets that the values name may be created only when Helm applies the manifests.
     pub creates_secrets: bool,
     /// The Helm revision, if known.
     pub revision: Option<u64>,

@@ -10,7 +10,8 @@ use crate::engine::succession::Trigger;
 use crate::output::log;
 
 const POLL: Duration = Duration::from_secs(1);
-/// A Job that has no pod for this long may be waiting for this Job's share of a `ResourceQuota`.
+/// How long this Job waits for a pre-upgrade Job that has no pod. After that it stops waiting,
+/// because its own pod may be using the `ResourceQuota` that the other Job needs.
 const WITHOUT_POD: Duration = Duration::from_secs(10);
 
 impl JobRuntime {

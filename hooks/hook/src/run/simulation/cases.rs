@@ -4,7 +4,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use midships_engine::harness::seed;
 
-/// Runs named cases, and fails at the end with those that have panicked.
+/// Runs named test cases without stopping at a panic, and at the end fails with the names of the
+/// cases that have panicked.
 #[derive(Default)]
 pub struct Cases {
     count: usize,

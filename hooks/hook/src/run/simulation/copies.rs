@@ -1,4 +1,5 @@
-//! The queries and commands that seed RocketMQ replicas and register groups, on the simulated servers.
+//! Simulates the queries and commands that copy a store to a RocketMQ replica, and that register
+//! broker groups with the controllers.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -17,7 +18,7 @@ use super::servers::{Pod, Server, Servers, declined};
 use super::world::{Vocabulary, server};
 use crate::kubernetes::lookup::COPIES_JOURNAL;
 
-/// Two groups with one replica each.
+/// The desired state of the simulated RocketMQ release: two broker groups with one replica each.
 pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
     let mut document = crate::input::desired::tests::document();
     (
@@ -131,7 +132,8 @@ impl Vocabulary for Copies {
                     .for_each(|it| it.is_registered &= it.group != group);
             }
             Command::Register(broker) | Command::Empty(broker) => {
-                // Longer than a Job waits before it yields.
+                // The broker becomes ready after 10 seconds, which is longer than an idle Job keeps
+                // the lease when a newer Job is waiting.
                 release.broker_ready.set(release.clock.get() + 10_000);
                 let (is_first, group) = (
                     record(servers, &broker.name).is_none(),

@@ -1,6 +1,7 @@
-//! Crosses every action with every state of every family, on simulated servers.
+//! Tests every action in every state of every family, on simulated servers.
 //!
-//! `MIDSHIPS_SAMPLE`, or else the commit, seeds the load, a second failure and a killed Job.
+//! The write load, the failure of a second server and the killing of a Job are chosen
+//! pseudo-randomly. The seed is `MIDSHIPS_SAMPLE`, or else the commit.
 
 use std::rc::Rc;
 
@@ -19,7 +20,7 @@ use crate::engine::succession::{JobRank, Trigger, UpgradeStateInLease};
 use crate::input::arguments::Action;
 use crate::run::consent;
 
-/// Deterministic choices for one case.
+/// Makes pseudo-random choices for one test case, determined by the seed and the case's name.
 struct Dice(String);
 
 impl Dice {
@@ -54,9 +55,10 @@ fn replacement() -> Ask {
     Ask::Upgrade(Some((CLASS.to_owned(), json!("new"))))
 }
 
-/// Does what a refusal advises, and returns what to ask for next, if anything.
+/// Follows the advice in a refusal, as a user would, and returns the request to make next, if any.
 fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<Ask> {
-    // The refusal of a replacement of all volumes quotes that of one pod.
+    // If a replacement of all volumes was refused, extract the refusal for the single pod that its
+    // message quotes.
     let problem = &problem
         .why
         .split_once(" cannot get a new volume: ")
@@ -134,7 +136,8 @@ fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<A
     Some(ask.clone())
 }
 
-/// Repeats a request, and takes the way out of each refusal, until it succeeds. Returns the number of refusals.
+/// Repeats a request until it succeeds, following the advice of each refusal. Returns the number of
+/// refusals.
 fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
     let mut problems = Vec::new();
     while let Ending::Failed(problem) = release.run(&ask) {
@@ -144,7 +147,8 @@ fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
             "{ask:?} is a dead end: {problems:#?}"
         );
         match take_way_out(release, &ask, &problem) {
-            // No action switches over these servers, so the advised one is a request of its own.
+            // These servers do not support a switchover, so treat the advised restart as a separate
+            // request.
             Some(next @ Ask::Action(Action::Restart))
                 if matches!(ask, Ask::Action(Action::Switchover)) =>
             {
@@ -190,7 +194,8 @@ fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_d
     assert!(refusals > 200, "only {refusals} refusals");
 }
 
-/// Starts `second` when `first` reaches a stage. Returns whether `first` has that many.
+/// Starts `second` when `first` reaches the stage with the index `stage`. Returns false if `first`
+/// ends before that stage.
 fn meet(family: &'static Family, first: &Ask, stage: usize, second: &Ask) -> bool {
     let release = Release::new(family, State::Healthy, None, true).unwrap();
     release.start_at(stage, second.clone());
@@ -232,7 +237,8 @@ fn an_action_and_an_upgrade_never_interleave_whichever_stage_the_other_has_reach
     cases.finish(2000);
 }
 
-/// Starts `second` after some requests of `first`, and returns whether `first` has yielded to it.
+/// Starts `second` after `first` has made `requests` simulated calls, and returns whether `first`
+/// has given up the lease to it.
 fn interrupt(release: &Rc<Release>, first: &Ask, requests: usize, second: &Ask) -> bool {
     let created = release.clock.get();
     (release.accident).replace(Some((requests, Accident::Start(second.clone()))));
@@ -341,7 +347,8 @@ fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
     }
 }
 
-/// Each master of two groups may lose its volume, and each replica may be down, before or after the user gives up what is lost.
+/// Tests two broker groups whose masters lose their volumes. The second loss happens before or
+/// after the user accepts the first, and with that group's replica up or down.
 #[test]
 fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
     let family = FAMILIES.iter().find(|family| family.restores).unwrap();
@@ -362,7 +369,8 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
                 };
                 lose(lost, true);
                 if is_later {
-                    // The consent is not used up, because the post-upgrade Job does not run.
+                    // Skip the post-upgrade Job, so that the consent to data loss is not recorded
+                    // as used.
                     release.skip_next_post_upgrade();
                     release.run(&give_up);
                 }

@@ -153,7 +153,7 @@ impl Environment for Rc<Process> {
         Ok(groups.iter().map(|name| servers.observe(name)).collect())
     }
 
-    /// Every simulated observation already compares the data.
+    /// Does nothing, because every simulated observation already compares the servers' data.
     fn examine(&self, _: &dyn ReplicaGroupClient, _: &[DataInspection<'_>]) -> Result<(), Error> {
         Ok(())
     }

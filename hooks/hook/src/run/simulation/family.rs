@@ -1,4 +1,5 @@
-//! A family whose checks fail on request, and whose operations delete what the real ones would with the fields that they see.
+//! A simulated product family. A test can make any of its checks fail. Its operations delete the
+//! data that the real operations would delete, given the `discard…` fields that they see.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -79,7 +80,8 @@ impl SimulatedFamily {
         if execution.phase != Phase::After {
             return Ok(());
         }
-        // The operations in between wait for the pods.
+        // Let time pass in place of the family's other operations, which run at this point and wait
+        // for the pods.
         release.pass(1000);
         tasks(self.scope)
             .iter()

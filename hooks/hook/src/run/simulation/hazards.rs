@@ -1,7 +1,9 @@
 //! Shows that every stage of every trigger is needed.
 //!
-//! A hazard is a situation that one stage handles. Each must be handled for all its triggers, so removing a stage from a list fails a
-//! test. Each stage is also left out once, which must fail a hazard, so adding a stage needs one.
+//! A hazard is a test situation that one stage must handle, such as an unusable password. Each
+//! hazard is tested with all its triggers, so removing a stage from a list fails a test. Another
+//! test omits each stage in turn and expects some hazard to go unhandled, so a new stage needs a
+//! new hazard.
 
 use std::rc::Rc;
 
@@ -27,7 +29,7 @@ use crate::output::log::format_problem;
 use crate::run::consent;
 use crate::run::triggers::{self, Stage, StageSelector};
 
-/// A way to start a Job, for each list of stages.
+/// The scenarios in which a test starts a Job. There is one for each list of stages.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Start {
     Install,
@@ -68,15 +70,16 @@ const STARTS: [Start; 15] = [
 enum Expected {
     /// The Job fails with this text, before the family's operations.
     Refusal(&'static str),
-    /// It fails with this text.
+    /// The Job fails with an error that contains this text.
     Failure(&'static str),
-    /// It logs or does this.
+    /// The recorded trace of the Job's logs and calls contains this text.
     Trace(&'static str),
-    /// It leaves the release like this.
+    /// The Job succeeds, and this predicate is then true for the release.
     Holds(fn(&Release) -> bool),
 }
 
-/// The Jobs that meet it, how it comes about, and what they must do. The revision is that of the Job.
+/// A situation that a stage must handle: the kinds of Job that encounter it, a function that sets
+/// it up, and the expected result. The function gets the release and the Job's Helm revision.
 type Hazard = (&'static [Start], fn(&Rc<Release>, &mut Revision), Expected);
 
 #[rustfmt::skip]
@@ -127,7 +130,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade], |it, _| it.set_mark(LOST_IN_STOP, "1 key"), Holds(|it| it.has_recorded("1 key") && it.mark(LOST_IN_STOP).is_some())),
     (&[PreUpgrade, PostUpgrade, Schedule], abandoned_fence, Holds(|it| !it.is_fenced())),
     (&[PostUpgrade, PostStop], given_consent, Holds(|it| it.mark(consent::MARK).is_some_and(|mark| mark == "used"))),
-    // The guards.
+    // The guards, which are the operations that protect the release's Kubernetes objects.
     (&[PreUpgrade, WithoutSecret, PostUpgrade, PreStop, WhileStopped, Schedule], shards, Trace("ran protect_members")),
     (&[Install], blank_claim, Holds(|it| it.objects().live.claims.is_empty())),
     (&[PostUpgrade], more_memory, Trace("ran resize_pods")),
@@ -135,7 +138,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade, Schedule], skipped_restart, Trace("ran keep_pods")),
     (&[PreUpgrade, PostUpgrade, Schedule, Rebuild], claim_labels, Trace("ran label_claims")),
     (&[PreUpgrade, PostUpgrade], unfinished_restore, Holds(|it| it.objects().live.jobs.is_empty())),
-    // The work that was asked for.
+    // The main work of each kind of Job, such as reconciling, a switchover or a rebuild.
     (&[PreUpgrade, PostUpgrade, Schedule, Rebalance, Transfer], nothing, Trace("operate")),
     (&[PostUpgrade, Transfer], late_secret, Trace("operate")),
     (&[PreUpgrade, PostUpgrade], nothing, Trace("clean_up")),
@@ -147,7 +150,7 @@ const HAZARDS: &[Hazard] = &[
     (&[RecoverControllers], lost_controllers, Holds(|it| it.servers().get("g0-0").is_registered)),
     (&[PostUpgrade], unready_deployment, Failure("Deployment r-proxy")),
     (&[PostStop], |it, _| it.objects().runs_servers = true, Failure("it has not stopped")),
-    // Clients.
+    // Client access: the connection Secret, and letting clients connect around a restore.
     (&[Install, PreUpgrade, Schedule], connection, Trace("apply Secret r-connection")),
     (&[PostUpgrade], |it, new| { connection(it, new); it.object_to("operate"); }, Trace("apply Secret r-connection")),
     (&[PostUpgrade], stale_connection, Holds(|it| it.objects().find("Secret", "r-connection").unwrap()["data"]["uri"].is_string())),
@@ -199,7 +202,7 @@ fn replaced_password(it: &Rc<Release>, new: &mut Revision) {
     new.rendering["createsSecrets"] = json!(true);
 }
 
-/// A rollback that would leave something in effect.
+/// Sets up a rollback that would leave settings of the newer revision in effect on the servers.
 fn rollback(it: &Rc<Release>, _: &mut Revision) {
     it.object_to("leftovers");
     let key = ("ConfigMap".to_owned(), "r-after".to_owned());
@@ -251,7 +254,7 @@ fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
     new.rendering["pods"] = json!({"server": {}});
 }
 
-/// A policy that admits the present pods.
+/// Sets up an admission policy that denies the new revision's pods, but admits the current ones.
 fn denied_change(it: &Rc<Release>, new: &mut Revision) {
     denied_pods(it, new);
     it.objects().denied_text = "too-large";
@@ -400,7 +403,8 @@ fn undone_change(it: &Rc<Release>, new: &mut Revision) {
     it.set_mark(REPLACED_VALUES, &hash(&new.values.to_string()));
 }
 
-/// A healthy release that gives a Job this list of stages, and the revision of that Job.
+/// Returns a healthy release in which a Job runs the stages of the scenario `start`, and the Helm
+/// revision of that Job.
 fn prepare(start: Start) -> (Rc<Release>, Revision) {
     let name = match start {
         WithoutSecret | Switchover | Schedule | Rebuild => "Sentinel",
@@ -429,7 +433,8 @@ fn prepare(start: Start) -> (Rc<Release>, Revision) {
     (release, new)
 }
 
-/// Runs the Job, and returns whether it has handled the hazard and which stages it had.
+/// Sets up a hazard, and runs the Job without the stage `omitted`. Returns whether the Job had the
+/// expected result, and its list of stages.
 fn meet(
     start: Start,
     (_, arrange, expected): &Hazard,
@@ -511,7 +516,8 @@ fn no_stage_can_be_left_out_of_any_trigger() {
     assert!(stages(Restart).ends_with(&shared));
     let mut cases = Cases::default();
     for start in STARTS {
-        // The first only logs, and the second only saves time.
+        // `Done` needs no hazard because it only logs, and `AwaitNewPods` because it only saves
+        // time.
         let is_exempt = |stage: &Stage| {
             matches!(stage, Stage::Done(_) | Stage::AwaitNewPods)
                 || (start == Restart && shared.contains(stage))

@@ -128,11 +128,13 @@ impl Release {
         }
     }
 
-    /// Starts the other run if it is due, or lets it try again.
+    /// Called before each stage. Starts the concurrent run that the test has scheduled if it is
+    /// due, or retries it if it is waiting.
     pub fn reach_stage(self: &Rc<Self>) {
         let other = match self.other.replace(Other::None) {
             Other::Due(stage @ 1.., ask) => Other::Due(stage - 1, ask),
-            // Helm's Job waits for the lease. The run that holds it sees that Job.
+            // A pre-upgrade Job waits for the lease. Record that it exists, so that the run which
+            // holds the lease can see it.
             Other::Due(_, ask) | Other::Waiting(ask)
                 if matches!(ask, Ask::Upgrade(_) | Ask::Stop) =>
             {
@@ -164,7 +166,8 @@ impl Release {
             Ask::Stop => new.manifest["stopped"] = json!(true),
             _ => new.values["label"] = json!(self.jobs.get()),
         }
-        // The user gives up the lost group by setting the field, and the removed server by any upgrade while it is set.
+        // Record the data loss that the user accepts. Setting a `discard…` field gives up a lost
+        // group's data, and any upgrade while it is set gives up the data of a removed server.
         for field in consent::fields(self.family.chart)
             .filter(|field| new.values.pointer(&field.pointer()) == Some(&json!(true)))
         {
@@ -203,7 +206,7 @@ impl Release {
         ending
     }
 
-    /// Runs what is asked for to its end, and checks what it leaves.
+    /// Runs a request to its end, and then checks the state in which it leaves the servers.
     pub fn run(self: &Rc<Self>, ask: &Ask) -> Ending {
         let was_doomed = self
             .servers()
@@ -222,7 +225,8 @@ impl Release {
         self.pass(1000);
         let mut servers = self.servers();
         servers.given_up.clear();
-        // The fence of a stop expires by itself.
+        // Check the state two minutes from now, when the write block (fence) that a stop sets on a
+        // master has expired.
         servers.check_settings(self.clock.get() + 121_000, was_doomed);
         let has_deleted = servers.all.iter().any(|server| server.is_claim_deleted) && !was_doomed;
         assert!(
@@ -232,7 +236,7 @@ impl Release {
         ending
     }
 
-    /// Interrupts an operation that waits for a pod.
+    /// Leaves an unfinished plan in the journal, by interrupting an operation that waits for a pod.
     pub fn leave_plan_open(self: &Rc<Self>) {
         let process = self.process("helm", Trigger::PostUpgrade, true);
         let mut world = World::<Members>::new(&process);

@@ -110,7 +110,7 @@ impl Kubernetes for Rc<Process> {
         Err(CommandFault::Declined(declined("volumes cannot grow")))
     }
 
-    /// Runs `du`.
+    /// Simulates `du`, and always reports 1 MiB for a running pod.
     fn exec(&self, pod: &str, _: &str, _: &[String]) -> Result<Output, Error> {
         if self.release.servers().get(pod).pod != servers::Pod::Running {
             return Err(forbidden(pod, "the container is not running"));

@@ -1,7 +1,9 @@
 //! A simulated environment, in which the tests run the real stage lists and the real stages.
 //!
-//! The consent, the order of Jobs, the engine, the guards, the member operations and those on RocketMQ's stores are real too. The
-//! families' other operations have their own harnesses, so `family.rs` reduces them to what they would delete.
+//! The tests also run the real code for consent to data loss, the ranking of Jobs, the engine, the
+//! guards, switchover and rebuild, and the operations on RocketMQ's stores. The families' other
+//! operations have their own test harnesses, so `family.rs` simulates only the data that they would
+//! delete.
 
 mod cases;
 mod copies;

@@ -38,7 +38,8 @@ pub fn forbidden(object: &str, message: &str) -> Error {
 pub struct Revision {
     pub chart: &'static str,
     pub values: Value,
-    /// The newer values, by dotted path.
+    /// The values in `manifest.json`, which has the fields that `desired.json` omits, by dotted
+    /// path.
     pub manifest: Value,
     pub rendering: Value,
 }
@@ -71,15 +72,15 @@ impl Revision {
 pub struct Objects {
     /// The StatefulSets, their pods and PVCs, and the Jobs that the guards delete.
     pub live: Snapshot,
-    /// All others, by kind and name.
+    /// All objects that are not in `live`, by kind and name.
     pub stored: BTreeMap<(String, String), Value>,
-    /// Whether the pods and PVCs follow the simulated servers.
+    /// Whether the pods and PVCs are kept in sync with the state of the simulated servers.
     pub runs_servers: bool,
     /// The kinds that admission denies, each with its message.
     pub denied: BTreeMap<&'static str, &'static str>,
-    /// It denies only the objects that contain this text.
+    /// Admission denies an object of a kind in `denied` only if its JSON contains this text.
     pub denied_text: &'static str,
-    /// The claim template of the last apply.
+    /// The volume claim template of the revision that was applied last.
     claim: Option<core::PersistentVolumeClaimSpec>,
 }
 
@@ -107,7 +108,8 @@ fn status(server: &Server) -> core::PodStatus {
     }
 }
 
-/// The object with this name and UID. It replaces one that has only the name.
+/// Returns the object with this name and UID, and creates it if needed. An object with the same
+/// name but another UID is removed.
 fn current<'a, K: Object>(
     all: &'a mut Vec<K>,
     (name, uid): (&str, &str),
@@ -136,14 +138,15 @@ impl Objects {
         self.stored.get(&(kind.to_owned(), name.to_owned()))
     }
 
-    /// The response of admission to a new object.
+    /// Simulates admission control for a new object of this kind.
     pub fn admit(&self, kind: &str) -> Result<(), Error> {
         self.denied
             .get(kind)
             .map_or(Ok(()), |message| Err(forbidden(kind, message)))
     }
 
-    /// The result of a dry run.
+    /// Simulates the dry run of a replacement pod or PVC, and returns the problem if admission
+    /// denies it.
     pub fn refusal<K: k8s_openapi::Resource>(
         &self,
         successor: Option<Successor<K>>,
@@ -184,7 +187,8 @@ impl Objects {
         self.claim = parse(claim);
     }
 
-    /// Does the work of the controllers and the kubelet.
+    /// Updates the pods and PVCs from the simulated servers, as the Kubernetes controllers and the
+    /// kubelet would.
     pub fn follow(&mut self, servers: &Servers) {
         for server in servers.all.iter().filter(|_| self.runs_servers) {
             let (name, uid) = (&server.name, server.pod_uid());
@@ -217,7 +221,8 @@ impl Objects {
             .find(|it| it.uid.as_deref() == Some(uid))
     }
 
-    /// Performs a command of the guards. Their own harness covers slow deletions and accepted resizes.
+    /// Performs a command of a guard operation. Slow deletions and accepted in-place resizes are
+    /// not simulated, because the guards' own test harness covers them.
     pub fn perform(&mut self, command: &Command) {
         match command {
             Command::Delete(job) => self.live.jobs.retain(|it| it.uid() != job.uid),

@@ -66,12 +66,13 @@ pub const STATES: [State; 19] = [
 #[derive(Clone, Debug)]
 pub enum Ask {
     Action(Action),
-    /// A pod, and whether the loss of its data is accepted.
+    /// The rebuild of a pod, and whether the loss of its data is accepted.
     Rebuild(String, bool),
     Heal,
-    /// A stop whose apply never comes.
+    /// An upgrade that sets `stopped`, of which only the pre-upgrade Job runs.
     Stop,
-    /// An upgrade that sets the field at a pointer, or an unrelated one.
+    /// An upgrade that sets the field at a JSON pointer to a value. `None` changes an unrelated
+    /// field.
     Upgrade(Option<(String, Value)>),
 }
 
@@ -79,9 +80,9 @@ pub enum Ask {
 pub enum Ending {
     Done,
     Failed(Problem),
-    /// It was deleted, or has yielded.
+    /// The Job was deleted, or has given up the lease to another Job.
     Abandoned,
-    /// It cannot start yet.
+    /// The Job cannot start yet.
     Waiting,
 }
 
@@ -91,7 +92,8 @@ pub struct Family {
     pub kind: Kind,
     pub groups: usize,
     pub size: usize,
-    /// Whether `restore_masters` refills its masters.
+    /// Whether the operation `restore_masters` refills this family's empty masters from their
+    /// replicas.
     pub restores: bool,
 }
 
@@ -122,7 +124,7 @@ pub const FAMILIES: [Family; 7] = [
     family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
 ];
 
-/// An event that interrupts a Job after a number of requests.
+/// An event that interrupts a Job after it has made a given number of simulated calls.
 #[derive(Clone, Debug)]
 pub enum Accident {
     /// The Job's process ends at once, and the Job retries.
@@ -135,7 +137,7 @@ pub enum Accident {
     Start(Ask),
 }
 
-/// A run that starts while another one is at some stage.
+/// The state of a second run, which a test starts when the first run reaches a given stage.
 pub enum Other {
     None,
     Due(usize, Ask),
@@ -151,22 +153,24 @@ pub struct Release {
     /// The first revision, which the kubelet still shows to the Jobs of actions.
     pub mounted: Revision,
     pub credentials: OnceCell<tempfile::TempDir>,
-    /// When the Secret for the servers starts to exist.
+    /// The simulated time from which the Secret with the servers' credentials exists.
     pub secret_created: Cell<Moment>,
     pub is_offline: Cell<bool>,
-    /// Whether a run further up the stack is in an operation, where it would renew its lease.
+    /// Whether an outer run, which the current run has interrupted, is inside an operation. A real
+    /// run would keep renewing its lease there.
     pub is_operating: Cell<bool>,
-    /// When the broker that has registered last is ready.
+    /// The simulated time at which the most recently registered broker becomes ready.
     pub broker_ready: Cell<Moment>,
-    /// A denial that the next step meets after it has fenced a master.
+    /// A refusal that the engine receives once a step has fenced a master (blocked its writes).
     pub veto: RefCell<Option<Problem>>,
-    /// Whether the current member operation makes dry runs.
+    /// Whether the current switchover or rebuild checks with dry runs that replacement pods and
+    /// PVCs would be admitted.
     pub checks_admission: Cell<bool>,
-    /// The method of the family that refuses.
+    /// The name of the simulated family's method that the test has set to fail.
     objection: Cell<&'static str>,
     /// The Jobs' logs, writes, operations and calls to the family.
     pub trace: RefCell<Vec<String>>,
-    /// The list of the last Job, and a stage that Jobs leave out of it.
+    /// The list of stages of the last Job. `omitted` is a stage that the test makes all Jobs skip.
     pub stages: RefCell<Vec<Stage>>,
     pub omitted: Cell<Option<Stage>>,
     pub clock: Cell<Moment>,
@@ -186,7 +190,9 @@ pub struct Release {
 }
 
 impl Release {
-    /// An installed release in a state, unless that state cannot occur in its family. The field at `leftover` is on from an earlier upgrade.
+    /// Creates an installed release in `state`. Returns `None` if that state cannot occur in the
+    /// family. `leftover` is the JSON pointer of a `discard…` field that an earlier upgrade has
+    /// left on.
     pub fn new(
         family: &'static Family,
         state: State,
@@ -266,7 +272,9 @@ impl Release {
             State::ReplicaStranded => servers.get(replica?).pod = Pod::Stranded,
             State::NodeUnreachable => servers.get(replica.unwrap_or("g0-0")).pod = Pod::Unreachable,
             State::MasterDown | State::MasterStranded => {
-                // A standby acknowledges no write. What only one of its servers has is still in the recording.
+                // Give the master an acknowledged write that no replica has, except with a quorum
+                // or on a standby. A standby acknowledges no write, and what only one of its
+                // servers has is still in the continuous backup.
                 let is_asynchronous = !matches!(kind, Kind::Voters | Kind::Peers);
                 let unreplicated = Vec::from_iter(is_asynchronous.then(|| servers.write()));
                 servers.get("g0-0").log.extend(unreplicated);
@@ -276,11 +284,15 @@ impl Release {
                     Pod::Stranded
                 };
             }
-            // Controllers reset such a replica by themselves.
+            // These states cannot occur with controllers, which reset a replica that is ahead or
+            // has diverged.
             State::ReplicaAhead | State::ReplicaDiverged if kind == Kind::Elected => return None,
-            // The servers of a standby apply one recording.
+            // A standby's servers cannot diverge, because they all apply the same continuous
+            // backup.
             State::ReplicaDiverged if kind == Kind::Peers => return None,
-            // Elsewhere the replica is reset when its node returns, so its writes are those that any failover loses.
+            // These states apply only to a family that restores masters from replicas. In the
+            // others, a replica is reset when its node returns, so it loses only writes that any
+            // failover would lose.
             State::ReplicaAheadAndStranded | State::MastersEmpty | State::ReplicaPartial
                 if !self.family.restores =>
             {
@@ -389,12 +401,13 @@ impl Release {
         self.trace.borrow().iter().any(|line| line.contains(text))
     }
 
-    /// Makes a method of the family refuse.
+    /// Makes the simulated family's method with this name fail.
     pub fn object_to(&self, method: &'static str) {
         self.objection.set(method);
     }
 
-    /// Records a call to a method of the family.
+    /// Records a call to a method of the simulated family. Fails if [`Self::object_to`] has named
+    /// that method.
     pub fn call(&self, method: &str) -> Result<(), Problem> {
         self.record(method);
         if self.objection.get() == method {
@@ -409,13 +422,14 @@ impl Release {
         self.clock.set(before + milliseconds);
         if before / 1000 < self.clock.get() / 1000 {
             servers.tick(self.clock.get());
-            // The load ends, so that long waits stay cheap.
+            // Stop generating writes after 80 of them, so that long waits stay cheap to simulate.
             servers.is_busy &= servers.acknowledged.len() < 80;
             servers.check_writes();
         }
     }
 
-    /// Whether another way out may be taken, so that ways out which lead to each other end.
+    /// Whether the test may follow the advice of one more refusal. The limit ends the test if
+    /// refusals point to each other in a cycle.
     pub fn go_deeper(&self) -> bool {
         self.ways_out.replace(self.ways_out.get() + 1) < 20
     }
@@ -438,7 +452,8 @@ impl Release {
         self.other.replace(Other::Due(stage, ask));
     }
 
-    /// Lets the other run finish, unless it never started.
+    /// Lets the concurrent second run finish, and returns its outcome. Returns `None` if it never
+    /// started.
     pub fn finish_other(self: &Rc<Self>) -> Option<Ending> {
         match self.other.replace(Other::None) {
             Other::None | Other::Due(..) => None,

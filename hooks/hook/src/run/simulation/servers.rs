@@ -1,4 +1,5 @@
-//! Groups of servers whose volumes hold numbered writes.
+//! Simulated groups of servers. Each write is a number, and a server's data is the list of writes
+//! on its volume.
 
 use std::collections::BTreeSet;
 
@@ -14,9 +15,9 @@ use midships_operations_rocketmq::copies::vocabulary::Volume;
 pub enum Pod {
     Running,
     Crashing,
-    /// Its node has stopped reporting.
+    /// The pod's node has stopped reporting its status.
     Unreachable,
-    /// It is Pending, because its node is gone.
+    /// The pod is Pending, because its node is gone.
     Stranded,
     Evicted,
 }
@@ -29,24 +30,25 @@ pub struct Server {
     pub pod: Pod,
     pub is_master: bool,
     pub log: Vec<u32>,
-    /// How many of those writes precede the first one that it holds.
+    /// The index of the first write in `log` that the server really holds.
     pub log_start: usize,
-    /// The content of its volume, as the operations on RocketMQ's stores observe it.
+    /// The content of the server's volume, as the operations on RocketMQ's stores observe it.
     pub volume: Volume,
-    /// Whether the controllers know it.
+    /// Whether the server is registered with the RocketMQ controllers.
     pub is_registered: bool,
-    /// A new volume, on which no server has started.
+    /// Whether the volume is new, and no server has started on it.
     pub is_blank: bool,
     pub is_claim_deleted: bool,
-    /// When the fence expires, and whether it also lasts beyond that.
+    /// The block on a master's writes: its expiry time, and whether it stays in effect even after
+    /// that time.
     fence: Option<(Moment, bool)>,
     is_preferred: bool,
     is_excluded: bool,
-    /// When its server last restarted, if it has.
+    /// The time of the server's last restart, if it has restarted.
     restarted: Option<Moment>,
     stopped: Moment,
     pods: u32,
-    /// How many volumes it has lost.
+    /// How many times the server has lost its volume.
     pub volumes: u32,
 }
 
@@ -58,7 +60,7 @@ pub struct Servers {
     pub acknowledged: BTreeSet<u32>,
     /// The pods whose writes the user has given up.
     pub given_up: BTreeSet<String>,
-    /// The writes on a server that the values no longer have.
+    /// The writes on a server that a scale-in has removed from the values.
     pub surplus: Vec<u32>,
     pub is_busy: bool,
     pub has_budget: bool,
@@ -105,7 +107,8 @@ impl Server {
 }
 
 impl Servers {
-    /// The pods `g0-0`, `g0-1` and so on. The first of each group is its master.
+    /// Creates `groups` groups of `size` servers, named `g0-0`, `g0-1` and so on. The first server
+    /// of each group is its master.
     pub fn new(kind: Kind, groups: usize, size: usize) -> Self {
         let server = |(group, index)| Server {
             name: format!("g{group}-{index}"),
@@ -161,7 +164,8 @@ impl Servers {
         self.next_write
     }
 
-    /// On a standby, the most advanced server stands for the recording, which may have nothing more.
+    /// Returns the responding master of a group. A standby has none, so its most advanced server
+    /// represents the continuous backup, which may hold nothing newer.
     pub fn master(&self, group: usize) -> Option<&Server> {
         let mut responding = self
             .all
@@ -178,7 +182,8 @@ impl Servers {
             .is_some_and(|master| master.log.starts_with(&server.log))
     }
 
-    /// Replicas copy what the master had at the last tick.
+    /// Advances the simulation by one step, in which each replica copies the writes that its master
+    /// had after the previous step.
     pub fn tick(&mut self, now: Moment) {
         self.now = self.now.max(now);
         for index in 0..self.all.len() {
@@ -209,7 +214,8 @@ impl Servers {
                     }
                     (server.log, server.is_blank) = (log, false);
                 }
-                // A RocketMQ replica continues at its own offset, whatever precedes it.
+                // A RocketMQ replica continues to replicate from its own offset, even if its
+                // earlier writes differ from the master's.
                 (Pod::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => server
                     .log
                     .extend(log.get(server.log.len()..).unwrap_or_default()),
@@ -231,7 +237,9 @@ impl Servers {
                 && longest.is_some_and(|it| it.name == server.name);
             if self.is_busy && (is_fed || server.accepts_writes(now)) {
                 let (log, write) = (self.all[index].log.clone(), self.write());
-                // A quorum has every write before it is acknowledged, and a feeder sends it to every server that is up to date.
+                // Select the servers that get the write at once. A quorum stores every write before
+                // it is acknowledged, and on a standby `backup feed` sends it to every server that
+                // is up to date.
                 let holds = |(other, server): &(usize, &mut Server)| {
                     *other == index
                         || ((self.kind == Kind::Voters || (is_fed && server.log == log))
@@ -249,7 +257,8 @@ impl Servers {
         }
     }
 
-    /// Makes the most advanced server the master of each group whose master has lost its volume, or of voters whose leader is down.
+    /// Promotes the most advanced server in each group whose master has lost its volume, and in
+    /// each quorum group whose leader is down.
     pub fn elect(&mut self) {
         let is_gone = |server: &&Server| {
             server.is_master
@@ -263,7 +272,8 @@ impl Servers {
             .collect::<Vec<_>>()
         {
             let candidates = self.all.iter().filter(|server| {
-                // A Raft election knows nothing about PVCs.
+                // A quorum group may elect a server whose PVC is being deleted, because a Raft
+                // election knows nothing about PVCs.
                 let is_eligible = self.kind == Kind::Voters || !server.is_claim_deleted;
                 server.group == group && server.responds() && is_eligible
             });
@@ -334,7 +344,8 @@ impl Servers {
                 None => (Some(0), true),
                 restarted => (restarted, false),
             };
-            // Fencing a node replaces its pods, and the new ones do not show when the old ones went down.
+            // A stranded pod has no `down_since`. Fencing a node replaces its pods, and the new
+            // pods do not show when the old ones went down.
             member.down_since =
                 matches!(server.pod, Pod::Crashing | Pod::Unreachable).then_some(server.stopped);
             member.is_unschedulable = server.pod == Pod::Stranded;
@@ -423,7 +434,9 @@ impl Servers {
                     return refuse("no master");
                 };
                 self.promote(pod);
-                // Redis pauses writes until the replica has them. A RocketMQ master drops what its successor lacks.
+                // Simulate the data after a switchover. A former RocketMQ master drops the writes
+                // that the new master lacks, while Redis pauses writes until the replica has them
+                // all.
                 if kind == Kind::Elected {
                     self.get(&master.name).log = target.log;
                 } else {
@@ -473,7 +486,8 @@ impl Servers {
         assert!(lost.is_empty(), "the writes {lost:?} are lost: {self:#?}");
     }
 
-    /// Fails if a master stays closed, or a failover could choose a pod whose PVC this run has deleted.
+    /// Fails if a master still rejects writes at the time `later`, or a failover could choose a pod
+    /// whose PVC this run has deleted.
     pub fn check_settings(&self, later: Moment, was_doomed: bool) {
         for server in self
             .all
@@ -541,7 +555,8 @@ impl Servers {
         self.get(pod).is_claim_deleted = false;
     }
 
-    /// Starts the pods that crash, and lifts a budget that allows nothing. Returns the pods for which `doctor` prints `rebuild`.
+    /// Simulates a user's repairs: starts the crashing pods, and relaxes a disruption budget that
+    /// allows no eviction. Returns the pods for which `doctor` would advise `rebuild`.
     pub fn recover(&mut self) -> Vec<String> {
         let mut has_helped = !std::mem::replace(&mut self.has_budget, true);
         for server in self
@@ -551,7 +566,8 @@ impl Servers {
         {
             (server.pod, server.restarted, has_helped) = (Pod::Running, Some(self.now), true);
         }
-        // Sentinels fail over from a master that has reported the replica role for longer than `down-after-milliseconds`.
+        // Make the Sentinels announce the actual master. They fail over from a server that has
+        // reported the replica role for longer than `down-after-milliseconds`.
         if let Some(master) = self.master(0) {
             self.announced = master.name.clone();
         }

@@ -1,4 +1,4 @@
-//! The engine's world for one stage of a simulated Job.
+//! Implements the engine's `World` trait for one stage of a simulated Job.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,10 +27,10 @@ use crate::engine::tenure::LeaseOwnership;
 use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
 use crate::output::failure::Failure;
 
-/// The section of the families' own operations.
+/// The journal section of the families' own operations.
 pub const MAIN: &str = "";
 
-/// One pod of a Job.
+/// One pod of a simulated Job, in which the hook runs.
 pub struct Process {
     pub release: Rc<Release>,
     pub job: String,
@@ -39,7 +39,8 @@ pub struct Process {
     pub hold: Cell<Option<LeaseOwnership>>,
     pub is_killed: Cell<bool>,
     pub pauses: Cell<u32>,
-    /// Whether it returns instead of waiting, because the run that it would wait for is further up the stack.
+    /// Whether the process returns instead of waiting. This is set for a run that interrupts
+    /// another, because the outer run cannot continue until it returns.
     pub is_impatient: Cell<bool>,
 }
 
@@ -76,14 +77,16 @@ impl Process {
         release.lease.borrow().clone()
     }
 
-    /// Lets time pass. After many pauses they get longer, so that timeouts stay cheap to reach.
+    /// Advances the simulated time. After 200 pauses, each lasts at least `longest` milliseconds,
+    /// so that timeouts are reached in few iterations.
     pub fn wait(&self, milliseconds: u64, longest: u64) {
         let is_long = self.pauses.replace(self.pauses.get() + 1) > 200;
         self.release
             .pass(milliseconds.max(if is_long { longest } else { 0 }));
     }
 
-    /// Counts a request, after which an accident may be due.
+    /// Counts one simulated call, and triggers the interruption that the test has scheduled if it
+    /// is due.
     fn request(&self) -> Result<(), Interrupted> {
         let interrupted = Err(Interrupted {
             why: "signal".to_owned(),
@@ -110,7 +113,8 @@ impl Process {
     }
 }
 
-/// The queries and commands of some steps.
+/// Simulates the queries and commands of one kind of step, as an adapter performs them in a real
+/// Job.
 pub trait Vocabulary {
     type Query;
     type Answer;
@@ -246,7 +250,8 @@ pub fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
 pub struct Stage<'a, V> {
     pub process: &'a Process,
     pub section: &'static str,
-    /// Whether it cleans up after a failure, and so yields to no Job.
+    /// Whether the stage cleans up after a failure, in which case it does not give up the lease to
+    /// a newer Job.
     pub is_unranked: bool,
     vocabulary: std::marker::PhantomData<V>,
 }
@@ -288,7 +293,7 @@ impl<V: Vocabulary> World for Stage<'_, V> {
             });
         }
         self.process.request()?;
-        // The lease must be renewed in time.
+        // Lengthen a pause to at most 3 seconds, so that the lease is still renewed in time.
         self.process.wait(milliseconds, 3000);
         Ok(())
     }

@@ -15,7 +15,8 @@ use crate::run::environment::Environment;
 use crate::run::job::Run;
 
 const POLL: Duration = Duration::from_millis(500);
-/// How long after their creation the pods are awaited here. Later, the operations report why they do not start.
+/// The pod age up to which this stage waits for a pod. For older pods, the later operations report
+/// why they do not start.
 const YOUNG: SignedDuration = SignedDuration::from_secs(60);
 /// A `StatefulSet` creates a pod right after its PVC. If the two were created within this time, no
 /// earlier pod can have stored data on the volume.
@@ -45,7 +46,8 @@ fn is_blank(pod: &Pod, claims: &[PersistentVolumeClaim]) -> bool {
         let has_source =
             spec.data_source.is_some() || spec.data_source_ref.is_some() || spec.selector.is_some();
         let ages = created(&pod.metadata).zip(created(&claim.metadata));
-        // A provisioner names the volume that it creates after the PVC.
+        // A volume is unused if it was provisioned for this PVC, and the pod was created together
+        // with the PVC. A provisioner puts the PVC's UID at the end of the volume's name.
         let is_unused = |volume: &String| {
             (claim.metadata.uid.as_ref()).is_some_and(|uid| volume.ends_with(uid))
                 && ages.is_some_and(|(pod, claim)| pod.duration_since(claim) <= TOGETHER)

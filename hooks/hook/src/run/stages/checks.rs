@@ -13,10 +13,12 @@ use crate::run::environment::{Environment, Kubernetes};
 use crate::run::installation::InstalledRelease;
 use crate::run::job::Run;
 
-/// The checks that the templates can make only with `lookup`.
+/// Runs the checks that the chart's templates can make only with Helm's `lookup` function, which
+/// finds nothing under Argo CD.
 pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Result<(), Failure> {
     let InstalledRelease { rollout, live, .. } = installation;
-    // The first sync under a new name, or of another chart, would start empty servers.
+    // Under Argo CD, check whether the release was renamed or switched to another chart, because
+    // the first such sync would start empty servers.
     if env.is_offline() && rollout.rendering.has_guards && rollout.applied.is_some() {
         let job = env.get(&rollout.object("before"))?.unwrap_or_default();
         let others = env.list(&rename::selector(rollout))?;
@@ -39,8 +41,9 @@ pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Res
     Ok(())
 }
 
-/// Warns about the changes that a return to earlier values undoes, and those that stay in effect.
-/// Refuses a rollback that would only appear to fix rejected clients.
+/// If the release returns to earlier values, warns about the changes that this undoes and about
+/// those that stay on the servers. Refuses a rollback after which the servers would still reject
+/// clients.
 pub fn leftovers(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
     let applied = it.rollout.applied.as_ref();

@@ -30,7 +30,8 @@ fn pending(deployment: Deployment) -> Option<(String, String)> {
         spec.replicas.unwrap_or(1),
         status.updated_replicas.unwrap_or(0),
     );
-    // Old pods keep a Deployment available while its new ones fail.
+    // Subtract the old pods from the available ones, because they keep a Deployment available while
+    // its new pods fail.
     let old = status.replicas.unwrap_or(0) - updated;
     let ready = (status.available_replicas.unwrap_or(0) - old).max(0);
     let is_complete = status.observed_generation >= deployment.metadata.generation

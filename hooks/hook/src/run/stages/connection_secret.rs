@@ -38,7 +38,8 @@ fn entries(
 ) -> Option<BTreeMap<String, String>> {
     let mut data = connection.data.clone();
     for (key, file) in &connection.files {
-        // The files of an application's user have absolute paths, and exist even if the administrator has no password.
+        // Read the file even without a credentials directory. The files of an application's user
+        // have absolute paths, and exist even if the administrator has no password.
         let text =
             std::fs::read_to_string(credentials.unwrap_or(Path::new("/")).join(file)).ok()?;
         data.insert(key.clone(), text.trim_end_matches('\n').to_owned());
@@ -169,7 +170,8 @@ pub fn reconcile(
         return Ok(env.apply::<Secret>(secret, Apply::Normal).map(drop)?);
     };
     if stage == ConnectionSecretPhase::Applied {
-        // Unlike an apply, this also overwrites manual edits.
+        // Replace all of the Secret's data. Unlike a server-side apply, this also overwrites manual
+        // edits.
         secret["data"] = data;
         secret["data"]["$patch"] = json!("replace");
     }

@@ -13,8 +13,9 @@ use crate::run::environment::{Environment, Kubernetes};
 
 type Patch<E> = fn(&E, &str, Value) -> Result<(), Error>;
 
-/// Helm does not delete hook objects at an uninstall, so they get an owner: the pre-upgrade Job for its own objects, and the journal for
-/// the post-install Job, which would otherwise outlive an install that Helm has undone.
+/// Sets owner references on hook objects, because Helm does not delete them at an uninstall. The
+/// pre-upgrade Job owns its ConfigMap and RBAC objects. The journal owns the post-install Job,
+/// which would otherwise outlive an install that Helm has undone.
 pub fn set_owners<E: Environment>(env: &E, rollout: &Rollout) -> Result<(), Error> {
     if !rollout.rendering.owns_hook_objects {
         return Ok(());

@@ -22,10 +22,10 @@ use crate::output::log::format_problem;
 use crate::run::environment::{DataInspection, Environment};
 use crate::run::job::Run;
 
-/// The lease key with the [`InSyncRecord`] record.
+/// The lease key that stores the [`InSyncRecord`].
 const IN_SYNC: &str = "inSync";
-/// The largest commit log, in bytes, that a Job with a short deadline compares for the [`InSyncRecord`]
-/// record.
+/// The size in bytes of the largest commit log that a Job with a short deadline compares in order
+/// to update the [`InSyncRecord`].
 const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// Runs switchovers, rebuilds and write stops on the members of one release.
@@ -97,7 +97,8 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
         let claims = request.claims();
         SwitchoverAndRebuildAdapter {
             is_preview,
-            // Before the apply, the StatefulSets do not have the templates of the replacements yet.
+            // Check admission only after Helm has applied the manifests. Until then, the
+            // StatefulSets do not have the templates for the replacement pods.
             checks_admission: self.execution.checks_admission
                 && self.execution.phase == Phase::After,
             cluster: self.run.file.desired.full_name.clone(),
@@ -134,8 +135,8 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
             (Request::Switchover(Some(to)), Kind::Elected) => {
                 to != master && group.member(to).is_some()
             }
-            // In the other kinds of group, the replicated log holds all state, so no extra
-            // comparison is needed.
+            // Only RocketMQ's groups (`Elected` and `Fixed`) need an extra comparison. In other
+            // groups, the replicated log holds all state.
             (_, kind) => matches!(kind, Kind::Elected | Kind::Fixed) && is_claimed(master),
         };
         let find = |groups: Vec<Group>, role| -> Vec<String> {
@@ -229,7 +230,8 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
         ])
     }
 
-    /// The state of the groups of these pods, as far as they respond.
+    /// Queries the state of the groups that contain these pods. Servers that do not respond stay
+    /// unknown.
     pub fn observe(&self, pods: &[&str]) -> Result<Vec<Group>, Failure> {
         let mut groups = self.servers.groups();
         groups.retain(|group| pods.iter().any(|pod| group.member(pod).is_some()));

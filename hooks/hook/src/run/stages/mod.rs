@@ -54,7 +54,8 @@ pub fn perform_all(
         records::refusal(run);
     }
     match result {
-        // A failed Job would raise alerts, and yielding is routine for the schedule.
+        // Treat a superseded self-healing run as a success. Yielding the lease is routine for it,
+        // and a failed Job would raise alerts.
         Err(Failure::Ended(Outcome::Superseded, _)) if run.is_scheduled() => Ok(()),
         Err(Failure::Refused(problem)) => {
             run.publish(Reason::OperationRefused, &[format_problem(&problem)]);

@@ -12,8 +12,8 @@ use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use crate::run::environment::Environment;
 
 const POLL: Duration = Duration::from_millis(250);
-/// How long after its creation a pod is awaited here. The operations report why a slower pod does
-/// not start.
+/// The pod age up to which this stage waits for a pod's IP. For slower pods, the later operations
+/// report why they do not start.
 const YOUNG: SignedDuration = SignedDuration::from_secs(20);
 
 /// Whether a pod is likely to get its IP in a moment.
@@ -38,7 +38,8 @@ pub fn wait(env: &impl Environment, cluster: &str) {
             env.log("waiting for the new pods to get their IPs");
             has_waited = true;
         }
-        // After the last IP, this lets the record reach the DNS servers.
+        // Pause even after the last pod has its IP, so that its DNS record can reach the DNS
+        // servers.
         if has_waited {
             env.pause(POLL);
         }

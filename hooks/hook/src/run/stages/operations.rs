@@ -21,7 +21,8 @@ fn lowered_limit(rollout: &Rollout, live: &Snapshot) -> Option<LoweredLimit> {
     let outdated: BTreeSet<_> = live.outdated().map(|(_, pod, _)| pod.uid()).collect();
     let current = || live.pods.iter().filter(|pod| !outdated.contains(pod.uid()));
     let limit = LoweredLimit::lowest(&rollout.desired.values, current())?;
-    // Before the apply, the pods have the previous limit. If that changes, nothing shows yet what the new pods will get.
+    // In the pre-upgrade phase, the pods still have the previous limit. Return it only if the
+    // upgrade keeps the limit, because the actual limit of new pods is not known yet.
     let is_unchanged = rollout.applied.as_ref().is_none_or(|applied| {
         let old = applied.desired.as_ref();
         old.and_then(|old| LoweredLimit::lowest(&old.values, current())) == Some(limit)
@@ -72,7 +73,8 @@ pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     else {
         return Ok(());
     };
-    // Only a pod that has been admitted shows its limit, so the pods that have started meanwhile may need other settings.
+    // Read the memory limits again, because pods that started during the operations may need other
+    // memory settings. A pod's actual limit is known only after admission.
     let live = assume_relabeled(rollout, run.env.snapshot(&rollout.scope())?);
     let limit = lowered_limit(rollout, &live);
     if let Some(LoweredLimit { real, declared, .. }) = limit {
@@ -91,7 +93,7 @@ fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
         let desired = &rollout.desired;
         run.is_scheduled()
             && rollout.rendering.heals_restarts()
-            // This restart is unattended, so it must not lose data.
+            // Self-healing restarts pods unattended, so allow that only if a restart loses no data.
             && midships_actions::restart::refusal(&desired.chart, &desired.values).is_none()
             // Restart pods only if the hooks have reconciled the current values. If the hooks were
             // skipped, the new pod template has passed none of the pre-upgrade checks.

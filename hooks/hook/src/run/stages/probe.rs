@@ -30,12 +30,14 @@ const POLL: Duration = Duration::from_millis(500);
 /// How long a probe pod may be unschedulable. Autoscalers check for Pending pods about every 10
 /// seconds.
 const AUTOSCALER_SECONDS: u64 = 45;
-/// The kubelet retries a failed pull after 10 seconds.
+/// How long an image pull may keep failing. It allows for the kubelet's retry after 10 seconds.
 const PULL_SECONDS: u64 = 25;
-/// A pull that runs this long without an error is only slow.
+/// How long to wait for a probe pod that neither succeeds nor fails. An image pull that runs this
+/// long without an error is only slow.
 const UNDECIDED_SECONDS: u64 = 60;
 
-/// Nothing creates a Secret or a ConfigMap before the apply, so a stop waits only for the kubelet's report.
+/// How long a probe pod may lack a Secret or ConfigMap before a stop. Nothing creates them until
+/// Helm applies the manifests, so this only covers the kubelet's report.
 const STOP_SECONDS: u64 = 5;
 /// The phrase by which an error message states that the running servers are unaffected.
 pub const NOT_STOPPED: &str = ", so no server was stopped";
@@ -125,7 +127,8 @@ fn new_pods<'a>(
     rollout: &Rollout,
     live: &'a Snapshot,
 ) -> Result<Vec<Replacement<'a>>, Problem> {
-    // Helm ends a first install at its timeout. Argo CD would wait for the pods indefinitely.
+    // Probe the pods of a first install only under Argo CD, which would wait for them indefinitely.
+    // Helm ends a first install at its timeout.
     replacements(rollout, live, env.is_offline()).map_err(|error| {
         Problem::new(
             "new pods",
@@ -207,7 +210,8 @@ struct ProbePodRunner<'a, E> {
     env: &'a E,
     live: &'a Snapshot,
     name: String,
-    /// The Job, so that the pod of a killed run is deleted too.
+    /// The probe pod's owner, which is this Job, so that Kubernetes also deletes the pod that a
+    /// killed run leaves.
     owners: Vec<OwnerReference>,
     /// Whether the apply may still create or change objects that the pod depends on.
     is_early: bool,
@@ -343,7 +347,8 @@ impl<E: Environment> ProbePodRunner<'_, E> {
 
     /// Pulls the images and, with `mounts`, waits for the Secrets and ConfigMaps.
     fn start(&self, new: &Replacement<'_>, mounts: bool) -> Result<Evidence, Error> {
-        // The objects that a running pod mounts must exist already.
+        // If the new pod has the same spec as a running pod, the Secrets and ConfigMaps that it
+        // mounts must already exist, so a stop can check them.
         let is_present = new.current.as_ref().map(spec) == Some(spec(&new.template));
         let mounts = mounts || (self.is_stop && (is_present || !self.is_early));
         let Some(pod) = new.starting(mounts) else {

@@ -72,8 +72,9 @@ fn stranded(env: &impl Environment, cluster: &str) -> Result<Vec<StrandedPod>, E
     Ok(found)
 }
 
-/// The PVCs that self-healing may discard, by pod: those on one fenced node whose data other members provably hold. `skip` gets the
-/// reason for each that it may not.
+/// Returns the PVCs that self-healing may discard, by pod. They must all be on one node that is
+/// known to be powered off (fenced), and other members must provably hold their data. `skip` is
+/// called with the reason for each PVC that has to stay.
 fn dispensable(
     stranded: &[StrandedPod],
     preview: impl Fn(&Request) -> Result<PlanningOutcome<MemberStep>, Failure>,
@@ -171,8 +172,8 @@ pub fn discard_stranded(
 
 /// Waits until the pods have their data again. The family refills them as after any lost volume.
 ///
-/// The family's operations wait for every member. While other members are down, its repairs are
-/// repeated instead, because they can make partial progress.
+/// The family's operations wait for every member. While other members are down, this function
+/// therefore repeats only the family's repairs, which can make partial progress.
 pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
@@ -198,7 +199,8 @@ pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Fa
                 members.preview(&Request::Refill(pod.clone()))?,
                 PlanningOutcome::Nothing { .. }
             );
-            // Some repairs, such as new queue replicas, are possible only once the pod is ready.
+            // Run the repairs even if the pod is already refilled, because some of them, such as
+            // adding queue replicas, are possible only once it is ready.
             run.require_lease()?;
             operations::connect(run, run.phase, OperationScope::Refill)?.run(&PhaseExecution {
                 is_scheduled: true,

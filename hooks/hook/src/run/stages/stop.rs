@@ -43,7 +43,8 @@ const UNCHECKED: [&str; 12] = [
     "serviceMesh",
 ];
 
-/// Whether a change is safe without running servers. Pod settings and resources are, as they may be what prevents a start.
+/// Whether a change can be applied without running servers. Changes of pod settings and resources
+/// are allowed, because the current ones may be what prevents a start.
 fn is_safe(change: &Change) -> bool {
     let amount = |value: &Value| thousandths(value.as_str()?);
     let lowers_memory =
@@ -155,7 +156,8 @@ pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(
     ))
 }
 
-/// Refuses a stop whose own change would keep the pods from starting, and warns of any other obstacle.
+/// Refuses a stop if the same upgrade makes a change that would keep the pods from starting again.
+/// Only warns if something else would prevent the start.
 pub fn check_start(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let obstacle = match probe::check_start(run.env, it)? {
         (Some(own), None) if !it.is_rollback() => return Err(own.into()),

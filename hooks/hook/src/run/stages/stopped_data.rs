@@ -29,8 +29,8 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// How many times a start counts the data before it reports a shortfall. A server's statistics lag
 /// by several seconds.
 const READINGS: u32 = 8;
-/// The maximum pod age for a comparison. Later, an administrator or a restart may hide why data is
-/// gone.
+/// The maximum pod age at which the data counts are compared with those of the stop. Later, an
+/// administrator's changes or a restart may hide why data is gone.
 const LATEST_COMPARISON: SignedDuration = SignedDuration::from_hours(1);
 
 /// The minimum counts that the next start must find, and the time at which they were taken.

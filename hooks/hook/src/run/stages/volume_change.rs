@@ -25,7 +25,8 @@ use crate::run::job::Run;
 const POLL: Duration = Duration::from_millis(500);
 const POLLS: u32 = 40;
 
-/// The PVCs that the revision replaces. It is refused if it changes a StorageClass without `replaceVolumes`.
+/// Returns the PVCs that the revision replaces. Refuses a revision that changes a StorageClass
+/// without `replaceVolumes`.
 fn due(
     InstalledRelease { rollout, live, .. }: &InstalledRelease,
 ) -> Result<Vec<VolumeReplacement>, Problem> {
@@ -152,7 +153,7 @@ fn check_copies(
 /// Refuses a volume for which a pod has too much data. NFS and local volumes can hold more than their nominal size.
 fn check_fit(run: &Run<'_, impl Environment>, one: &VolumeReplacement) -> Result<(), Failure> {
     let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
-    // The Role allows listing pods, but not getting one.
+    // Find the pod by its label, because the Job's Role allows `list` on pods, but not `get`.
     let selector = format!("statefulset.kubernetes.io/pod-name={pod}");
     let listed = run.env.list::<Pod>(&selector)?.pop();
     // Skip a pod that is down while its PVC is being replaced. An interrupted replacement may have
@@ -171,7 +172,8 @@ fn check_fit(run: &Run<'_, impl Environment>, one: &VolumeReplacement) -> Result
             "get the pod running first; `doctor` shows why it is not",
         )
     })?;
-    // A volume that does not shrink needs no more spare room than the old one had.
+    // Require spare room only if the new volume is smaller than the old one, or the data exceeds
+    // the old volume's nominal size.
     let is_tighter = one.new.mebibytes < one.old.mebibytes || used > one.old.mebibytes;
     match run.release.volume_for(used) {
         (size, reason) if is_tighter && size > one.new.mebibytes => Err(Problem::new(
@@ -194,7 +196,7 @@ fn measure(env: &impl Kubernetes, pod: Option<Pod>) -> Result<u64, String> {
     let command = ["du", "-sk", path].map(str::to_owned);
     let output = env.exec(pod.name(), container, &command);
     let output = output.map_err(|error| error.to_string())?;
-    // `du` fails, with a total, if it may not read lost+found.
+    // Ignore the exit code. `du` fails if it may not read `lost+found`, but still prints a total.
     let total = output.stdout.split_whitespace().next();
     let total = total.and_then(|total| total.parse::<u64>().ok());
     total

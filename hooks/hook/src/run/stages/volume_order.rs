@@ -22,7 +22,7 @@ pub fn discard((pod, claim): &PodVolume) -> Request {
     Request::Discard(pod.clone(), claim.clone())
 }
 
-/// Why a discard cannot start, if it cannot.
+/// Returns the problem that keeps a volume from being discarded now, if planning has found one.
 pub fn obstacle(planning: PlanningOutcome<MemberStep>) -> Option<Problem> {
     match planning {
         PlanningOutcome::Refused(mut problem)

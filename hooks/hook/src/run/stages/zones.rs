@@ -14,7 +14,8 @@ use crate::output::failure::Failure;
 use crate::run::environment::Kubernetes;
 use crate::run::installation::InstalledRelease;
 
-/// The components whose pods hold copies of the same state, unless their shard or group differs.
+/// The components whose pods replicate each other's state. Pods of different shards or broker
+/// groups are not copies of each other.
 const REPLICATED: [&str; 5] = ["server", "sentinel", "broker", "name-server", "controller"];
 
 /// Refuses a release with `zones.enabled` that would not survive the loss of one zone. A rollback is never refused.

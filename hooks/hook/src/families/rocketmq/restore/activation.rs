@@ -18,10 +18,12 @@ use crate::kubernetes::connection::identity;
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// A broker writes its consumer offsets to disk every five seconds.
+/// How long to wait until a broker has written its consumer offsets to disk, which it does every
+/// five seconds.
 const OFFSET_FLUSH: Duration = Duration::from_secs(6);
 
-/// The directory on the master's volume that collects the parts of a source.
+/// The staging directory on the master's volume, which collects the parts of the store that are
+/// copied from the replica `source`.
 pub fn stage(source: &SourceReplica) -> String {
     format!("restore/{}-{}", source.replica.pod, source.log_end)
 }

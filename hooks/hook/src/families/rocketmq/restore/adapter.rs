@@ -56,7 +56,8 @@ impl RestoreAdapter {
         let log = self.servers.commit_log(broker).await?;
         let log_end = i64::try_from(log.end).unwrap_or(i64::MAX);
         if log.unindexed > 0 {
-            // A broker that has just started may still be indexing.
+            // Read the state again after a second, because a broker that has just started may still
+            // be indexing. The log is unreadable only if nothing has changed.
             tokio::time::sleep(Duration::from_secs(1)).await;
             if self.servers.commit_log(broker).await? == log {
                 return Ok(Answer::Unreadable {

@@ -15,7 +15,8 @@ use crate::output::log;
 /// The progress of the conversion to controllers, as read from the brokers' volumes.
 #[derive(Default)]
 pub struct ControllerConversionStatus {
-    /// Whether any volume still has a fixed role.
+    /// Whether the conversion is still needed, because some volume belongs to a broker with a fixed
+    /// role (master or replica) instead of an elected one.
     pub is_due: bool,
     /// Whether a volume could not be read.
     pub has_silent_pod: bool,
@@ -23,7 +24,8 @@ pub struct ControllerConversionStatus {
     pub held_groups: usize,
     /// Whether no volume of some group could be read.
     has_unknown_group: bool,
-    /// The groups in which the conversion has touched no volume that could be read.
+    /// The groups whose conversion has not begun: all their readable volumes still have a fixed
+    /// role, and none of their brokers has been stopped for the conversion.
     pub fixed_groups: Vec<String>,
 }
 

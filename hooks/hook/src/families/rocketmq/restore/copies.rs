@@ -27,10 +27,12 @@ use crate::families::rocketmq::store::{queues, volume};
 use crate::output::clock::Clock;
 use crate::output::log;
 
-/// How much of the newest data is compared. A query must end before the lease does.
+/// How many bytes at the end of two commit logs are compared. It is limited because a query must
+/// end before the lease expires.
 const WINDOW: u64 = 64 << 20;
 
-/// How often a Job restarts one replica. Two restarts suffice, unless topics are being deleted meanwhile.
+/// The maximum number of times that a Job restarts one replica. Two restarts suffice, unless topics
+/// are being deleted meanwhile.
 const MAX_RESTARTS: usize = 5;
 
 type BackgroundRead<T> = BackgroundRequest<Result<T, Unanswered>>;

@@ -20,8 +20,8 @@ pub async fn affected(
     let journal = Store::new(client.clone(), &desired.full_name)
         .read_journal()
         .await;
-    // The replicas were already checked when the unfinished plan began, and it may have left a
-    // master read-only.
+    // Return no brokers while a plan is unfinished. The replicas were already checked when that
+    // plan began, and the plan may have left a master read-only.
     if journal.is_ok_and(|stored| open_plan(&stored, None).is_some()) {
         return Ok(Vec::new());
     }
@@ -40,7 +40,7 @@ pub async fn affected(
                 .member(&broker.pod)
                 .is_some_and(|it| set.is_newer_than(&it.pod) != Ok(false)),
         };
-        // A broker that has missed one request may be the master.
+        // Treat a broker that does not respond to this request as a master, because it may be one.
         if is_leaving && servers.is_master(&broker).await != Ok(false) {
             groups.insert(broker.name.clone());
             brokers.push(broker);

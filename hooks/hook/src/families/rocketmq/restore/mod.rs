@@ -65,7 +65,8 @@ impl RestorePlanner {
         self.limit(RestoreMasters::now(self.desired.clone(), phase))
     }
 
-    /// Runs `restore` until no master is left. Each plan restores the groups that it can, so only the last reports the others.
+    /// Calls `restore` repeatedly, until no master is left to restore. Each plan restores the
+    /// groups that it can, so only the last plan reports the groups that cannot be restored.
     pub fn finish(
         &self,
         restore: impl Fn(&RestoreMasters) -> Result<(), Failure>,
@@ -128,7 +129,8 @@ where
     O: Operation<Step: Step<Query = F::Query, Answer = F::Answer, Command = F::Command>>,
 {
     world.glance();
-    // The runner retries a journal that cannot be read, and reports one that is damaged.
+    // Count an unreadable journal as work too, so that the engine's runner retries the read or
+    // reports the damage.
     !matches!(open_operation(&mut world), Ok(None))
         || !matches!(
             runner::plan_once(&mut world, operation),
@@ -187,7 +189,7 @@ impl StoreOperations {
         ))
     }
 
-    /// The operation of a task, if it has work.
+    /// Returns the operation that performs `task`, or `None` if it has nothing to do.
     fn due(
         &self,
         task: Task,
@@ -222,7 +224,8 @@ impl StoreOperations {
         Ok(())
     }
 
-    /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last reports the others.
+    /// Runs a task until it has no work. Each plan covers the brokers that it can, so only the last
+    /// plan reports the brokers that it cannot handle.
     pub fn finish(&self, task: Task, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         for _ in &self.restores.desired.brokers {
             let Some(operation) = self.due(task, execution)? else {
@@ -387,8 +390,8 @@ impl StoreOperations {
         })? {
             self.finish(Task::CheckMode, execution)?;
             if !desired.is_elected() {
-                // An interrupted conversion may have left a master read-only, and nothing restarts
-                // that pod now.
+                // Make the masters writable again. An interrupted conversion may have left one
+                // read-only, and without controllers nothing restarts that pod.
                 self.run(release::reopening(desired, Phase::Before), execution)?;
             }
         }
@@ -414,7 +417,8 @@ impl StoreOperations {
         {
             self.restore(&restores.now(phase), execution)?;
             if phase == Phase::After && !execution.is_scheduled && is_needed()? {
-                // The remaining masters may need a new pod first, for example on another node.
+                // Replace failing outdated pods first, because the masters that are not restored
+                // yet may need a new pod, for example on another node.
                 self.renew_pods(execution)?;
                 restores.finish(|operation| {
                     if self.is_needed(operation, execution)? {
@@ -437,7 +441,8 @@ pub struct SessionWithStoreRepairs {
     pub stores: StoreOperations,
     /// Which operations run.
     pub scope: OperationScope,
-    /// Present after the apply, if the brokers store users.
+    /// The users that the values declare. Present only after Helm has applied the manifests, and
+    /// only if the brokers store users.
     pub users: Option<Users>,
 }
 
@@ -469,7 +474,7 @@ impl Session for SessionWithStoreRepairs {
             .as_ref()
             .filter(|it| it.are_declared() && !execution.is_scheduled)
         {
-            // New brokers get their users before they get topics.
+            // Apply the users first, so that new brokers have them before they get topics.
             stores.renew_pods(execution)?;
             block_on(users.offer())?;
         }

@@ -104,8 +104,9 @@ pub async fn prune(
     if servers.commit_log(&seed.replica).await?.boot != boot {
         return Ok(());
     }
-    // At each start, a broker indexes the log after the last indexed message, so send a marker that
-    // follows the deleted messages. Every broker has this topic for probes.
+    // Send a marker message that follows the deleted messages in the commit log. At each start, a
+    // broker indexes its log from the last indexed message on, which would otherwise recreate the
+    // removed queues. Every broker has a topic with its own name, for probes.
     let marker = Request::SendMessage {
         topic: seed.donor.name.clone(),
         body: "midships".to_owned(),

@@ -16,7 +16,8 @@ const CONTAINER: &str = "broker";
 /// The timeout of a slow script command. It is long because moving parts into place includes a
 /// `sync`.
 const EDIT_TIMEOUT: Duration = Duration::from_mins(10);
-/// How often a copy is started before its failure is final. The engine cannot count these, since each outlasts its command.
+/// How many times a copy is started before its failure is final. The engine cannot count these
+/// attempts, because each runs longer than the command that started it.
 const TRIES: u32 = 5;
 
 pub type CopyResult = Result<(), Unanswered>;

@@ -61,7 +61,7 @@ pub async fn positions(
     };
     let mut positions = Vec::new();
     for (group, topics) in &offsets.groups {
-        // A deleted group or topic leaves its offsets behind.
+        // Skip deleted consumer groups and topics, whose offsets the broker keeps.
         let exists = known.groups.contains_key(group)
             || midships_client_rocketmq::system::is_system_group(group);
         for (topic, queues) in topics
@@ -105,7 +105,8 @@ pub async fn commit(
     servers.call(broker, request).await.map(drop)
 }
 
-/// Cuts each queue in a directory of the volume at the start of its range, and pads it up to the end.
+/// Sets the end offset of each consume queue in `directory` on the volume. A queue is truncated at
+/// the start of its range in `ends`, and then padded up to the end of that range.
 pub async fn set_ends(
     files: BrokerFiles<'_>,
     directory: &str,

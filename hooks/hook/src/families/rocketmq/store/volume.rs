@@ -15,7 +15,8 @@ use crate::output::log;
 /// The disk usage above which a broker stops indexing messages.
 const FULL_PERCENT: u64 = 90;
 
-/// The pauses between the attempts of a command, in seconds. A proxy to the kubelets drops its streams when nodes are removed.
+/// The pauses between the attempts of a command, in seconds. Retries are needed because a proxy
+/// between the API server and the kubelets drops exec streams when nodes are removed.
 const PAUSES: [u64; 6] = [1, 2, 4, 8, 16, 30];
 
 /// The location of a broker store: a pod's volume or a local directory.
