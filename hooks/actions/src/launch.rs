@@ -213,7 +213,8 @@ fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<ExtraRbacRul
         .iter()
         .filter(|pod| component_of(&pod.metadata).as_deref() == Some("broker"));
     let names: Vec<_> = brokers.map(ResourceExt::name_any).collect();
-    // A rule with empty `resourceNames` would cover every pod of the namespace.
+    // Refuse if there is no broker pod, because an RBAC rule with empty `resourceNames` would cover
+    // every pod of the namespace.
     if names.is_empty() {
         return Err(Refusal::conflict(
             "no broker pod exists; start the brokers first",
@@ -237,7 +238,8 @@ pub fn start_task<'a>(
     Box::pin(async move {
         let client = client(api, place)?;
         check_release(&place.applied(api).await?, Some(("this command needs", 4)))?;
-        // Kubernetes expands `$(NAME)` and `$$` in arguments, and a queue's name can contain both.
+        // Escape `$` in the JSON, because Kubernetes expands `$(NAME)` and `$$` in container
+        // arguments, and a queue's name can contain both.
         let request = request.to_string().replace('$', r"\u0024");
         let arguments = vec![format!("{FLAG}task"), format!("--request={request}")];
         Ok(create_job(&client, place, arguments).await?.name_any())

@@ -12,7 +12,8 @@ use midships_client_kubernetes::logs::ContainerLog;
 use midships_client_kubernetes::{Client, Refusal};
 use midships_model::charts;
 
-/// How long the pod may take. The checks wait up to a minute for a server that has just started.
+/// The time limit for the test pod. Its checks wait up to a minute for a server that has just
+/// started.
 const LIMIT: Duration = Duration::from_mins(3);
 const POLL: Duration = Duration::from_millis(500);
 

@@ -141,7 +141,8 @@ fn preview_purge(vhost: &str, name: &str, found: Option<Queue>) -> Result<Previe
             "is exclusive; delete it with `rabbitmq close-connection`",
         ));
     }
-    // A quorum queue without a leader reports 0 messages.
+    // Use the count only if the queue is up, because a quorum queue without a leader reports 0
+    // messages.
     let ready = queue
         .messages_ready
         .filter(|_| Queue::is_up_in(&queue.state));
@@ -152,7 +153,8 @@ fn preview_purge(vhost: &str, name: &str, found: Option<Queue>) -> Result<Previe
         "This cannot be undone, and includes messages of the last seconds that are not counted yet. {unacknowledged} unacknowledged messages stay."
     );
     let details = json!({"vhost": vhost, "queue": name, "messagesUnacknowledged": unacknowledged});
-    // The statistics of a quorum queue are several seconds old.
+    // Mark the count as possibly stale, because the statistics of a quorum queue are several
+    // seconds old.
     Ok(Preview {
         may_be_stale: true,
         ..Preview::new(

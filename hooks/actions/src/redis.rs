@@ -115,7 +115,8 @@ impl ProtectedClients {
             let ips = status
                 .flat_map(|status| status.pod_ips.iter().flatten())
                 .filter_map(|it| it.ip.parse::<IpAddr>().ok());
-            // Sidecars and port-forwarding connect from within a pod.
+            // Protect the loopback addresses too, because sidecars and port-forwarding connect from
+            // within a pod.
             let loopback: [IpAddr; 2] = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
             own.pods.extend(ips.clone().chain(loopback));
             own.jobs
@@ -319,7 +320,7 @@ impl Intervention {
 /// delay scripts during one. The script may block the connection, so this function consumes it.
 async fn is_paused(mut connection: Connection) -> bool {
     let response = tokio::time::timeout(PAUSED_AFTER, connection.ask(&["EVAL", "return 1", "0"]));
-    // If `EVAL` is disabled, the pause cannot be ruled out.
+    // Treat an error as a pause too: if `EVAL` is disabled, a pause cannot be ruled out.
     !matches!(response.await, Ok(Ok(_)))
 }
 

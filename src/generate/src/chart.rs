@@ -103,7 +103,8 @@ pub(crate) struct ChartInputs<'a> {
     pub completion: Option<&'a OfferingOverrides>,
     /// The portal whose install form the chart includes.
     pub portal: Option<PortalForm>,
-    /// Whether another chart can have the same name and version, but other templates.
+    /// Whether another chart can have the same name and version but different templates. If so, the
+    /// names of this chart's named templates include a digest.
     pub is_variant: bool,
 }
 
@@ -284,7 +285,8 @@ fn files_of_forms(plan: &ChartInputs<'_>) -> Result<BTreeMap<String, Vec<u8>>, E
     Ok(files)
 }
 
-/// The offering file and the fields of a built-in chart's short form.
+/// Returns the offering file that defines a built-in chart's short install form, and the form's
+/// fields. Returns `None` if the chart has no short form.
 fn short_form(plan: &ChartInputs<'_>) -> Result<Option<(&'static str, Description)>, Error> {
     let source = short::source(&plan.name).filter(|_| plan.completion.is_none());
     let described =
@@ -349,7 +351,8 @@ pub(crate) fn make(plan: &ChartInputs<'_>) -> Result<Chart, Error> {
         };
         portal.apply(&source, &mut values_schema, &mut texts);
     }
-    // The templates take the default of an omitted field from fields.json.
+    // Leave the `omitted` fields out of the defaults. The templates read their defaults from
+    // `fields.json` instead.
     let mut defaults = plan.described.defaults().clone();
     for (group, field) in omitted.iter().filter_map(|path| path.rsplit_once('.')) {
         if let Some(Value::Object(group)) =

@@ -338,7 +338,8 @@ impl OutputPlan {
             |inventory| inventory.files.contains_key(&marker),
         );
         let mut inventory = match recorded {
-            // An offering and a built-in chart of the same name must not replace each other.
+            // Claim no existing files if an offering would replace a built-in chart of the same
+            // name, or the reverse. Overwriting them then counts as a conflict.
             _ if was_offering != self.wanted.contains_key(&marker) => {
                 return Ok(Inventory::default());
             }

@@ -6,7 +6,8 @@ use snafu::{Snafu, ensure};
 
 /// The text between the label of a README link and the page's path below `docs/`.
 const RELATIVE_LINK: &str = "](../../docs/";
-/// Leaves room for the page name within the length limit of `alerts.runbookUrl`.
+/// The maximum length of the URL. It leaves room for the page name within the length limit of
+/// `alerts.runbookUrl`.
 const MAXIMUM_LENGTH: usize = 1000;
 
 /// A documentation URL is invalid.

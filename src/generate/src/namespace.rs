@@ -99,7 +99,8 @@ impl<'a> TemplateNamespace<'a> {
         text
     }
 
-    /// The regular expression and the replacement that make a template in `extraManifests` include this chart's own definitions.
+    /// Returns a regular expression and its replacement, which add the chart's unique prefix to the
+    /// names of the templates that a manifest in `extraManifests` includes.
     pub(crate) fn rewrite(&self, chart: &str) -> [String; 2] {
         let names: Vec<String> = self.public_names().map(regex::escape).collect();
         [

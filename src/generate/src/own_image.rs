@@ -12,7 +12,7 @@ pub struct OwnImage {
     pub tag: String,
 }
 
-/// The field of the hook program's image.
+/// The path of the chart value that holds the image of `midships-hook`.
 pub const HOOK_IMAGE: &str = "hook.image";
-/// The field of the console's image.
+/// The path of the chart value that holds the image of `midships-console`.
 pub const CONSOLE_IMAGE: &str = "console.image";

@@ -1,4 +1,4 @@
-//! Charts that carry the form of a portal.
+//! Adds the install form of a portal, such as Rancher or the `OpenShift` console, to a chart.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,8 @@ pub struct PortalForm {
     pub portal: Portal,
     /// Whether the texts are in Chinese instead of English.
     pub is_chinese: bool,
-    /// Whether it is the full form. A chart without a short form always gets the full one.
+    /// Whether to use the full form instead of the short one. A chart without a short form always
+    /// gets the full form.
     pub is_full: bool,
 }
 
@@ -47,7 +48,7 @@ pub(crate) struct PortalFormInputs<'a> {
 }
 
 impl PortalForm {
-    /// The short form in English.
+    /// Selects the short form in English for `portal`.
     #[must_use]
     pub fn new(portal: Portal) -> Self {
         Self {

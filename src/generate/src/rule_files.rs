@@ -9,12 +9,14 @@ use crate::registry::ChartEntry;
 use crate::template::Renderer;
 use crate::template::actions::{self, Operand, TemplatePiece};
 
-/// The placeholder for the section name while a rule with several sections is rendered.
+/// The placeholder for the name of a values section, such as `brokers`, while a rule that applies
+/// to several sections is rendered.
 const SECTION: &str = "SECTION";
-/// The most values that a comparison lists in a template. A longer list is a table.
+/// The maximum number of literal values that a rule lists in its template. A longer list is moved
+/// to a table in `rules.json`.
 const MAX_INLINE: usize = 8;
 
-/// The validation of one chart.
+/// The generated templates and data that validate the values of one chart.
 pub(crate) struct RuleFiles {
     /// The name, the comment and the text of each rule's template.
     pub templates: Vec<Value>,
@@ -88,7 +90,8 @@ pub(crate) fn of(
     Ok(RuleFiles { templates, data })
 }
 
-/// The values of each field for which a condition holds.
+/// Converts a condition to a JSON object that maps each field's path to the values that satisfy the
+/// condition.
 fn terms(condition: &Condition) -> Value {
     let terms = condition.terms.iter();
     Value::Object(

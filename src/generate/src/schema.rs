@@ -145,7 +145,8 @@ fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
     }
 }
 
-/// The `hidden` key of Kubeapps and `KubeGems` for a field that applies under a condition.
+/// Returns the value of the `hidden` schema key, with which Kubeapps and `KubeGems` hide a field
+/// unless `condition` holds.
 pub(crate) fn hidden_unless(condition: &Condition) -> Value {
     let failures = condition.terms.iter().flat_map(|term| {
         let path = term.path.replace('.', "/");

@@ -101,7 +101,8 @@ impl Renderer {
         })
     }
 
-    /// The files with the shared blocks of the sources that have been rendered.
+    /// Returns the `_TOPIC.tpl` files, by path, with the blocks that the `helper` filter has
+    /// extracted from the sources rendered so far.
     pub(crate) fn helper_files(&self) -> BTreeMap<String, String> {
         self.helpers.files()
     }

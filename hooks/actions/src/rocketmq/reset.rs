@@ -323,7 +323,8 @@ impl OffsetReset {
         Ok(())
     }
 
-    /// The first queue whose stored offset is not the expected one.
+    /// Returns the planned change of the first queue whose committed offset differs from
+    /// `expected`.
     fn differs(
         &self,
         masters: &[Master<'_>],

@@ -200,7 +200,8 @@ impl Rollout {
 /// its default value.
 fn is_same(new: &Value, old: &Value, default: &Value) -> bool {
     match new.as_object() {
-        // A field whose default is an empty object is a free-form map.
+        // Compare a group field by field. An object whose default is empty is a free-form map, so
+        // it is compared as a whole.
         Some(fields) if default.as_object().is_some_and(|known| !known.is_empty()) => {
             fields.iter().all(|(key, value)| {
                 is_same(value, old.get(key).unwrap_or(&default[key]), &default[key])

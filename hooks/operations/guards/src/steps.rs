@@ -385,7 +385,8 @@ impl Step for GuardStep {
     }
 
     fn limits(&self) -> Limits {
-        // Kubelets finish their resizes at different times, and each result is recorded as it arrives.
+        // Allow one more attempt and one more minute per resized pod, because kubelets finish at
+        // different times, and each result is recorded as it arrives.
         let more = if self.goal == StepGoal::PodsResized {
             u32::try_from(self.targets.len()).unwrap_or_default()
         } else {

@@ -248,8 +248,9 @@ pub fn new_templates<'a>(
         {
             continue;
         }
-        // `is_rollback` misses a Git revert and an upgrade that reuses the last successful values,
-        // because neither has a lower revision number.
+        // Detect a revert from the PVCs' replacement annotations too. `is_rollback` misses a Git
+        // revert and an upgrade that reuses the last successful values, because neither has a lower
+        // revision number.
         let is_unfinished = claims
             .iter()
             .any(|it| !it.annotation(REPLACE_ANNOTATION).is_empty());

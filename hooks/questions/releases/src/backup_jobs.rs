@@ -45,10 +45,12 @@ impl BackupAction {
         format!("{}-{suffix}", self.template(full_name))
     }
 
-    /// The action of a scheduled or on-demand Job. The backup hook of an upgrade is not one of them.
+    /// Returns the action that a scheduled or on-demand backup Job performs. Returns `None` for any
+    /// other Job, including the backup hook of an upgrade.
     #[must_use]
     pub fn of_job(full_name: &str, job: &Job) -> Option<Self> {
-        // `kubectl create job --from` accepts any name, but sets the owner.
+        // Also recognize a Job by its owning CronJob, because `kubectl create job --from` accepts
+        // any Job name, but always sets the owner.
         let is_owned = |action: &Self| {
             job.owner_references()
                 .iter()

@@ -12,7 +12,7 @@ pub use midships_client_rocketmq::commit_log::CommitLog;
 use crate::api::{Refusal, Result};
 
 const MEBIBYTE: u64 = 1 << 20;
-/// The most bytes that one command reads.
+/// The maximum number of commit log bytes that one command in a broker's pod hashes.
 const PIECE: u64 = 256 * MEBIBYTE;
 const TIMEOUT: Duration = Duration::from_mins(2);
 const DIRECTORY: &str = "/data/store/commitlog";

@@ -73,9 +73,10 @@ use crate::{families, long_stop};
 pub enum DiagnosisDepth {
     /// Only Kubernetes objects.
     Objects,
-    /// Also drift, and whether the servers accept reads and writes.
+    /// Kubernetes objects, drift from the Helm values, and whether the servers accept reads and
+    /// writes.
     Servers,
-    /// Also consumers, and the disks that must be measured in the pods.
+    /// All checks, including those of consumers and the disk measurements that run inside the pods.
     Everything,
 }
 
@@ -102,7 +103,7 @@ pub async fn examine_to(
     diagnose(api, place, depth, &[]).await
 }
 
-/// Like [`examine`], after a test write whose `failures` become a finding.
+/// Like [`examine`], and also reports the `failures` of a test write that the caller has run.
 ///
 /// # Errors
 /// As [`examine`].

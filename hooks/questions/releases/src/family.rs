@@ -58,7 +58,7 @@ pub struct Family {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct QueryEndpoint {
-    /// The path below the release, a plural noun.
+    /// The last segment of the endpoint's URL, after the release's path. It is a plural noun.
     pub path: &'static str,
     /// The `OpenAPI` operation ID.
     pub id: &'static str,

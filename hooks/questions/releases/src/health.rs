@@ -27,7 +27,7 @@ pub enum Health {
 }
 
 impl Health {
-    /// The health of a release with servers that has these findings.
+    /// Derives the health of a release that has servers from its `doctor` findings.
     pub(crate) fn of(findings: impl IntoIterator<Item = (FindingKind, Severity)>) -> Self {
         let effects: Vec<_> = findings.into_iter().map(Self::effect).collect();
         [Self::Operating, Self::Failed, Self::Degraded]
@@ -36,7 +36,7 @@ impl Health {
             .unwrap_or(Self::Serving)
     }
 
-    /// The health that one finding leads to.
+    /// Returns the health that a release would have with only this finding.
     pub(crate) fn effect(finding: (FindingKind, Severity)) -> Self {
         match finding {
             (FindingKind::OperationRunning, _) => Self::Operating,

@@ -128,7 +128,8 @@ pub(crate) async fn with_values<'a>(
             rendering,
             ..
         } = value_or_record(&release.full_name, applied, unknown)?;
-        // A chart whose values struct predates standbys declares `replication` beside that struct.
+        // Take `replication` from the rendering if `desired.json` lacks it. A chart whose values
+        // struct predates standbys declares that group outside the struct.
         if desired.view().replication().role() == Choice::Absent {
             desired.values["replication"] = serde_json::json!(rendering.values.replication);
         }
@@ -137,7 +138,7 @@ pub(crate) async fn with_values<'a>(
     read.collect()
 }
 
-/// Reads the facts about listed releases.
+/// Reads the version, last backup and certificate expiry of each of the `releases`.
 pub async fn inventory(api: &impl Api, releases: &[Release]) -> Inventory {
     read(api, releases).await
 }
@@ -200,7 +201,8 @@ pub(crate) fn certificates(secret: &Secret, key: &str) -> Vec<CertificateDer<'st
         .collect()
 }
 
-/// When the certificate and the CA in a Secret are valid, by key.
+/// Returns the validity periods of the certificate and the CA in a TLS Secret, each with its key in
+/// the Secret.
 pub(crate) fn validities(secret: &Secret) -> [(&'static str, Option<Validity>); 2] {
     [
         (

@@ -41,13 +41,14 @@ pub(crate) struct PodRoutes {
     pods: BTreeMap<String, (String, IpAddr)>,
     /// The pod behind each load balancer address. A node port has no host, because every node serves it.
     exposed: BTreeMap<(Option<String>, u16), PodPort>,
-    /// Present if connections go through the API server.
+    /// The Kubernetes client for port-forwarding, or `None` if connections go directly to pod IPs.
     tunnel: Option<Client>,
     forwards: Arc<Mutex<BTreeMap<PodPort, Forward>>>,
 }
 
 impl PodRoutes {
-    /// The pods that have an IP, and the external addresses of the Services that select exactly one of them.
+    /// Builds the routes to the pods that have an IP. The external address of a Service is included
+    /// if the Service selects exactly one pod.
     pub(crate) fn of(pods: &[Pod], services: &[Service]) -> Self {
         let located = pods.iter().filter_map(|pod| {
             let address = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;

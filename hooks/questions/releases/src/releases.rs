@@ -72,7 +72,8 @@ struct MetadataOnlyObject {
     metadata: ObjectMeta,
 }
 
-/// Skips `managedFields`, which is most of a list and costly to build.
+/// Deserializes only the name, namespace, labels and annotations. This skips `managedFields`, which
+/// makes up most of a list response and is costly to deserialize.
 fn names_and_labels<'de, D: serde::Deserializer<'de>>(input: D) -> Result<ObjectMeta, D::Error> {
     #[derive(Deserialize)]
     struct PartialMetadata {
@@ -254,7 +255,8 @@ async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<Meta
     Ok(list.items.unwrap_or_default())
 }
 
-/// The pods of each release, from the column `READY` with cells such as `2/3`.
+/// Sums the ready and desired pods of each release, from the `READY` column of its workloads, which
+/// has cells such as `2/3`.
 fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, PodCounts> {
     let mut counts: BTreeMap<ReleaseKey, PodCounts> = BTreeMap::new();
     for table in tables {
@@ -355,7 +357,7 @@ fn job_name(job: &Job) -> &str {
     job.metadata.name.as_deref().unwrap_or_default()
 }
 
-/// The finding that the pod counts of a release show.
+/// Returns the finding that a release's pod counts imply, if it has no pods or some are not ready.
 pub(crate) fn pod_finding(pods: PodCounts) -> Option<FindingKind> {
     match pods {
         PodCounts { wanted: 0, .. } => Some(FindingKind::WorkloadMissing),

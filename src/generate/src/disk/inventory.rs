@@ -13,7 +13,8 @@ use sha2::{Digest, Sha256};
 /// A stand-in chart name for the schema files that belong to no chart. No real chart can have this
 /// name.
 pub(super) const SHARED: &str = "_shared";
-/// The output of the first release, which wrote no inventories, in `sha256sum` format. Never regenerate this file.
+/// The digests of the files that the first midships release generated, in `sha256sum` format. That
+/// release did not record which files it wrote. Never regenerate this file.
 const FIRST_RELEASE: &str = include_str!("first-release.sha256");
 
 /// The files written for one chart.
@@ -29,7 +30,8 @@ impl Inventory {
         format!("schemas/.{owner}.generated.json")
     }
 
-    /// The inverse of [`Self::path`].
+    /// Returns the name of the chart whose list of generated files is stored at `path`. This is the
+    /// inverse of [`Self::path`].
     pub(super) fn owner(path: &str) -> Option<&str> {
         path.strip_prefix("schemas/.")?
             .strip_suffix(".generated.json")

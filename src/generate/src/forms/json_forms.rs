@@ -16,7 +16,8 @@ use crate::schema::{all_of, allowed, holds, nested, object, requirements};
 pub(super) fn schema(description: &Description) -> Value {
     let mut schema = plain(description.schema());
     let mut conditions = requirements(description);
-    // Clearing an input removes its key, which a minimum length does not catch.
+    // Also mark required text fields as `required`. Clearing an input removes its key from the
+    // data, which a minimum length does not catch.
     for field in description.fields() {
         if field.is_required() && *field.default == "" {
             let then = match field.path.rsplit_once('.') {
@@ -42,7 +43,7 @@ fn initial_data(schema: &Value) -> Value {
     }
 }
 
-/// All fields in rows of two, with their help always visible.
+/// Returns a `uischema` that shows all fields in rows of two, with their help always visible.
 pub(super) fn flat_ui(description: &Description) -> Value {
     let fields = description.fields();
     let runs = fields.chunk_by(|one, next| one.visible == next.visible);
@@ -53,7 +54,8 @@ pub(super) fn flat_ui(description: &Description) -> Value {
             control
         });
         let layout = json!({ "type": "HorizontalLayout", "elements": controls.collect::<Value>() });
-        // Without a group, the Material renderers leave no space between rows.
+        // Wrap each row in a group, because the Material renderers otherwise leave no space between
+        // rows.
         let mut group = json!({ "type": "Group", "elements": [layout] });
         if let Some(rule) = rule(std::slice::from_ref(row[0].visible)) {
             group["rule"] = rule;

@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-/// Operation names that change notes cite for readers of Job logs. They mean nothing on a form.
+/// The operation names to remove from form texts. Help texts cite them for readers of Job logs, but
+/// they mean nothing on a form.
 const OPERATIONS: &[&str] = &[
     "add_brokers",
     "add_nodes",

@@ -25,7 +25,8 @@ pub(super) fn omit_default(schema: &mut Value, path: &str) {
     }
 }
 
-/// Explains the empty input in an RJSF `uiSchema`, and makes clearing it restore the chart's value.
+/// Adds a placeholder to a field's empty input in an RJSF `uiSchema`, and makes clearing the input
+/// restore the published chart's value.
 pub(super) fn add_placeholder(ui: &mut Value, path: &str, language: Language) {
     if let Some(Value::Object(field)) = ui.pointer_mut(&format!("/{}", path.replace('.', "/"))) {
         let text = language.choose("Set by the published chart", "由已发布的 Chart 设置");

@@ -133,8 +133,8 @@ pub(crate) fn kind(schema: &Value) -> Option<&'static str> {
     }
 }
 
-/// The key and the text of a condition: `show_if` where all its terms are equalities, which every version of Rancher reads,
-/// else `if`.
+/// Converts a visibility condition to a key and an expression for `questions.yaml`. The key is
+/// `show_if`, which every Rancher version reads, if all terms are equalities, and otherwise `if`.
 fn condition(condition: &Condition) -> (&'static str, String) {
     let is_simple = condition.terms.iter().all(|term| term.values.len() == 1);
     let terms: Vec<String> = condition
@@ -159,7 +159,8 @@ fn condition(condition: &Condition) -> (&'static str, String) {
     }
 }
 
-/// An `if` to accompany a `show_if` that compares with false. Rancher's `==` also takes 0, "" and [] for false, but its `in` does not.
+/// Returns an additional `if` expression for a `show_if` that compares a field with `false`.
+/// Rancher's `==` operator also treats `0`, `""` and `[]` as false, but its `in` operator does not.
 fn strict_condition(condition: &Condition) -> Option<String> {
     let terms = condition.terms.iter();
     let is_needed = terms.clone().any(|term| term.values == [false]);

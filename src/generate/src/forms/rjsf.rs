@@ -133,7 +133,8 @@ fn field(schema: &Value, language: Language, empties: &mut EmptyStringCache) -> 
     }
     ui["ui:options"] = Value::Object(options);
     if is_yaml {
-        // A page that registers no `yaml` field falls back to the default field for the type.
+        // Ask for a custom YAML editor. If the web page registers no `yaml` field component, RJSF
+        // falls back to the default component for the type.
         ui["ui:field"] = json!("yaml");
     }
     let takes_text = schema["type"] == "string" || schema["type"].is_array();

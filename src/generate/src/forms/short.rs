@@ -18,7 +18,8 @@ pub(crate) fn files(
     for (name, form) in &mut forms {
         if name.starts_with("rjsf.ui.") {
             flatten(form);
-            // RJSF shows a checkbox's description above its label, and its help below.
+            // Move each checkbox's description to `ui:help`, because RJSF shows the description
+            // above the label, and the help below it.
             for field in description
                 .fields()
                 .iter()

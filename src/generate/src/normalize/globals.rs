@@ -18,7 +18,7 @@ pub(crate) const KEYS: [&str; 4] = [
 /// precedence over it.
 pub(crate) const RANCHER_REGISTRY: &str = "cattle.systemDefaultRegistry";
 
-/// A field that takes its value from a global one.
+/// A chart field that can take its value from Helm's `global` values.
 #[derive(Debug, Serialize)]
 pub(crate) struct GlobalValueTarget<'a> {
     key: &'static str,

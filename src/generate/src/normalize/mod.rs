@@ -12,14 +12,16 @@ use serde_json::{Value, json};
 
 pub(crate) use shape::ValueShape;
 
-/// The content of a chart's `fields.json`. For an offering, `settable` is a subset of `base`.
+/// Returns the content of a chart's `fields.json`, which tells the templates how to normalize
+/// values. For an offering, the `settable` fields are a subset of the `base` chart's.
 pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
     let manifest = base.fields().into_iter();
     let manifest = manifest.filter(|field| field.schema["x-manifest"] == true);
     let manifest: Vec<_> = manifest
         .map(|field| {
-            // If all fields of a group are marked `x-manifest`, remove the whole group instead of
-            // the single field.
+            // Fields marked `x-manifest` are removed from `desired.json` and stored in
+            // `manifest.json`. If a whole group is marked, remove the group instead of the single
+            // field.
             let group = field
                 .path
                 .match_indices('.')

@@ -25,7 +25,8 @@ pub(super) fn text_member(schema: &Value) -> Option<&'static str> {
     }
 }
 
-/// A number or boolean as text, unless Helm may have rounded it.
+/// Converts a number or boolean to a string. Returns `None` for a number so large that Helm may
+/// have rounded it.
 pub(super) fn as_text(value: &Value) -> Option<String> {
     let number = value.as_f64().filter(|number| number.abs() <= MAX_EXACT);
     number

@@ -19,7 +19,8 @@ pub(crate) fn widen(schema: &mut Value) {
     if let Some(member) = text.and_then(|pointer| schema.pointer_mut(pointer)) {
         allow(member, "number");
         allow(member, "boolean");
-        // A label value cannot start with a minus sign. For an offering's own field, the chart checks the converted text.
+        // Forbid negative numbers for labels, because a label value cannot start with a minus sign.
+        // A field that an offering adds is exempt: the chart checks it after converting it to text.
         let is_label = member["pattern"].is_string() && kind != Some(SpellingKind::Text);
         member["minimum"] = json!(if is_label { 0.0 } else { -MAX_EXACT });
         member["maximum"] = json!(MAX_EXACT);

@@ -123,7 +123,8 @@ impl ValueShape {
         self.fields.get(key).or(self.each.as_deref())
     }
 
-    /// Whether an unquoted number or boolean would mean something else in quotes, as `1.10`, `yes` and `010` would.
+    /// Whether YAML changes the unquoted text `written` when it reads it as the number or boolean
+    /// `value`, as with `1.10`, `yes` and `010`.
     pub(crate) fn is_misread(&self, written: &str, value: &Value) -> bool {
         let VersionSpellings { aliases, ambiguous } = &self.versions;
         let read = value.to_string();
@@ -144,7 +145,7 @@ impl ValueShape {
         self.rewrite(value, true);
     }
 
-    /// Normalizes some of a chart's values without adding the others.
+    /// Normalizes a subset of a chart's values, without adding the fields that are absent.
     pub(crate) fn normalize_partial(&self, values: &mut Map<String, Value>) {
         self.rewrite_mapping(values, false);
     }

@@ -1,4 +1,5 @@
-//! The values that a comparison tries for a field, and how far they are from a release's own.
+//! Generates the candidate values that a comparison of two offering versions tries for a field, and
+//! measures how far each is from the release's current value.
 
 use midships_model::condition::word;
 use midships_model::fields::quantity::{CPU_PATTERN, thousandths};
@@ -7,9 +8,11 @@ use serde_json::{Value, json};
 use super::narrowing::Bounds;
 use super::range::is_quantity;
 
-/// The distance of a value that is twice as large, or of one that has no order.
+/// The unit of [`distance`]: the distance to a value that is twice as large, or between two values
+/// that cannot be ordered.
 const FAR: u128 = 1 << 40;
-/// How many integers on each side are tried one by one, because a rule can refuse every other count.
+/// How many integers above and below the current value are tried individually. A validation rule
+/// can refuse every second count, such as all even ones.
 const NEIGHBORS: i64 = 2;
 /// A mebibyte in thousandths of a byte.
 const MEBIBYTE: u128 = 1000 << 20;
@@ -30,7 +33,8 @@ pub(super) fn extremes((schema, range): Bounds<'_>) -> Vec<Value> {
     values
 }
 
-/// The values to try instead of `kept`. With `has_steps`, they include larger and smaller amounts, for a bound that comes from a rule.
+/// Returns the candidates to try in place of the current value `kept`. With `has_steps`, they
+/// include larger and smaller amounts, to find a limit that a validation rule sets.
 pub(super) fn around(kept: &Value, bounds: Bounds<'_>, has_steps: bool) -> Vec<Value> {
     let schema = bounds.0;
     let mut values = vec![kept.clone(), schema["default"].clone()];
@@ -56,7 +60,8 @@ pub(super) fn around(kept: &Value, bounds: Bounds<'_>, has_steps: bool) -> Vec<V
     unique
 }
 
-/// The distance of `new` from `old`: by amount, or else by the order of the field's choices.
+/// Measures how far `new` is from `old`: by their positions among the field's choices, or else by
+/// their relative difference.
 pub(super) fn distance(old: &Value, new: &Value, schema: Option<&Value>) -> u128 {
     let choices = schema.and_then(|schema| schema["enum"].as_array());
     let position = |value| choices?.iter().position(|choice| choice == value);
@@ -74,7 +79,8 @@ pub(super) fn distance(old: &Value, new: &Value, schema: Option<&Value>) -> u128
     between.unwrap_or(FAR)
 }
 
-/// Moves an accepted amount as close to the refused one as `is_accepted` allows, by bisection. Any other value stays as it is.
+/// Moves the `accepted` amount as close to the `refused` amount as `is_accepted` allows, by
+/// bisection. Values that are not amounts are returned unchanged.
 pub(super) fn approach<E>(
     mut accepted: Value,
     refused: &Value,
@@ -84,7 +90,8 @@ pub(super) fn approach<E>(
     let (Some(mut good), Some(mut bad)) = (steps(&accepted, schema), steps(refused, schema)) else {
         return Ok(accepted);
     };
-    // Most often, the accepted amount is a bound of the field, which one try confirms.
+    // Try the adjacent amount first. The accepted amount is usually the field's minimum or maximum,
+    // and this single attempt then ends the search.
     let mut next = if good > bad { good - 1 } else { good + 1 };
     while good.abs_diff(bad) > 1 {
         let value = of_steps(next, schema);
@@ -98,7 +105,8 @@ pub(super) fn approach<E>(
     Ok(accepted)
 }
 
-/// An amount in the smallest steps that are suggested: ones, millicores or mebibytes.
+/// Converts a value to a count of the smallest unit that suggestions use: millicores for CPU,
+/// mebibytes for other quantities, and 1 for integers.
 fn steps(value: &Value, schema: &Value) -> Option<u128> {
     if schema["pattern"] == CPU_PATTERN {
         thousandths(&word(value))

@@ -1,7 +1,7 @@
 //! Predicts how a new version of an offering affects the releases of the previous version.
 //!
-//! Whether values are refused is decided by the functions behind `midships check --before` and `midships change`. This module only
-//! chooses the releases and the edits to ask them about.
+//! The functions behind `midships check --before` and `midships change` decide whether values are
+//! refused. This module only chooses the releases and the edited values to pass to them.
 
 use midships_model::change::{Change, Effect};
 use midships_model::condition::at;
@@ -107,7 +107,7 @@ impl Offering {
                 let text = json!({ size: name }).to_string();
                 upgrades.push(versions.upgrade(&format!("a release of {size} {name}"), &text)?);
             }
-            // A release that names no size follows the default one.
+            // Also test a release that sets no size, because it gets whichever size is the default.
             upgrades.push(versions.upgrade("a release with the defaults", "{}")?);
         }
         let mut fields = Vec::new();
@@ -129,7 +129,8 @@ impl Offering {
                     .and_then(|old| narrowing(old, new)),
                 None => Some(NarrowedField::LOCKED.to_owned()),
             };
-            // A rule between two fields can refuse a value of a field whose own bounds are unchanged.
+            // Also test form fields whose bounds are unchanged, because a rule that relates two
+            // fields can still refuse their values.
             let is_exposed = previous.form().schema_at(field.path).is_some();
             // Skip the examples if even the default values cannot upgrade, because each example
             // would repeat that error.
@@ -172,7 +173,7 @@ impl Offering {
 }
 
 impl NarrowedField {
-    /// The text of a field that the new version does not have.
+    /// The description of a field that users can no longer set in the new offering version.
     #[doc(hidden)]
     pub const LOCKED: &str = "can no longer be set";
 }
@@ -200,9 +201,9 @@ impl VersionPair<'_> {
         self.old.base() == self.new.base()
     }
 
-    /// Finds an example release that sets only this field and cannot upgrade with its values. A
-    /// narrowed field is already reported, so its example counts only if no other values allow the
-    /// upgrade.
+    /// Finds an example release that sets only this field, and that cannot upgrade with its values.
+    /// If the field is already reported as narrowed, returns the example only if no other values
+    /// allow the upgrade either.
     fn refused_example(
         &self,
         field: &Field<'_>,
@@ -237,7 +238,8 @@ impl VersionPair<'_> {
         Ok(None)
     }
 
-    /// Upgrades a release with its values. If they are refused, it tries the nearest values that the new version allows.
+    /// Predicts the upgrade of a release with the values in `text`. If they are refused, searches
+    /// for the nearest values that the new version allows.
     fn upgrade(&self, name: &str, text: &str) -> Result<ReleaseUpgrade, ValidateError> {
         if !self.have_one_base() {
             let (old, new) = (self.old.base(), self.new.base());
@@ -248,7 +250,8 @@ impl VersionPair<'_> {
             return Ok(upgrade);
         }
         let current = self.old.merged(text);
-        // An example release has no values for the fields that were required before.
+        // Collect the required fields that have no value, as in an example release. Only the user
+        // knows their values, so errors about them are ignored.
         let missing = self.old.description().missing(&current);
         let mut attempt = UpgradeAttempt {
             old: self.old,
@@ -296,9 +299,9 @@ struct UpgradeAttempt<'a> {
     left_to_user: Vec<String>,
     /// The release's values after the edits.
     values: Value,
-    /// Why those values are refused.
+    /// The errors that the new offering version reports for `values`.
     findings: Vec<Finding>,
-    /// The instructions, such as `set replicas to 3`.
+    /// The edits made so far, as instructions for the user, such as `set replicas to 3`.
     edits: Vec<String>,
 }
 
@@ -318,7 +321,8 @@ impl UpgradeAttempt<'_> {
         (self.new.target()).assess(&self.old.target(), &self.current, &wanted)
     }
 
-    /// The values with one field set, or removed for `None`.
+    /// Returns a copy of the values with the field at `path` set to `value`, or removed if `value`
+    /// is `None`.
     fn with(&self, path: &str, value: Option<&Value>) -> Value {
         let mut values = self.values.clone();
         match value {
@@ -339,14 +343,16 @@ impl UpgradeAttempt<'_> {
     fn repair(&mut self) -> Result<(), ValidateError> {
         let new = self.new.description();
         for finding in self.findings.clone() {
-            // A locked field, or an entry of a map.
+            // Remove each refused value that is not a settable field of the new version: a locked
+            // field, or an entry of a map.
             let values = self.with(&finding.path, None);
             let is_entry = new.schema_at(&finding.path).is_none();
             if is_entry && values != self.values {
                 self.edit(format!("remove {}", finding.path), values)?;
             }
         }
-        // A refusal may name a locked field, and depend on one that the release sets.
+        // Try the fields that the release sets too, not only those that the errors name. An error
+        // about a locked field may be caused by one of them.
         let fields = new.fields();
         let given = fields
             .iter()
@@ -358,7 +364,8 @@ impl UpgradeAttempt<'_> {
             let named = self.findings.iter().map(|finding| finding.path.as_str());
             let related = self.findings.iter().flat_map(|finding| &finding.related);
             let related = related.map(|related| related.path.as_str());
-            // A smaller volume or another StorageClass is allowed by a switch in the same group.
+            // Also try `replaceVolumes` in the group of each refused field, because it allows a
+            // smaller volume or another StorageClass.
             let switches = (named.clone())
                 .filter_map(|path| Some(format!("{}.replaceVolumes", path.rsplit_once('.')?.0)));
             let paths = named.chain(others.iter().copied()).chain(related);
@@ -382,8 +389,9 @@ impl UpgradeAttempt<'_> {
         Ok(())
     }
 
-    /// The nearest value of a field that removes a refusal without causing another. Failing that, the nearest one that is valid, because
-    /// the edit of another field may remove what it causes.
+    /// Returns the value nearest to the field's current one that removes an error without causing
+    /// another. If there is none, returns the nearest value that is valid for the field itself,
+    /// because editing another field may fix the errors that it causes.
     fn nearest_value(&self, path: &str, is_required: bool) -> Result<Option<Value>, ValidateError> {
         let Some(bounds) = self.new.bounds(path) else {
             return Ok(None);
@@ -422,7 +430,8 @@ impl UpgradeAttempt<'_> {
         Ok(valid)
     }
 
-    /// How far a value is from the one that the release has. A size is as far as the fields that it sets.
+    /// Measures how far `value` is from the release's current value `kept`. For a size preset, this
+    /// is the sum of the distances of the fields that change.
     fn distance(&self, path: &str, kept: &Value, value: &Value) -> u128 {
         let between = |path: &str, old: &Value, new: &Value| {
             let schema = self.new.base.schema_at(path);
@@ -438,14 +447,15 @@ impl UpgradeAttempt<'_> {
             .sum()
     }
 
-    /// What follows each edit if the upgrade that it allows can lose data, or if the way back would be refused.
+    /// Returns the warning to append to each suggested edit if the upgrade can lose data or cannot
+    /// be reverted, or an empty string.
     fn warning(&self, upgrade: &Assessment) -> String {
         let wanted = self.new.merged(&self.values.to_string());
         let back = (self.old.target()).assess(&self.new.target(), &wanted, &self.current);
         let refused = back
             .changes
             .iter()
-            // A release that cannot upgrade has nothing to undo.
+            // Warn about irreversible changes only if the release can upgrade at all.
             .filter(|change| change.effect == Effect::Refused && self.findings.is_empty());
         let paths: Vec<&str> = refused.map(|change| change.path.as_str()).collect();
         let mut warnings = Vec::new();
@@ -470,7 +480,8 @@ impl UpgradeAttempt<'_> {
     }
 }
 
-/// Whether a field's value is refused as such, and not just the change to it.
+/// Whether the findings reject the field's value itself, rather than only the change from its old
+/// value.
 fn is_invalid(findings: &[Finding], path: &str) -> bool {
     (findings.iter())
         .any(|finding| finding.path == path && finding.rule != validate::FORBIDDEN_CHANGE)

@@ -39,11 +39,13 @@ impl OwnFieldTargets {
         let value = format!(".Values.{name}");
         let mut actions = Vec::new();
         if self.kind == Type::Integer {
-            // Helm reads numbers as floats, which print as 1e+06.
+            // Convert the value to an integer, because Helm reads numbers as floats and would print
+            // 1000000 as `1e+06`.
             actions.push(format!("$_ := set .Values \"{name}\" (int64 {value})"));
         }
         if let Some(allowed) = schema.get("x-allowed") {
-            // Helm applies the schema before an unquoted number or boolean becomes text.
+            // Check the patterns and the length again in the template, because Helm validates the
+            // schema before an unquoted number or boolean is converted to text.
             let patterns = OwnField::patterns(schema).into_iter();
             let mut tests: Vec<String> = patterns
                 .map(|pattern| format!("(regexMatch {} {value})", go_string(pattern)))
@@ -77,7 +79,8 @@ impl OwnFieldTargets {
     }
 }
 
-/// A template string in ASCII, so that no editor or linter trips over a pattern's unprintable characters.
+/// Quotes text as a Go template string that contains only ASCII, because a pattern's unprintable
+/// characters would disturb editors and linters.
 fn go_string(text: &str) -> String {
     let quoted = json!(text).to_string();
     let characters = quoted.chars().map(|one| {

@@ -86,7 +86,8 @@ impl Exposed {
         [&self.minimum, &self.maximum].map(|bound| bound.as_ref()?.as_i64())
     }
 
-    /// The bounds of a field that is a quantity, if it has any.
+    /// Returns the minimum and maximum that this entry sets, if the field is a Kubernetes quantity
+    /// and at least one of them is set.
     pub(super) fn range(&self, schema: &Value) -> Option<QuantityRange> {
         let [minimum, maximum] =
             [&self.minimum, &self.maximum].map(|bound| bound.as_ref().map(word));

@@ -15,7 +15,8 @@ use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
 const FUNCTIONS: &str = include_str!("helm-functions.txt");
-/// Helm's built-in objects, and what the chart adds.
+/// The names that a template can read from the root context: Helm's built-in objects, and
+/// `midships`, which the chart adds.
 const ROOTS: [&str; 8] = [
     "Values",
     "Release",
@@ -143,22 +144,22 @@ pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart
     misspelled.collect()
 }
 
-/// An open `if`, `with`, `range` or `define`.
+/// An `if`, `with`, `range` or `define` block of a template whose `end` has not been reached yet.
 struct OpenBlock {
     keyword: String,
     /// The number of variables that were declared before the block.
     variables: usize,
-    /// What `.` holds inside the block.
+    /// The user input that `.` can contain inside the block.
     dot: Printed,
 }
 
 struct TemplateChecker<'a> {
     file: &'a File,
     base: &'a Description,
-    /// The offering's own fields, and what each holds.
+    /// The fields that the offering adds, each with the user input that it can contain.
     own: &'a [(&'a OwnField, Printed)],
     blocks: Vec<OpenBlock>,
-    /// The variables in scope, and what each holds.
+    /// The template variables in scope, each with the user input that it can contain.
     variables: Vec<(String, Printed)>,
     /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
@@ -192,7 +193,8 @@ impl TemplateChecker<'_> {
                 });
             }
         }
-        // The parser leaves everything from the first malformed action as text.
+        // Report a malformed action. The parser returns everything from that action on as plain
+        // text.
         if let Some(TemplatePiece::Text(rest)) = pieces.last()
             && let Some(start) = rest.find("{{")
         {
@@ -209,7 +211,7 @@ impl TemplateChecker<'_> {
         }
     }
 
-    /// Checks an action. Returns what it prints.
+    /// Checks one `{{ }}` action for mistakes, and returns the user input that it can print.
     fn action(&mut self, action: &Action) -> Printed {
         let first = action.pipeline.first().and_then(|command| command.first());
         let is_block = first.is_some_and(|term| term.is("block"));
@@ -248,7 +250,8 @@ impl TemplateChecker<'_> {
         }
         let assigned = action.head.iter().flat_map(|word| word.split(','));
         let names: Vec<&str> = assigned.filter(|word| word.starts_with('$')).collect();
-        // Of two variables, the first is a key or an index.
+        // Only the last variable gets the pipeline's value. In `range $key, $value`, the first is a
+        // key or an index.
         for name in &names {
             let held = (Some(name) == names.last()).then(|| printed.clone());
             self.variables
@@ -268,7 +271,8 @@ impl TemplateChecker<'_> {
             .unwrap_or_default()
     }
 
-    /// Checks a pipeline. Returns what its result holds.
+    /// Checks a template pipeline for mistakes, and returns the user input that its result can
+    /// contain.
     fn pipeline(&mut self, pipeline: &Pipeline) -> Printed {
         let mut printed = Printed::Nothing;
         for command in pipeline {
@@ -306,7 +310,7 @@ impl TemplateChecker<'_> {
         printed
     }
 
-    /// Checks one operand. Returns what it holds.
+    /// Checks one operand of a template command, and returns the user input that it can contain.
     fn word(&mut self, word: &str) -> Printed {
         let start = word.split('.').next().unwrap_or_default();
         let mut printed = if start.is_empty() {
@@ -345,7 +349,8 @@ impl TemplateChecker<'_> {
         {
             Some("") => self.held(|_| true),
             Some(rest) if rest.starts_with('.') => self.value(&rest[1..]),
-            // A member of `.Values` or of a map.
+            // The operand reads a member of a variable that holds `.Values` or a map. Find the
+            // offering's fields that could be that member.
             _ if path.len() > 1 && matches!(printed, Printed::OneOf(_)) => {
                 let ends = |field: &OwnField| field.sets.iter().any(|key| key.ends_with(path));
                 self.held(|field| field.name == path[1..] || ends(field))
@@ -354,13 +359,14 @@ impl TemplateChecker<'_> {
         }
     }
 
-    /// The most dangerous value among some of the own fields.
+    /// Returns the riskiest user input among the offering's own fields that `is_selected` accepts.
     fn held(&self, is_selected: impl Fn(&OwnField) -> bool) -> Printed {
         let selected = self.own.iter().filter(|(field, _)| is_selected(field));
         selected.fold(Printed::Nothing, |all, (_, one)| all.or(one.clone()))
     }
 
-    /// Checks the start of a path from the root. Helm renders an unknown one as nothing.
+    /// Reports a path from the root context that starts with an unknown object. Helm would silently
+    /// render it as empty.
     fn built_in(&mut self, path: &str) {
         let mut steps = path.split('.').skip(1).filter(|step| !step.is_empty());
         let (name, known) = match (steps.next(), steps.next()) {
@@ -393,7 +399,7 @@ impl TemplateChecker<'_> {
         });
     }
 
-    /// Checks a path below `.Values`. Returns what it holds.
+    /// Checks that a path below `.Values` exists, and returns the user input that it can contain.
     fn value(&mut self, path: &str) -> Printed {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());

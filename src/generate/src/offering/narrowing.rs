@@ -20,7 +20,8 @@ const BOUNDS: [&str; 9] = [
 /// A field's schema, and its bounds if it is a quantity.
 pub(super) type Bounds<'a> = (&'a Value, Option<&'a QuantityRange>);
 
-/// How a field accepts fewer values than before, or `None` if it does not.
+/// Describes how a field's new bounds accept fewer values than its old ones, or returns `None` if
+/// they do not.
 pub(super) fn narrowing(
     (old, old_range): Bounds<'_>,
     (new, new_range): Bounds<'_>,

@@ -10,7 +10,8 @@ use super::pattern::translate;
 use crate::schema::in_words;
 
 const DEFAULT_MAX_LENGTH: u64 = 253;
-/// The characters that the rule `text-is-printable` refuses everywhere. It does not see a field that only manifests read.
+/// The characters that the chart rule `text-is-printable` refuses in all values. They are repeated
+/// here because that rule does not check a field that only `extraManifests` reads.
 const UNPRINTABLE: &str = "\\x7f-\\x9f\u{2028}\u{2029}\u{fffe}\u{ffff}";
 
 /// The form level at which a field is shown.
@@ -116,12 +117,14 @@ pub(super) struct MapKey {
     pub key: String,
     /// Whether the map is a server's configuration, whose values are written as they are.
     pub is_configuration: bool,
-    /// Whether the server needs other words than `true` and `false`, so that a boolean must not become text first.
+    /// Whether a boolean must stay a boolean instead of becoming text, because the chart writes it
+    /// as `yes` or `no` for the server.
     pub keeps_booleans: bool,
 }
 
 impl MapKey {
-    /// Splits a path after the map field that it starts with. The key can contain dots.
+    /// Splits `path` into a map field of the base chart and a key of that map. The key can contain
+    /// dots.
     pub(super) fn of(path: &str, base: &Description) -> Option<Self> {
         maps(base).into_iter().find_map(|map| {
             let key = path.strip_prefix(map)?.strip_prefix('.')?;
@@ -139,7 +142,7 @@ impl MapKey {
         })
     }
 
-    /// The entry that a field's value becomes.
+    /// Converts the value of an offering's field to the value that is stored under this map key.
     pub(super) fn entry(&self, value: &Value) -> Value {
         if self.keeps_booleans && value.is_boolean() {
             value.clone()
@@ -186,7 +189,8 @@ impl OwnField {
         })
     }
 
-    /// A value that sets the field's keys, so that the base chart's rules can check them.
+    /// Returns an example value that is not empty, so that the base chart's rules can check the map
+    /// keys that this field sets.
     pub(super) fn sample(&self, base: &Description) -> Value {
         let default = Some(self.default_value()).filter(|value| !is_empty(value));
         let of_map =
@@ -195,7 +199,8 @@ impl OwnField {
         default.or(choice).or(of_map).unwrap_or_else(|| json!("1"))
     }
 
-    /// The default, the bounds and the choices.
+    /// Returns the values that the field's definition names: its bounds, its choices and its
+    /// default. A boolean field yields both `true` and `false`.
     pub(super) fn known_values(&self) -> Vec<Value> {
         let bounds = [self.minimum, self.maximum]
             .into_iter()
@@ -242,7 +247,8 @@ impl OwnField {
         if self.required {
             schema["x-required"] = json!(true);
         }
-        // A label value cannot start with a minus sign.
+        // Default the minimum to 0 if a target map rejects negative numbers. For example, a label
+        // value cannot start with a minus sign.
         let is_unsigned = self.kind == Type::Integer
             && (targets.iter()).any(|key| !jsonschema::is_valid(key.member(base), &json!("-1")));
         let minimum = self.minimum.or(is_unsigned.then_some(0));
@@ -264,9 +270,11 @@ impl OwnField {
         schema
     }
 
-    /// Adds the bounds of free text to its schema: the field's own, and those of the maps that it sets.
+    /// Adds the patterns and the maximum length of a free-text field to its schema: the field's
+    /// own, and those of the maps that it sets.
     fn constrain_text(&self, schema: &mut Value, targets: &[MapKey], base: &Description) {
-        // Each pattern with its description. A pattern without a translation is reported elsewhere.
+        // Collect each pattern with its description for error messages. Skip a pattern that cannot
+        // be translated to the portable regex syntax, because another check reports it.
         let own = self.pattern.as_ref();
         let own =
             own.and_then(|own| Some((translate(own).ok()?, format!("text that matches {own}"))));
@@ -318,7 +326,8 @@ impl OwnField {
         parts.filter_map(|part| part["pattern"].as_str()).collect()
     }
 
-    /// The keys of the field that its type does not have.
+    /// Returns the keys in the field's definition that do not apply to its type, such as `minimum`
+    /// for a string.
     pub(super) fn misplaced_keys(&self) -> Vec<&'static str> {
         let (is_string, is_integer) = (self.kind == Type::String, self.kind == Type::Integer);
         let keys = [

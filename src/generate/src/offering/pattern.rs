@@ -1,17 +1,20 @@
-//! Translates the pattern of an own field into the syntax that Helm, browsers and `check` all read alike.
+//! Translates the regular expression of a field that an offering adds into a syntax that Helm,
+//! browsers and `midships check` all read alike.
 //!
-//! They use Go's, JavaScript's and Rust's regular expressions. The common syntax has only literals, explicit character classes, groups,
-//! repetitions and anchors. Where the dialects differ in meaning, Helm's is kept, because Helm decides which releases exist.
+//! They use the regex dialects of Go, JavaScript and Rust. The common syntax has only literals,
+//! explicit character classes, groups, repetitions and anchors. Where the dialects differ in
+//! meaning, Helm's meaning is kept, because Helm decides which values can be installed.
 
 use regex::{Captures, Regex};
 use regex_syntax::hir::{Class, ClassUnicode, Hir, HirKind, Look, Repetition};
 use serde_json::json;
 
-/// Go's limit for the count of a repetition, multiplied by the counts of the repetitions around it.
+/// The largest repetition count that Go's regular expressions allow. The counts of nested
+/// repetitions are multiplied.
 const MAX_COUNT: u32 = 1000;
-/// An escape, or a class in brackets.
+/// Matches a backslash escape or a bracketed character class in a regular expression.
 const ESCAPE_OR_CLASS: &str = r"(?s)\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]";
-/// The parts of a class that Rust and Go may read differently.
+/// Matches the parts of a character class that Rust and Go may read differently.
 const CLASS_PART: &str = r"(?s)\[:\^?[a-z]+:\]|-?\\[dDsSwW]|\\.|[\[&~]|--";
 
 /// Returns a pattern that matches the empty string, and the strings that `written` matches in full.
@@ -40,7 +43,8 @@ pub(super) fn may_contain(pattern: &str, character: char) -> bool {
     parse(pattern).is_ok_and(|hir| visit(&hir, character))
 }
 
-/// Spells out the word boundaries of a translated pattern for `check`. In Go and JavaScript, only ASCII letters belong to a word.
+/// Replaces `\b` and `\B` in a translated pattern with ASCII-only equivalents, so that
+/// `midships check` agrees with Go and JavaScript. There, only ASCII characters belong to a word.
 pub(crate) fn with_ascii_boundaries(pattern: &str) -> String {
     let word = "[0-9A-Za-z_]";
     let boundary = format!("(?:(?<={word})(?!{word})|(?<!{word})(?={word}))");
@@ -67,7 +71,8 @@ fn parse(written: &str) -> Result<Hir, String> {
     })
 }
 
-/// An escape or a part of a class in Rust's syntax, with the meaning that it has in Go.
+/// Rewrites an escape or a part of a character class, so that Rust's regex parser gives it the
+/// meaning that it has in Go.
 fn as_in_go(part: &str) -> String {
     match part {
         r"\d" => "[0-9]".to_owned(),
@@ -84,7 +89,8 @@ fn as_in_go(part: &str) -> String {
     }
 }
 
-/// Prints an expression in the common syntax. `max_count` is what the repetitions around it leave of [`MAX_COUNT`].
+/// Prints a regular expression in the syntax that Go, JavaScript and Rust share. `max_count` is
+/// [`MAX_COUNT`] divided by the counts of the enclosing repetitions.
 fn print(hir: &Hir, max_count: u32) -> Result<String, String> {
     Ok(match hir.kind() {
         HirKind::Empty => String::new(),
@@ -96,7 +102,8 @@ fn print(hir: &Hir, max_count: u32) -> Result<String, String> {
         HirKind::Class(Class::Bytes(class)) => {
             print_class(&class.to_unicode_class().unwrap_or_else(ClassUnicode::empty))
         }
-        // A value has only one line.
+        // Treat line anchors as anchors of the whole text, because a field's value has only one
+        // line.
         HirKind::Look(look) => match look {
             Look::Start | Look::StartLF | Look::StartCRLF => "^",
             Look::End | Look::EndLF | Look::EndCRLF => "$",
@@ -161,7 +168,8 @@ fn print_class(class: &ClassUnicode) -> String {
     }
 }
 
-/// A character as a literal. The dialects have no common escape above `\xff`, and JavaScript refuses a needless backslash.
+/// Escapes a character for use as a regex literal. Characters above `\xff` stay as they are,
+/// because the dialects share no escape for them. JavaScript refuses a needless backslash.
 fn escape(character: char, is_in_class: bool) -> String {
     let is_special = "^$.*+?()[]{}|".contains(character) || is_in_class && character == '-';
     if character.is_control() || character == '\\' {

@@ -1,7 +1,8 @@
-//! Decides whether the value that a template action prints stays text at its place in the YAML of a manifest.
+//! Determines whether the output of a template action is still read as plain text at its position
+//! in a YAML manifest.
 //!
-//! The template is reduced to YAML with a marker in place of the action. A text is safe there if putting it in place of the marker changes
-//! nothing but that scalar.
+//! The template is reduced to YAML with a marker in place of the action. A text is safe there if
+//! substituting it for the marker changes only the scalar that holds the marker.
 
 use regex::Regex;
 use serde_json::Value;
@@ -10,7 +11,7 @@ use crate::template::actions::{Action, TemplatePiece};
 use crate::yaml::{self, Node, NodeContent};
 
 const MARKER: &str = "midshipsMarker";
-/// Stands for what another action prints.
+/// The placeholder for the output of every template action other than the one being checked.
 const OTHER: &str = "midshipsOther";
 /// The keys of the Kubernetes maps that have only strings.
 const TEXT_MAPS: [&str; 5] = [
@@ -21,11 +22,11 @@ const TEXT_MAPS: [&str; 5] = [
     "nodeSelector",
 ];
 
-/// The place of one action in a manifest.
+/// The position in a manifest's YAML at which one template action prints its output.
 pub(super) struct Placement {
     /// The YAML around the action, with [`MARKER`] in its place.
     outline: String,
-    /// The parsed outline.
+    /// `outline`, parsed as YAML.
     document: Value,
     /// The text of the scalar or key with the marker.
     scalar: String,
@@ -35,7 +36,8 @@ pub(super) struct Placement {
 }
 
 impl Placement {
-    /// The place of the action `pieces[index]`. `None` if it is in a comment, or if its line is not YAML without rendering.
+    /// Locates the action `pieces[index]` in the manifest's YAML. Returns `None` if the action is
+    /// in a comment, or if its line cannot be parsed as YAML before rendering.
     pub(super) fn of(pieces: &[TemplatePiece], index: usize) -> Option<Self> {
         let outline = outline(pieces, index)?;
         let documents = outline.split("\n---");
@@ -54,7 +56,8 @@ impl Placement {
         })
     }
 
-    /// Whether the action prints a whole value or key, so that YAML reads its quotes as quotes.
+    /// Whether the action prints a whole unquoted value or key, so that YAML reads quotes in its
+    /// output as string delimiters.
     pub(super) fn is_whole(&self) -> bool {
         self.is_plain && self.scalar == MARKER
     }
@@ -64,7 +67,8 @@ impl Placement {
         self.keeps("a'\": #")
     }
 
-    /// Whether the action continues a word, as in `team-{{ .Values.team }}`, or is all that a quoted scalar has.
+    /// Whether the action's output is part of a longer word, as in `team-{{ .Values.team }}`, or is
+    /// the entire content of a quoted scalar.
     pub(super) fn is_in_word(&self) -> bool {
         let (before, after) = self.scalar.split_once(MARKER).unwrap_or_default();
         let mut neighbors = before
@@ -89,7 +93,7 @@ impl Placement {
         }
     }
 
-    /// Whether YAML reads the printed text as it is.
+    /// Whether YAML reads `text` unchanged if the action prints it.
     pub(super) fn keeps(&self, text: &str) -> bool {
         self.read(text) == Some(Value::from(self.scalar.replace(MARKER, text)))
     }
@@ -106,7 +110,8 @@ fn parse(text: &str) -> Option<Node> {
     (!composed.is_broken).then_some(composed.root)
 }
 
-/// Returns the scalar or key with the marker and whether it is unquoted, and leaves its parents' keys in `keys`.
+/// Finds the scalar or key that contains [`MARKER`]. Returns its text and whether it is unquoted,
+/// and appends the keys of its parents to `keys`.
 fn find_marker(node: &Node, keys: &mut Vec<String>) -> Option<(String, bool)> {
     match &node.content {
         NodeContent::Scalar(scalar) => {
@@ -125,7 +130,8 @@ fn find_marker(node: &Node, keys: &mut Vec<String>) -> Option<(String, bool)> {
     }
 }
 
-/// The value or key of `filled` that is where `marked` has the marker, if their collections have the same sizes.
+/// Returns the value or key of `filled` at the position where `marked` has [`MARKER`]. Returns
+/// `None` if a list or mapping on the way differs in size.
 fn counterpart(marked: &Value, filled: &Value) -> Option<Value> {
     match (marked, filled) {
         (Value::String(text), _) if text.contains(MARKER) => Some(filled.clone()),
@@ -144,13 +150,14 @@ fn counterpart(marked: &Value, filled: &Value) -> Option<Value> {
     }
 }
 
-/// The template's text with the marker for `pieces[index]`, and without the branches that this action is not in.
+/// Reduces a template to YAML text, with [`MARKER`] in place of the action `pieces[index]`.
+/// Conditional branches that do not contain this action are dropped.
 fn outline(pieces: &[TemplatePiece], index: usize) -> Option<String> {
     let action = |index: usize| match pieces.get(index) {
         Some(TemplatePiece::Action(action)) => Some(action),
         _ => None,
     };
-    // The text of each open branch.
+    // A stack with the text of each `if`, `with` or `range` branch that has not ended yet.
     let mut branches = vec![String::new()];
     for (place, piece) in pieces.iter().enumerate() {
         let printed = match piece {
@@ -181,7 +188,8 @@ fn outline(pieces: &[TemplatePiece], index: usize) -> Option<String> {
         };
         branches.last_mut()?.push_str(&printed);
     }
-    // An action on a line of its own prints whole entries, such as labels.
+    // Remove template comments, and other actions that have a line to themselves. Such an action
+    // prints whole mapping entries, such as labels.
     let ignored =
         format!(r"(?s:\s*\{{\{{- /\*|\{{\{{/\*)(?s:.*?)\*/(?: -)?\}}\}}|(?m:^ *{OTHER} *$)");
     let text = branches.concat();
@@ -193,7 +201,8 @@ fn outline(pieces: &[TemplatePiece], index: usize) -> Option<String> {
     )
 }
 
-/// What a final `indent` or `nindent` prints before the value.
+/// Returns the whitespace that an `indent` or `nindent` at the end of the action prints before the
+/// value.
 fn indentation(action: &Action) -> String {
     let Some([function, width, ..]) = action.pipeline.last().map(Vec::as_slice) else {
         return String::new();

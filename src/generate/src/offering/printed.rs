@@ -1,4 +1,5 @@
-//! Follows the value of an own field through a template's functions, and finds the actions that would not print it as text.
+//! Tracks the user input from an offering's own fields through template functions, and finds the
+//! actions whose output YAML would not read as plain text.
 
 use midships_model::condition::word;
 use midships_model::rules::Severity;
@@ -11,9 +12,10 @@ use crate::template::actions::Operand;
 
 /// The functions whose result contains none of their input text.
 const OPAQUE: &str = "b64enc sha256sum sha1sum len eq ne not empty contains hasPrefix hasSuffix has hasKey regexMatch";
-/// The functions that leave quotes, and the way that YAML reads a word, as they are.
+/// The template functions that do not change how YAML reads a value: they neither add nor remove
+/// quotes.
 const NEUTRAL: &str = "coalesce default lower or required toString trim upper";
-/// What can end or split a scalar.
+/// The character sequences that can end or split a YAML scalar.
 const HAZARDS: [&str; 6] = ["'", ": ", " #", ",", "]", "}"];
 /// The line length above which `toYaml` continues a string on the next line.
 const FOLD_WIDTH: usize = 80;
@@ -21,27 +23,29 @@ const QUOTE: &str = "end the action with `| quote`";
 const QUOTE_ALL: &str =
     r#"print the whole value in one action, as in `{{ printf "team-%s" .Values.team | quote }}`"#;
 
-/// What a template expression holds of the own fields, from the least to the most dangerous.
+/// The user input, from the fields that an offering adds, that a template expression can contain.
+/// The variants are ordered from the least to the most likely to break the YAML.
 #[derive(Clone, Debug, Default)]
 pub(super) enum Printed {
-    /// Nothing.
+    /// The expression contains no user input.
     #[default]
     Nothing,
     /// One of these choices, numbers or booleans.
     OneOf(Vec<Value>),
-    /// Free text in quotes, with the worst text that its field allows.
+    /// Free text that has been quoted. The string is a worst-case sample of the text that the field
+    /// allows.
     Quoted(String),
-    /// Free text after `toYaml`, which is not yet indented.
+    /// Free text that has passed through `toYaml`, and has not been indented yet.
     Yaml(String),
-    /// Free text.
+    /// Free text that has not been quoted or escaped.
     Raw(String),
 }
 
-/// Why an action is wrong, its fix, and whether it is certainly wrong.
+/// A problem with a template action: its description, the fix and the severity.
 pub(super) type Problem = (String, &'static str, Severity);
 
 impl Printed {
-    /// The value of a field with this schema.
+    /// Describes the input that users can give for `field`, whose JSON Schema is `schema`.
     pub(super) fn of(field: &OwnField, schema: &Value) -> Self {
         if !field.is_free_text() {
             return Self::OneOf(field.known_values());
@@ -57,7 +61,7 @@ impl Printed {
         Self::Raw(format!("a{worst}a"))
     }
 
-    /// The more dangerous of two operands.
+    /// Returns whichever of the two inputs is more likely to break the YAML.
     pub(super) fn or(self, other: Self) -> Self {
         let danger = |printed: &Self| match printed {
             Self::Nothing => (0, 0),
@@ -69,7 +73,7 @@ impl Printed {
         std::cmp::max_by_key(self, other, danger)
     }
 
-    /// Whether `tpl` could find an action in the value.
+    /// Whether the input can contain a `{{ }}` action, which Helm's `tpl` function would execute.
     pub(super) fn may_be_template(&self) -> bool {
         match self {
             Self::Raw(_) => true,
@@ -78,7 +82,7 @@ impl Printed {
         }
     }
 
-    /// The result of a command that has this value among its operands.
+    /// Describes this input after it has passed through a template `command`, such as `quote`.
     pub(super) fn after(self, command: &[Operand]) -> Self {
         let is = |names: &str| {
             let mut names = names.split(' ');
@@ -115,14 +119,16 @@ impl Printed {
                 }
                 _ => Self::Nothing,
             },
-            // Quotes in the middle of a word are part of the text.
+            // Treat the input as unquoted if `printf` puts it inside a word, because YAML reads
+            // quotes there as ordinary characters.
             Self::Quoted(worst) if format.is_some_and(is_in_word) => Self::Raw(worst),
             Self::Raw(_) => self,
             Self::Nothing | Self::Quoted(_) | Self::Yaml(_) => Self::Nothing,
         }
     }
 
-    /// The problem of an action that prints this value. `place` is `None` if it is unknown.
+    /// Returns the problem, if any, with printing this input at `place` in a manifest. `place` is
+    /// `None` if the position is unknown.
     pub(super) fn problem(&self, place: Option<&Placement>) -> Option<Problem> {
         let is_whole = place.is_none_or(Placement::is_whole);
         let hint = if is_whole { QUOTE } else { QUOTE_ALL };
@@ -139,7 +145,8 @@ impl Printed {
             }
             Self::Quoted(worst) | Self::Yaml(worst) => {
                 let place = place.filter(|_| !is_whole)?;
-                // A script or a JSON document in a scalar can need the quotes.
+                // The quotes are only part of a longer scalar. That is not always an error, because
+                // an embedded script or JSON document can need them.
                 let quotes = "whose quotes would become part of the text";
                 let (found, severity) = match (place.is_in_block(), place.is_in_word()) {
                     (true, false) => return None,
@@ -163,7 +170,7 @@ impl Printed {
     }
 }
 
-/// Whether a `printf` format continues a word with one of its values.
+/// Whether a `printf` format inserts one of its arguments into a longer word, as `team-%s` does.
 fn is_in_word(format: &str) -> bool {
     let is_word = |one: char| one.is_alphanumeric() || "-_./@".contains(one);
     let mut verbs = format
@@ -175,7 +182,8 @@ fn is_in_word(format: &str) -> bool {
     })
 }
 
-/// The problem if YAML does not read an unquoted value as its text. A number or a boolean can be intended, as in `replicas`.
+/// Returns a problem if YAML would change `value` when it is printed without quotes at `place`. A
+/// number or a boolean is allowed where it can be intended, as in `replicas`.
 fn changed(value: &Value, place: &Placement, hint: &'static str) -> Option<Problem> {
     let text = word(value);
     if text.is_empty() || place.keeps(&text) {

@@ -1,4 +1,5 @@
-//! An offering's minimum and maximum for a quantity. JSON Schema cannot compare quantities, so the chart and `check` do.
+//! An offering's minimum and maximum for a Kubernetes quantity. JSON Schema cannot compare
+//! quantities, so the chart's templates and `midships check` enforce these bounds.
 
 use midships_model::condition::{at, word};
 use midships_model::fields::quantity::{
@@ -35,7 +36,7 @@ impl QuantityRange {
         thousandths(&word(value)).is_some_and(|amount| range.contains(&amount))
     }
 
-    /// Whether every value within the other bounds is within these.
+    /// Whether this range allows every value that `other` allows.
     pub(super) fn contains(&self, other: &Self) -> bool {
         [
             (&self.minimum, &other.minimum),

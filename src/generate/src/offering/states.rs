@@ -163,7 +163,7 @@ impl<'a> FieldStates<'a> {
         }
     }
 
-    /// The value of a field or group that is locked as a whole.
+    /// Returns the locked value of a field, or of a group if all its fields are locked.
     fn whole(&self, path: &str, schema: &Value) -> Option<Value> {
         let Some(properties) = schema["properties"].as_object() else {
             return match self.of(path)? {

@@ -26,7 +26,7 @@ pub(crate) type TemplateSource = (&'static str, &'static str);
 pub(crate) struct ChartEntry {
     /// The chart's fields and validation rules.
     pub model: Model,
-    /// What the chart deploys, with its answers to the shared templates.
+    /// What the chart deploys, with the chart-specific facts that the shared templates read.
     pub kind: ChartKind,
     /// The chart's display name.
     pub title: &'static str,
@@ -50,7 +50,9 @@ pub(crate) struct ChartEntry {
     pub warnings: fn(&Value) -> Vec<Finding>,
 }
 
-/// Sources from `templates/shared`: first the chart files as `"name" = "file"`, then the parts, which are named `shared/file`.
+/// Embeds the template sources in `templates/shared`. List the chart files first, as
+/// `"name" = "file"`, and then the fragments that other sources include, which get the name
+/// `shared/file`.
 macro_rules! shared {
     ($($name:literal = $file:literal),+; $($part:literal),+) => {
         &[
@@ -94,7 +96,8 @@ pub(super) const SHARED: &[TemplateSource] = shared!(
     "about-offering.md"
 );
 
-/// The name prefixes of sources that do not become chart files. A shared template includes the chart's own text from `parts/`.
+/// The name prefixes of template sources that are only included by others, and do not become chart
+/// files. Sources in `parts/` hold the chart-specific text of a shared template.
 const INCLUDED: [&str; 2] = ["shared/", "parts/"];
 /// The source of a chart README's introduction, which precedes the table of fields.
 pub(crate) const ABOUT: &str = "about.md";
@@ -117,7 +120,8 @@ impl ChartEntry {
         })
     }
 
-    /// The groups whose `image` is a program of this project. In the `rocketmq` chart, `console` is a third-party dashboard.
+    /// Returns the values groups whose `image` is a midships program. The `console` group of the
+    /// `rocketmq` chart is not one of them: it is a third-party dashboard.
     pub(crate) fn own_image_groups(&self, description: &Description) -> Vec<&'static str> {
         let hook = description.schema_at("hook.image").map(|_| "hook");
         let is_console = matches!(self.kind, ChartKind::Console);

@@ -31,7 +31,8 @@ pub(crate) struct TemplateFacts {
     pub own: Value,
 }
 
-/// What a chart deploys. Shared templates read the answers as `serverFacts` and `operationFacts`, which are null for other kinds.
+/// What a chart deploys. Shared templates read the data of the first two variants as `serverFacts`
+/// and `operationFacts`, which are null for other kinds of chart.
 #[derive(Debug)]
 pub(crate) enum ChartKind {
     /// Servers that hook Jobs manage.
@@ -44,7 +45,8 @@ pub(crate) enum ChartKind {
     Deployment,
 }
 
-/// The answers of a chart with servers. A condition is a list of Helm expressions.
+/// The facts that shared templates need about a chart that installs servers. Each field that ends
+/// in `_if` is a list of Helm expressions.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_excessive_bools, reason = "the answers are independent")]
@@ -55,19 +57,23 @@ pub(crate) struct ServerFacts {
     pub pod_services: &'static [&'static str],
     /// A pattern for the names of other charts that users replace with this one.
     pub replaces_charts: &'static str,
-    /// The conditions of which any one means that a pod's data does not survive a restart.
+    /// The Helm expressions of which any one, if true, means that a pod's data does not survive a
+    /// restart.
     pub is_volatile_if: &'static str,
-    /// The conditions under which, together, the pods of the first released charts must not restart. Empty if the chart is newer.
+    /// The Helm expressions that, if all are true, mean that pods created by the first released
+    /// chart versions must not restart. Empty for a chart that was added later.
     pub keeps_legacy_pods_if: &'static str,
-    /// The conditions of which any one means that the release has Deployments. Empty if the post-upgrade Job waits for none.
+    /// The Helm expressions of which any one, if true, means that the release has Deployments.
+    /// Empty if the post-upgrade Job waits for no Deployment.
     pub has_deployments_if: &'static str,
-    /// The quoted hook versions, 0.3 or later, that cannot run this chart's recorder.
+    /// The versions of the hook image, from 0.3 on, that cannot run this chart's continuous backup
+    /// (the recorder), as a list of quoted strings.
     pub hooks_without_recorder: &'static str,
     /// Whether the data can have several copies, so that Cluster Autoscaler may evict a pod by default.
     pub is_replicated: bool,
     /// Whether a Job can generate the release's Secrets.
     pub generates_secrets: bool,
-    /// Whether it generates one even if the user supplies the password.
+    /// Whether the Job generates a Secret even if the user supplies the password.
     pub always_generates_secrets: bool,
     /// Whether the preflight check can be a container of the pre-install Job.
     pub merges_preflight: bool,
@@ -79,7 +85,8 @@ pub(crate) struct ServerFacts {
     pub clients_verify_names: bool,
     /// Whether only members of the image's own group can read the server's files.
     pub needs_image_group: bool,
-    /// Whether backups and restores need no local disk, so that only the recorder does.
+    /// Whether backups and restores need no local disk, so that only the continuous backup (the
+    /// recorder) needs one.
     pub streams_backups: bool,
     /// Whether clients are locked out until a restore has finished.
     pub gates_clients: bool,
@@ -87,7 +94,8 @@ pub(crate) struct ServerFacts {
     pub measures_volumes: bool,
 }
 
-/// The answers of an operation chart.
+/// The facts that shared templates need about a chart that only runs an operation, such as a
+/// restore.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct OperationFacts {

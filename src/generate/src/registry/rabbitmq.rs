@@ -16,7 +16,7 @@ use crate::totals::count;
 
 /// The repository of the official image.
 const REPOSITORY: &str = "library/rabbitmq";
-/// The UID and GID of the server in that image.
+/// The UID and GID of the server in the official image.
 const USER: u32 = 999;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {

@@ -5,7 +5,8 @@ use midships_model::rules::{Finding, Severity};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// Whether a queue drops messages at a limit that the values do not mention.
+/// Whether a quorum queue sets neither a delivery limit nor a dead-letter exchange, so that it
+/// drops messages at RabbitMQ's default delivery limit.
 fn has_implicit_limit(topology: &Topology, queue: &Queue) -> bool {
     let arguments = queue.all_arguments();
     let is_set = |key: &str| {

@@ -19,7 +19,8 @@ use crate::totals::{Workload, count_if_enabled};
 /// The UID and GID of the server in the official images.
 const USER: u32 = 999;
 
-/// The template sources of all three Redis charts, followed by those given as for `sources!`.
+/// Embeds the template sources that all three Redis charts share, followed by the chart's own. The
+/// arguments have the syntax of `sources!`.
 macro_rules! family_sources {
     ($($own:tt)+) => {
         $crate::registry::entry::sources!(
@@ -73,7 +74,8 @@ macro_rules! family_sources {
 }
 pub(super) use family_sources;
 
-/// The answers of this chart. The other Redis charts list only where they differ.
+/// The facts that shared templates need about the standalone `redis` chart. The other Redis charts
+/// override only the fields that differ.
 pub(super) const STANDALONE: ServerFacts = ServerFacts {
     services: &["", "-server", "-outside"],
     pod_services: &["-server"],
@@ -137,7 +139,7 @@ pub(super) fn exporter(values: &Value) -> Option<&'static str> {
     (values["metrics"]["enabled"] == true).then_some("metrics")
 }
 
-/// The HAProxy pods.
+/// Returns the HAProxy workload, for the release's resource totals.
 pub(super) fn haproxy(values: &Value) -> Workload {
     (
         count_if_enabled(values, "haproxy", "replicas"),

@@ -59,7 +59,8 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     warnings: |_| Vec::new(),
 };
 
-/// The servers and, in a standby, the pod that replays the primary site's writes.
+/// Lists the chart's long-running pods: the servers and, in a standby, the pod that replays the
+/// primary site's writes.
 fn workloads(values: &Value) -> Vec<Workload> {
     let servers = count(values, "shards.count") * (1 + count(values, "shards.replicasPerShard"));
     let feeders = u64::from(values["replication"]["role"] == "Standby");

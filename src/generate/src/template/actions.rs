@@ -148,7 +148,8 @@ fn pipeline(rest: &mut &str) -> Pipeline {
         } else if let Some(next) = rest.strip_prefix('(') {
             *rest = next;
             let inner = pipeline(rest);
-            // Without its closing parenthesis, the action is malformed.
+            // If the closing parenthesis is missing, discard the remaining input, so that the
+            // action counts as malformed.
             *rest = rest.strip_prefix(')').unwrap_or_default();
             let fields = if rest.starts_with('.') {
                 word(rest)

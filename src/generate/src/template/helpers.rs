@@ -14,7 +14,7 @@ pub(super) struct HelperTemplates {
     defined: Mutex<BTreeMap<(String, String), String>>,
 }
 
-/// One use of a shared block.
+/// One use of the `helper` filter, which moves a block of a template source into a named template.
 pub(super) struct HelperCall<'a> {
     /// The template's name, prefixed with the chart's name.
     pub name: String,
@@ -101,8 +101,9 @@ impl HelperTemplates {
     }
 }
 
-/// Lowers each `nindent` by the removed margin, and makes undeclared variables read from the
-/// context. Returns the names of those variables.
+/// Adapts a block for use as a named template. Reduces each `nindent` by `margin`, the indentation
+/// removed from the block, and rewrites each undeclared `$name` to `$.name`. Returns the names of
+/// those variables.
 fn adapt(pieces: &mut [TemplatePiece], margin: usize) -> BTreeSet<String> {
     let (mut declared, mut free) = (BTreeSet::from(["$".to_owned()]), BTreeSet::new());
     for action in actions::actions(pieces) {

@@ -13,7 +13,8 @@ use super::places::with_positions;
 use super::target::{ValidateError, ValidationTarget};
 use crate::yaml;
 
-/// All violations, as warnings: a values file does not say whether its release exists.
+/// Returns every violation of an advisory rule as a warning. It would be an error for a new
+/// release, but a values file does not show whether its release exists.
 pub(super) fn warnings(target: &ValidationTarget<'_>, text: &str) -> Vec<Finding> {
     let mut findings = locate(target, text, |values| {
         target.entry.model.advise(values, target.base)

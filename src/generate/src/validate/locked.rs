@@ -71,7 +71,8 @@ fn names_locked(target: &ValidationTarget<'_>, path: &str, text: &str) -> bool {
     let mut previous = "";
     text.split(' ').any(|word| {
         let word = word.trim_matches([',', '.', ';', ':', '(', ')']);
-        // Some fields, such as `version`, are also ordinary words.
+        // Count a word as a field name only if it follows a verb such as "set", or contains a dot
+        // or a capital. Some field names, such as `version`, are also ordinary words.
         let is_field = VERBS.contains(&previous)
             || word.contains(|letter: char| letter == '.' || letter.is_ascii_uppercase());
         previous = word;

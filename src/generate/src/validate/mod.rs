@@ -181,7 +181,8 @@ pub(crate) fn forbidden(target: &ValidationTarget<'_>, old: &str, new: &str) -> 
     forbidden_from(target, &before, new)
 }
 
-/// Like [`forbidden`], from complete values of the base chart, which can be those of another version of an offering.
+/// Like [`forbidden`], but takes the old values as complete values of the base chart, so that they
+/// can come from another version of an offering.
 pub(crate) fn forbidden_from(
     target: &ValidationTarget<'_>,
     before: &Value,

@@ -66,7 +66,8 @@ pub(super) fn findings(values: &Value) -> Vec<Finding> {
     found.collect()
 }
 
-/// A value as the chart writes it. Helm drops the fraction of a number such as `10.0`.
+/// Formats a configuration value as the chart renders it. Helm drops the fraction of a number such
+/// as `10.0`.
 fn rendered(value: &Value) -> Option<String> {
     match value.as_f64().filter(|_| value.is_f64()) {
         Some(number) => Some(number.to_string()),
@@ -74,7 +75,8 @@ fn rendered(value: &Value) -> Option<String> {
     }
 }
 
-/// Points to a version that has a directive, or to a similar directive.
+/// Returns the hint for a directive that `version` lacks. It suggests a version that has the
+/// directive, or a directive with a similar name.
 fn alternative(version: Version, name: &str) -> String {
     let all = Version::SUPPORTED.iter();
     let others = all.filter(|other| directives::is_known(**other, name));

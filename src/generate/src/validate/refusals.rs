@@ -324,7 +324,7 @@ impl SchemaErrorReporter<'_> {
         })
     }
 
-    /// The groups of the chart that have a field of that name.
+    /// Returns the paths of up to three values groups that have a field called `name`.
     fn groups_with(&self, name: &str) -> Vec<String> {
         fn collect(path: &str, schema: &Value, name: &str, found: &mut Vec<String>) {
             for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
@@ -519,7 +519,8 @@ impl SchemaErrorReporter<'_> {
             .filter_map(Value::as_str)
             .collect();
         let near = instance.as_str().and_then(|text| {
-            // A version without its product, as 9.1 is for Valkey 9.1.
+            // First look for a version that was written without its product name, such as `9.1` for
+            // `Valkey 9.1`.
             let suffix = format!(" {text}");
             choices
                 .iter()
@@ -609,7 +610,8 @@ fn null_finding(path: String, allowed: String, place: Option<SourceSpan>) -> Fin
     }
 }
 
-/// Unlike `jsonschema::is_valid`, this does not panic where [`schema_at`] found no schema.
+/// Whether `schema` accepts `value`. Unlike `jsonschema::is_valid`, this does not panic if
+/// [`schema_at`] found no schema.
 fn accepts(schema: &Value, value: &Value) -> bool {
     jsonschema::validator_for(schema).is_ok_and(|validator| validator.is_valid(value))
 }

@@ -12,7 +12,8 @@ use serde_json::Value;
 const LIMIT: usize = 1 << 20;
 /// The bytes reserved for the other keys of the hook's ConfigMap.
 const BESIDE_VALUES: usize = 16 << 10;
-/// The compressed files and manifests of the largest chart, in Helm's record of a release.
+/// The bytes that the compressed files and manifests of the largest chart take in Helm's release
+/// record.
 const CHART: usize = 360 << 10;
 /// The number of copies of the values in Helm's release record: its own, and up to four ConfigMaps.
 const COPIES: usize = 5;
@@ -66,7 +67,8 @@ fn finding(rule: &str, values: &Value, found: &str, allowed: &str) -> Finding {
 /// Refuses values that Kubernetes would not store.
 pub(super) fn error(values: &Value) -> Option<Finding> {
     let mut stored = values.clone();
-    // The chart leaves Secrets out of the ConfigMap, and finds them with this pattern.
+    // Do not count the Secrets in `extraManifests`. The chart leaves them out of the ConfigMap, and
+    // finds them with the same pattern.
     if let Some(Value::Array(manifests)) = stored.get_mut("extraManifests")
         && !manifests.is_empty()
     {

@@ -290,7 +290,7 @@ impl DocumentBuilder<'_> {
             NodeContent::List(nodes) => nodes,
             _ => vec![node],
         };
-        // Of several mappings, an earlier one wins.
+        // Merge in reverse order, because an earlier mapping in the list takes precedence.
         for mapping in mappings.into_iter().rev() {
             if let NodeContent::Mapping(merged) = mapping.content {
                 for entry in merged {
@@ -407,7 +407,8 @@ fn bytes(span: &Span) -> (usize, usize) {
     (start, span.end.byte_offset().unwrap_or(start))
 }
 
-/// Web pages and chat programs indent with this character, which YAML reads as text.
+/// The no-break space. Text copied from web pages and chat programs is indented with it, but YAML
+/// reads it as text instead of indentation.
 const NO_BREAK_SPACE: char = '\u{a0}';
 
 fn no_break_space(place: SourceSpan) -> Finding {

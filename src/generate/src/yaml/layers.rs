@@ -73,7 +73,8 @@ impl ValuesFiles {
         &self.text
     }
 
-    /// Maps a finding in [`Self::text`] to a file index and to places in that file. One without a place goes to the last file.
+    /// Maps a finding in the merged [`Self::text`] to the index of its source file, and to
+    /// positions in that file. A finding without a position is assigned to the last file.
     #[must_use]
     pub fn locate(&self, mut finding: Finding) -> (usize, Finding) {
         let origin = |place: SourceSpan| self.origins.get(&place.start).copied();
@@ -107,14 +108,15 @@ impl ValuesFiles {
         (file, finding)
     }
 
-    /// Writes the result of layering the values that the files have at one path.
+    /// Merges the nodes that the files have at one path, and appends the result to `text`.
     fn write(&mut self, layers: &[(usize, &Node)]) {
         let Some(&(file, node)) = layers.last() else {
             return;
         };
         self.origins.insert(self.text.len(), (file, node.place));
         match &node.content {
-            // Findings quote the user's spelling, such as `on` or `010`.
+            // Keep the user's spelling of an unquoted scalar, such as `on` or `010`, because
+            // findings quote it.
             NodeContent::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
                 self.text.push_str(&scalar.text);
             }

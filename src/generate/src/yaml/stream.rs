@@ -35,7 +35,8 @@ pub fn write_yaml(value: &Value) -> String {
         + "\n"
 }
 
-/// The lines of a non-empty collection.
+/// Formats a mapping or list as lines of block-style YAML. Returns `None` for a scalar or an empty
+/// collection.
 fn block(value: &Value) -> Option<Vec<String>> {
     let mut lines = Vec::new();
     for (key, value) in value.as_object().into_iter().flatten() {

@@ -28,7 +28,8 @@ fn parse<'a>(all: impl Iterator<Item = &'a BTreeMap<String, Quantity>>) -> Resou
 
 /// Sums the resources of `pods` as the scheduler and a quota do. `side` is `requests` or `limits`.
 pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> ResourceAmounts {
-    // A request defaults to its limit.
+    // Read the limits first and let the requests override them, because a missing request defaults
+    // to its limit.
     let own = |container: &Container| {
         parse(container.resources.iter().flat_map(|resources| {
             let requests = resources.requests.iter().filter(|_| side == "requests");
@@ -37,7 +38,8 @@ pub fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Resourc
     };
     let mut sum = ResourceAmounts::new();
     for pod in pods.into_iter().map(spec) {
-        // An init container runs concurrently only with the sidecars that precede it.
+        // Compute the usage during each init container separately, because an init container runs
+        // concurrently only with the sidecars that precede it.
         let (mut running, mut phases) = (ResourceAmounts::new(), Vec::new());
         for container in pod.init_containers.iter().flatten() {
             let mut phase = running.clone();

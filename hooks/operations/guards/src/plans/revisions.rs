@@ -57,7 +57,8 @@ fn ignore_chart_version(spec: &mut PodSpec) {
             container.image = None;
         }
     }
-    // The RabbitMQ chart 0.1.0 listed the keys of the TLS Secret. The server reads the same files without that list.
+    // Ignore the list of keys in the TLS Secret's volume. Version 0.1.0 of the RabbitMQ chart set
+    // it, and the server reads the same files without it.
     let volumes = spec
         .volumes
         .iter_mut()
@@ -141,7 +142,8 @@ pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
     let kept = live.outdated().filter(|(set, pod, next)| {
         let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
             && pod.annotation(SKIPPED_TEMPLATE) == set.annotation(DIGEST);
-        // A pod that is not ready may need the new template.
+        // Compare the templates only for a ready pod, because an unready pod may need the new
+        // template to recover.
         let templates = live
             .templates
             .get(pod.label(REVISION))

@@ -39,8 +39,8 @@ pub(super) fn report(absence: &PeerWait, seen: &Observation, pod: &Pod, found: &
     );
 }
 
-/// Reports the Redis Cluster shards in which only replicas respond. A replica that has restarted
-/// never requests a failover.
+/// Reports the Redis Cluster shards in which only replicas respond. Such a shard can stay without a
+/// master, because a replica that has restarted never requests a failover.
 pub(super) fn examine_shards(
     seen: &Observation,
     masters: &[&str],

@@ -104,7 +104,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     found.add(kind, evidence, log("The feeder's log shows its progress."));
 }
 
-/// Whether a server of a cluster has yet to be promoted or demoted.
+/// Whether a Redis Cluster server still runs in the mode of its site's previous role (primary or
+/// standby), and so has yet to be promoted or demoted.
 pub(super) fn awaits_role(seen: &Observation, server: &Information) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && server.truth("cluster_enabled") == Some(is_standby(seen))

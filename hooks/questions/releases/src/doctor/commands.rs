@@ -32,7 +32,8 @@ pub(super) fn quote(word: &str) -> String {
     }
 }
 
-/// The flags that select a cluster, by default the caller's. Helm has its own name for `--context`.
+/// Returns the `--kubeconfig` and context flags for the context `named`, or else for the caller's.
+/// `context_flag` is the flag's name, which differs between kubectl and Helm.
 fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
     let Selection {
         kubeconfig,
@@ -156,7 +157,8 @@ impl Observation {
         )
     }
 
-    /// The flag without which server-side apply refuses to take a field back from another field manager.
+    /// Returns `--force-conflicts` if Helm uses server-side apply, which otherwise refuses to take
+    /// a field back from another field manager.
     fn force(&self) -> &'static str {
         if self.helm.is_server_side {
             " --force-conflicts"
@@ -217,7 +219,8 @@ impl Observation {
         }
     }
 
-    /// The revision whose manifests are in the cluster, or the rollback that repeated it if Helm has dropped it from the history.
+    /// Returns the Helm revision whose manifests are in the cluster. If Helm has dropped it from
+    /// the history, returns the last successful revision, which is the rollback to it.
     pub fn applied_revision(&self) -> Option<u64> {
         let is_kept = |number: &u64| self.helm.revisions.iter().any(|(kept, _)| kept == number);
         self.revision
@@ -269,7 +272,8 @@ impl Observation {
         self.double_from(advice, field, None)
     }
 
-    /// Doubles the larger of a quantity in the values and the `actual` one.
+    /// Suggests the command that sets a size to twice its current value, or to twice `actual` bytes
+    /// if that is larger.
     fn double_from(&self, advice: &str, field: &str, actual: Option<u64>) -> Remedy {
         let bytes = at(&self.desired.values, field)
             .and_then(|value| thousandths(value.as_str()?))

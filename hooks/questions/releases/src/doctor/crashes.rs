@@ -14,7 +14,8 @@ use crate::details::{has_condition, running_containers};
 
 /// How long after a container crash `doctor` still reports it.
 const MEMORY: SignedDuration = SignedDuration::from_hours(1);
-/// The exit code after SIGTERM, with which a Sentinel restarts itself to load a certificate.
+/// The exit code after SIGTERM. It is not a crash, because a Sentinel restarts itself this way to
+/// load a certificate.
 const TERMINATED: i32 = 143;
 
 /// Reports start failures and recent crashes. Returns the pods whose unready state these findings
@@ -59,7 +60,8 @@ fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
             continue;
         };
         let (container, reason) = (&status.name, end.reason.as_deref().unwrap_or("Error"));
-        // A node that restarts leaves its containers with the reason Unknown.
+        // Ignore clean exits and old crashes. Also ignore the reason `Unknown`, which containers
+        // get when their node restarts.
         if [0, TERMINATED].contains(&end.exit_code)
             || reason == "Unknown"
             || seen.now.duration_since(time) > MEMORY

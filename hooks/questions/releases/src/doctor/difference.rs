@@ -30,9 +30,9 @@ pub(super) struct FieldDifference {
     pub pointer: String,
     /// The field's path for display, with list items identified by name.
     path: String,
-    /// Null if the field was not rendered.
+    /// The value in the rendered manifest, or null if the manifest lacks the field.
     wanted: Value,
-    /// Null if the field was removed.
+    /// The value in the live object, or null if the field was removed.
     pub live: Value,
     manager: Option<String>,
 }
@@ -47,7 +47,7 @@ impl FieldDifference {
         }
     }
 
-    /// Whether the field was not rendered.
+    /// Whether the field was added to the live object, and is not in the rendered manifest.
     pub fn is_addition(&self) -> bool {
         self.wanted.is_null()
     }

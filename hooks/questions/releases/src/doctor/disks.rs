@@ -48,7 +48,7 @@ pub(super) struct DiskUsage {
 /// A pod's name, and the result of measuring its data volume.
 pub(super) type PodDiskUsage = (String, Result<DiskUsage>);
 
-/// Reads the volume of each running server and Sentinel.
+/// Measures the disk usage of the data volume of each running server and Sentinel.
 pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<PodDiskUsage> {
     let Some(client) = client else {
         return Vec::new();

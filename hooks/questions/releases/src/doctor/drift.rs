@@ -33,7 +33,8 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
         for change in changes {
             let evidence = format!("{} {}: {change}", object.kind, object.name);
             found.add(FindingKind::ObjectChanged, evidence, remedy.clone());
-            // A pending restart would roll out the manual change, so do not recommend it.
+            // Drop the finding that recommends a restart, because a restart would roll out this
+            // manual change of the pod template.
             if change.pointer.starts_with("/spec/template") {
                 found.remove(FindingKind::RestartPending);
             }
@@ -60,7 +61,7 @@ fn changes(
             ("CronJob", "/spec/suspend") => {
                 object.name != seen.object("backup") || change.live != true
             }
-            // Volumes are expanded by hand and by autoscalers.
+            // Ignore changes to PVCs, because users and autoscalers expand volumes on purpose.
             (kind, _) => kind != "PersistentVolumeClaim",
         },
     );
@@ -94,7 +95,8 @@ fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<FieldDifference>)])
     })
 }
 
-/// One `kubectl patch` for each object that has selected changes and a known manifest.
+/// Builds one `kubectl patch` command per object, to undo the changes that `select` accepts.
+/// Objects whose rendered manifest is unknown are skipped.
 fn patches(
     seen: &Observation,
     changed: &[(&RenderedObject, Vec<FieldDifference>)],

@@ -11,10 +11,11 @@ use crate::access::{items, text};
 #[derive(Debug)]
 pub(super) struct SecretMount {
     pub secret: String,
-    /// Empty if the pod mounts the whole Secret.
+    /// The key in the Secret, or empty if the pod mounts the whole Secret.
     pub key: String,
     pub pod: String,
-    /// The main container and the key's file in it. The kubelet keeps that file when the Secret is deleted.
+    /// The name of the pod's main container, and the path of the file in which it mounts the key.
+    /// The kubelet keeps that file when the Secret is deleted.
     pub file: Option<(String, String)>,
 }
 

@@ -8,7 +8,8 @@ use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
 use crate::memory_limits::LoweredLimit;
 
-/// How long the other containers of a Job's pod may need to end after the hook.
+/// How long the other containers of a Job's pod may keep running after the hook container exits,
+/// before they are reported.
 const GRACE_SECONDS: i64 = 15;
 
 /// Returns the sidecars that still run long after the hook container of their pod has exited.

@@ -90,7 +90,7 @@ pub(super) struct Observation {
     pub stranded: Vec<StrandedPod>,
     pub blockers: Vec<diagnosis::Finding>,
     pub unready: BTreeMap<String, UnreadyReasons>,
-    /// Whether the values ask for the connection Secret.
+    /// Whether the values enable the Secret with the connection details for applications.
     pub has_connection: bool,
     /// The rendered objects with their live state. Empty until [`Self::read_rendered`] has run.
     pub objects: Vec<RenderedObject>,
@@ -382,7 +382,8 @@ impl Observation {
                 .take(MAX_UNREADY)
                 .map(async |pod| (pod.name_any(), unready::read(client, pod).await)),
         );
-        // Most callers may not list nodes. A pod's conditions show a dead node too.
+        // Ignore an error when listing nodes, because most callers lack the permission. A pod's
+        // conditions also show that its node is down.
         let nodes = resources::<Node>(api, None).list("");
         let (blockers, unready, nodes) =
             futures::join!(client.diagnose(&self.desired.full_name), unready, nodes);
@@ -515,7 +516,8 @@ async fn helm(
         return Ok(HelmHistory::default());
     };
     let newest = client.revision(release, *number).await?;
-    // A revision that failed before its apply has changed no object. A rollback repeats the manifest of an older one.
+    // Find the newest revision whose manifests are in the cluster. A revision that failed before
+    // its apply changed no object, and a rollback reapplies the manifests of an older revision.
     let mut candidates = revisions.iter().rev();
     let applied =
         candidates.find(|(number, status)| status == "deployed" || Some(*number) == rendered);
@@ -533,7 +535,8 @@ async fn helm(
     })
 }
 
-/// The ConfigMap with the applied values as Helm has rendered it, for a release in which it was deleted or damaged.
+/// Recovers the ConfigMap with the applied values from Helm's release record, for a release whose
+/// live ConfigMap was deleted or damaged.
 async fn applied_map_from_helm(
     api: &dyn DynApi,
     place: &ReleaseRef,

@@ -37,7 +37,8 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
         match pod {
             Some(_) if problem.kind() == Some(ProblemKind::LoginRejected) => {
                 let remedy = seen.reconcile("Restore the internal user of the hook.");
-                // This is only a warning, because applications log in with their own users.
+                // A rejected login of the hook's internal user is only a warning, because
+                // applications log in with their own users.
                 found
                     .add(FindingKind::CredentialsRejected, problem, remedy)
                     .severity = Severity::Warning;
@@ -154,7 +155,7 @@ pub(super) async fn query_queues(access: &Access) -> Result<Queues> {
     Ok(Queues::ask(&client, &scope, &filter).await)
 }
 
-/// A client, and the address of each ready node by its pod.
+/// Returns a management API client, and the address of each ready RabbitMQ node by pod name.
 pub(super) fn ready_nodes(
     seen: &Observation,
     access: &Access,

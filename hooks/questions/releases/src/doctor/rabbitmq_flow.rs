@@ -66,7 +66,7 @@ fn rate(queue: &Value, event: &str) -> f64 {
         .unwrap_or(0.0)
 }
 
-/// A queue's argument, or else the same key of its policy.
+/// Returns a queue setting from the queue's argument `x-KEY`, or else from its effective policy.
 fn setting<'a>(queue: &'a Value, key: &str) -> &'a Value {
     queue["arguments"]
         .get(format!("x-{key}"))
@@ -251,7 +251,8 @@ pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Dia
                 remedy,
             );
         } else {
-            // If other queues have consumers, this queue may be polled or parked on purpose.
+            // Lower the severity if other queues have consumers, because applications may then poll
+            // this queue, or park messages in it on purpose.
             let severity = if has_consumers {
                 Severity::Notice
             } else {

@@ -264,7 +264,8 @@ fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut 
     let has_expiring_keys = information.all().any(|(name, keys)| {
         name.starts_with("db") && keys.starts_with("keys=") && !keys.contains("expires=0,")
     });
-    // A full server hovers just below its limit, because it frees the buffers of the commands that it rejects.
+    // Count 99% of the limit as full. A full server stays just below its limit, because it frees
+    // the buffers of the commands that it rejects.
     let is_full = used * 100 >= limit * 99
         && (policy == "noeviction" || !has_expiring_keys)
         && information.text("role") == Some("master");

@@ -242,7 +242,8 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
             continue;
         };
         if let Some(lack) = lost_permissions(rules, own) {
-            // `resetkeys` and `-@all` keep the user's passwords.
+            // Clear the user's permissions with `resetkeys` and `-@all`, which keep its passwords,
+            // and then add the declared rules.
             let words = ["ACL", "SETUSER", name, "on", "resetkeys", "-@all"];
             let words: Vec<_> = words.into_iter().chain(rules.split_whitespace()).collect();
             found.add_fix(

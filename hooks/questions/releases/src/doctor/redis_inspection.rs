@@ -106,10 +106,12 @@ fn own_key(nodes: Option<&Nodes>) -> Option<String> {
     keys.find(|key| nodes.is_none_or(|nodes| nodes.myself.slots.contains(slot_of(key.as_bytes()))))
 }
 
-/// Queues a write in a transaction, and discards it. A server applies all its checks when it queues a command.
+/// Tests whether the server accepts a write, by queuing one in a transaction and discarding it. A
+/// server applies all its checks when it queues a command.
 ///
-/// If MULTI is not permitted, the command runs, but `XX` creates no key. PFCOUNT shows a pause on a server that also refuses
-/// writes: it may replicate, so it waits, but it is not refused.
+/// If `MULTI` is not permitted, the `SET` runs, but its `XX` option creates no key. `PFCOUNT`
+/// detects a pause on a server that also refuses writes: Redis delays it during a pause because it
+/// may be replicated, but does not refuse it as a write.
 async fn try_write(
     pods: &RedisPods,
     address: &str,

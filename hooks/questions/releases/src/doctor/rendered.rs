@@ -12,7 +12,7 @@ use crate::access::{items, text};
 use crate::api::{DynApi, Refusal, ReleaseRef, Result, path};
 use crate::details::CLUSTER;
 
-/// Where a client-side apply, which is Argo CD's default, keeps the manifest.
+/// The annotation in which a client-side apply, which is Argo CD's default, stores the manifest.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// The annotation of the objects that the post-install Job removes.
 const TEMPORARY: &str = "midships/temporary";
@@ -38,7 +38,8 @@ pub(super) struct RenderedObject {
     pub live: Value,
 }
 
-/// The objects of one cluster in the manifest of a Helm revision.
+/// Parses the manifest of a Helm revision, and returns the objects that belong to the release
+/// `full_name`.
 pub(super) fn of_manifest(manifest: &str, full_name: &str) -> Result<Vec<Value>> {
     let mut objects = Vec::new();
     // Most documents of an umbrella chart belong to other subcharts, and need not be parsed.
@@ -127,7 +128,8 @@ async fn read_kind(
         }
         let live = match listed.remove(&name) {
             Some(live) => live,
-            // The object may still exist and only have lost its label.
+            // The listing by label did not return the object. Get it by name, because it may only
+            // have lost its label.
             None => resources().find(&name).await?.unwrap_or_default(),
         };
         let wanted = if manifest["metadata"]["labels"].is_null() {

@@ -24,9 +24,10 @@ use crate::access::Access;
 use crate::api::{Result, labelled};
 use crate::families::rocketmq::{cluster_name, connect};
 
-/// Master and replica are sampled at different times, so a busy replica always shows a small lag.
+/// The replication lag above which a replica is reported. Master and replica are sampled at
+/// different times, so a busy replica always shows a small lag.
 const LAG_BYTES: i64 = 64 << 20;
-/// Consumers commit their offsets every five seconds.
+/// How long to wait for a consumer's next offset commit. Consumers commit every five seconds.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(6);
 
 /// Queries the release's brokers.
@@ -212,7 +213,8 @@ pub(super) async fn query_consumers(
         ..scope
     };
     let mut groups = Groups::ask(&pods, &scope).await.groups;
-    // Broadcasting consumers keep their offsets themselves.
+    // Skip groups without lag, and broadcasting groups, whose consumers store their offsets locally
+    // instead of on the broker.
     groups.retain(|group| group.lag > 0 && group.model.as_deref() != Some("broadcasting"));
     let connected: BTreeSet<_> = groups
         .iter()

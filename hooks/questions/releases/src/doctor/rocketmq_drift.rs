@@ -39,7 +39,8 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
             settings(seen, survey, broker, live, found);
         }
     }
-    // This comparison fails if a master is missing, which other findings report.
+    // Compare the declared topics and consumer groups with the brokers. Ignore an error: it occurs
+    // if a master is missing, which other findings report.
     for difference in survey
         .declaration()
         .differences(&survey.answers)

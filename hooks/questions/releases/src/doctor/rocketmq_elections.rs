@@ -25,13 +25,16 @@ fn registration(seen: &Observation, survey: &ClusterSnapshot) -> Remedy {
     Remedy::fix(advice, seen.cli("recover-controllers", ""))
 }
 
-/// Reports groups that the controllers have forgotten, and names the brokers that a group without a master waits for.
+/// Reports the broker groups of which the controllers have no record. For a group without a master,
+/// names the brokers that the election is waiting for.
 pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let desired = &survey.desired;
     for broker in &desired.brokers {
         let (group, pod) = (&broker.name, &broker.pod);
         match survey.view().leader(&desired.controllers, group) {
-            // A new broker that is still starting has not registered yet.
+            // Report an unregistered broker only if it is ready or is waiting for
+            // `recover-controllers`, because a new broker that is still starting has not registered
+            // yet.
             Ok((_, record))
                 if seen.unready.get(pod).is_some_and(|it| it.is_held)
                     || (seen.is_ready(pod) && !record.is_some_and(|it| broker.is_known_to(it))) =>

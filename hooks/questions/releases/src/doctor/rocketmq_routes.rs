@@ -229,7 +229,8 @@ fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
                     seen.client(&master.pod, "broker", &words),
                 )
             } else {
-                // A broker registers its topics again when one of them is updated.
+                // Suggest updating the topic, because that makes the broker register its topics
+                // with the name servers again.
                 Remedy::fix(
                     "Register the topic again.",
                     update(seen, master, own, own.permission),
@@ -374,7 +375,7 @@ fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &
     }
 }
 
-/// The whole MiB in an amount such as `1.5 GiB`.
+/// Converts an amount such as `1.5 GiB` to whole MiB.
 fn mebibytes(amount: &str) -> u64 {
     let (number, unit) = amount.split_once(' ').unwrap_or_default();
     let tenths: u64 = number.replace(['.', ','], "").parse().unwrap_or(0);

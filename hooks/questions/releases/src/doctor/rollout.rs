@@ -223,7 +223,8 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
             remedy,
         );
     } else if status == "failed" {
-        // If only Helm timed out, a rollback would undo a change that succeeded.
+        // Check whether the post-upgrade Job succeeded. If so, only Helm timed out, and a rollback
+        // would undo a successful change.
         let has_worked = is_reconciled(seen) == Some(true);
         let retry = seen
             .upgrade("")

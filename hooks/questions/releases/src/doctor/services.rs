@@ -26,7 +26,8 @@ pub(super) fn is_for_clients(object: &RenderedObject) -> bool {
         .any(|end| object.name.ends_with(end))
 }
 
-/// Finds the Services without a ready endpoint. While pods are missing, other findings explain that.
+/// Finds the Services without a ready endpoint. The check is skipped while pods are missing,
+/// because other findings then report the cause.
 pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Diagnosis) {
     let Some(slices) = seen.endpoints.as_ref().filter(|_| seen.is_complete()) else {
         return;

@@ -102,7 +102,8 @@ fn cause_of(line: &str) -> Option<Cause> {
     (!is_elsewhere).then_some(*cause)
 }
 
-/// The cause that still applies after these lines, oldest first, with the last line that shows it.
+/// Scans log lines, oldest first, for the reason why the server still cannot use its volume.
+/// Returns it with the last line that shows it.
 pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause, String)> {
     let mut found: Vec<(Cause, &str)> = Vec::new();
     for line in lines {

@@ -37,7 +37,7 @@ pub(super) struct UnreadyReasons {
     pub absence: Option<PeerWait>,
 }
 
-/// The lines of a container's last two logs, without their timestamps.
+/// Returns the log lines of a container's previous and current run, without their timestamps.
 async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
     let mut logs = ContainerLog::of(pod);
     logs.retain(|log| log.container == container);
@@ -64,7 +64,8 @@ async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Opti
     )
 }
 
-/// Why a running container is not ready now. An Event may be minutes old, and lacks the response of an HTTP probe.
+/// Runs the readiness probe of a running container, or reads its log, to learn why it is not ready.
+/// An Event is not enough: it may be minutes old, and lacks the response of an HTTP probe.
 async fn present_reason(client: &Client, pod: &Pod) -> Option<String> {
     let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
     let name = &statuses

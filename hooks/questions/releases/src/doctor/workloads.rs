@@ -15,7 +15,8 @@ use super::{crashes, nodes};
 use crate::api::labelled;
 use crate::details::{component_of, has_condition};
 
-/// Examines the pods. While an operation runs, it replaces pods and changes their number on purpose.
+/// Examines the pods. With `is_operating`, skips the checks for unready and missing pods, because a
+/// running operation replaces pods and changes their number on purpose.
 pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
     let mut explained = nodes::examine(seen, found);
     explained.extend(crashes::examine(seen, found));
@@ -124,7 +125,8 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     }
 }
 
-/// The number of StatefulSets and of pods in each that the values ask for, by component.
+/// Returns each component with the number of StatefulSets that the values declare for it, and the
+/// number of pods in each StatefulSet.
 fn wanted(seen: &Observation) -> Vec<(&'static str, u64, u64)> {
     seen.family()
         .map(|family| (family.workloads)(&seen.desired.chart, seen.values()))

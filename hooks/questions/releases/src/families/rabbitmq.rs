@@ -83,7 +83,8 @@ fn secret(desired: &Desired<Value>) -> String {
     format!("{}-hook", desired.full_name)
 }
 
-/// A client for the internal user, and the release's server pods.
+/// Creates a management API client that logs in as the hook's internal user, and returns it with
+/// the addresses of the release's server pods.
 ///
 /// # Errors
 /// When the release is not RabbitMQ, its password is unusable, or no server pod has an IP address.

@@ -23,7 +23,7 @@ use crate::places::PodRoutes;
 /// pods could have a pod respond in place of a server.
 const MOST_BYTES: u64 = 16 << 20;
 
-/// Connecting includes setting up a port-forward.
+/// The timeouts for Redis connections. The connect timeout includes setting up a port-forward.
 const TIMEOUTS: redis::Timeouts = redis::Timeouts {
     connect: Duration::from_secs(5),
     answer: Duration::from_secs(4),
@@ -104,7 +104,8 @@ impl RedisPods {
             .await
     }
 
-    /// Runs a call at the pod behind an address. Errors name that address, not the route to it.
+    /// Runs `call` against the pod that `address` refers to. Errors name `address` instead of the
+    /// pod IP or port-forward that was used.
     async fn at<T>(
         &self,
         address: &str,
@@ -185,7 +186,8 @@ pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
     connect_with(access, client)
 }
 
-/// The release's servers, with the timeouts, limit and database of `client` and the release's own password and CA.
+/// Like `connect`, but uses the timeouts, response size limit and database of `client`. The
+/// password and CA still come from the release.
 ///
 /// # Errors
 /// When the release has no server pod, or its Secrets are unusable.

@@ -175,7 +175,7 @@ impl Brokers for RocketmqPods {
     }
 }
 
-/// The release whose name servers the brokers use, if it is another one.
+/// Returns the other release whose name servers this release's brokers use, if there is one.
 fn name_server_release(desired: &Desired<Value>) -> Option<ReleaseRef> {
     let name_servers = desired.view().name_servers();
     name_servers
@@ -229,7 +229,8 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
     let places = access.places();
     let scope = of_rocketmq::Scope {
         name_servers,
-        // Shared name servers also list the brokers of other releases.
+        // If the name servers belong to another release, filter by cluster name, because they also
+        // list other releases' brokers.
         cluster: name_server_release(&access.desired)
             .map(|_| cluster_name(&access.desired).to_owned()),
         ..of_rocketmq::Scope::default()

@@ -98,10 +98,12 @@ impl<'a> Directory<'a> {
         Ok(files.collect())
     }
 
-    /// Streams a file, decompressed and redacted. `lines` limits it to its end, unless it is compressed.
+    /// Streams a log file, decompressed and redacted. `lines` limits the output to the last lines,
+    /// unless the file is compressed.
     ///
     /// # Errors
-    /// As [`Self::list`], and when that does not list the file. The stream ends with an error if the file is incomplete.
+    /// As [`Self::list`], and when `name` is not among the listed files. The stream ends with an
+    /// error if the file is incomplete.
     pub async fn read(
         &self,
         api: &impl Api,
@@ -221,7 +223,8 @@ struct LogDecoder {
 }
 
 impl LogDecoder {
-    /// Takes the next piece, or `None` at the end of the file.
+    /// Decodes the next chunk of the file, and returns the lines that it completes, redacted. Pass
+    /// `None` at the end of the file.
     fn take(&mut self, piece: Option<&[u8]>) -> Result<String> {
         let mut bytes = match (&mut self.gzip, piece) {
             (Some(gzip), piece) => {

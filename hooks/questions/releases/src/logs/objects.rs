@@ -51,7 +51,8 @@ impl Redactor {
     fn fields(&self, mut fields: Map<String, Value>) -> Map<String, Value> {
         fields.retain(|name, _| !DROPPED.contains(&name.as_str()));
         let redacted = fields.into_iter().map(|(name, mut value)| {
-            // The keys of `manifest.json` are dotted paths.
+            // Match on the last segment of the name, because the keys of `manifest.json` are dotted
+            // paths.
             match (name.rsplit('.').next(), &mut value) {
                 (Some("env" | "httpHeaders"), Value::Array(entries)) => entries
                     .iter_mut()

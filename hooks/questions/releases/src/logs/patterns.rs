@@ -68,9 +68,9 @@ const RULES: &[(RuleScope, &str)] = &[
         r#"(?<keep>\{file,"[\w/.-]+\.erl")|(?:[\[{,>]|[=*]) *"(?<x>(?:[^"\\]|\\.)*)"#,
     ),
     (RuleScope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
-    // With RabbitMQ's JSON formatter, the quotes of those strings are escaped.
+    // Strings in Erlang terms as RabbitMQ's JSON log formatter writes them, with escaped quotes.
     (RuleScope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
-    // Redis directives.
+    // Redis configuration directives and ACL rules that contain a password.
     (
         RuleScope::Line,
         r"\b(?:requirepass|masterauth|primaryauth|auth-pass|sentinel-pass|key-file-pass|rename-command \w+) (?<x>.*)",
@@ -79,7 +79,8 @@ const RULES: &[(RuleScope, &str)] = &[
         RuleScope::Line,
         r"(?i:\b(?:set)?user) \S+ (?:\S+ )*?[>#<](?<x>\S.*)",
     ),
-    // `NAME=VALUE` and its relatives. An unquoted value can contain anything, so it ends with the line.
+    // Credentials in `NAME=VALUE` and similar forms. An unquoted value can contain anything, so the
+    // rest of the line is masked.
     (RuleScope::Line, ASSIGNMENT),
     (
         RuleScope::Line,
@@ -121,9 +122,10 @@ pub(super) struct Patterns {
     /// The timestamp that the API server puts before each line.
     pub(super) timestamp: Regex,
     pub(super) record: Regex,
-    /// A frame of a Java stack trace, which follows its record and has no data.
+    /// Matches a frame of a Java stack trace. Frames continue a log record, but hold no user data,
+    /// so they are not masked.
     pub(super) frame: Regex,
-    /// The level and process ID in a line of RabbitMQ.
+    /// Matches the log level and Erlang process ID that identify a RabbitMQ log line.
     pub(super) erlang: Regex,
     pub(super) credential_name: Regex,
     /// A credential within a Secret's file of accounts or ACL rules.

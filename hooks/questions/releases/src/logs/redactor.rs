@@ -22,7 +22,8 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
 /// Masks the secrets that it was given, and whatever looks like a credential or like user data.
 #[derive(Clone, Default)]
 pub struct Redactor {
-    /// Longest first, so that a secret that contains another is masked whole.
+    /// The secret values to mask, longest first, so that a secret that contains another is masked
+    /// whole.
     secrets: Vec<String>,
 }
 
@@ -42,7 +43,8 @@ pub(super) enum MaskingState {
 }
 
 impl Redactor {
-    /// Also masks the value of a Secret's key, in its common encodings, and the credentials within it if it is a file of accounts.
+    /// Adds a value from a Secret to the texts to mask, in its common encodings. If the value is a
+    /// file of accounts, the credentials within it are added too.
     pub fn add_secret(&mut self, value: &[u8]) {
         let embedded = PATTERNS
             .iter()
@@ -110,7 +112,8 @@ impl Redactor {
         }
         let line = self.without_secrets(line);
         let line = apply_rules(patterns, line.into_bytes(), position);
-        // Clients choose some of what is logged, and a terminal would obey their escape sequences.
+        // Replace control characters. Clients choose some of the logged text, and a terminal would
+        // interpret their escape sequences.
         let line = String::from_utf8_lossy(&line)
             .replace(|letter: char| letter.is_control() && letter != '\t', " ");
         format!("{timestamp}{line}")

@@ -24,7 +24,7 @@ const POD_BYTES: usize = 64 << 10;
 const RELEASE_BYTES: usize = 256 << 10;
 /// A compressed log is not shortened below about this size.
 const MIN_BYTES: usize = 512;
-/// How many pods of the same name are kept.
+/// The maximum number of replaced pods with the same name whose logs are kept.
 const GENERATIONS: usize = 3;
 const TIME_FORMAT: &str = "%Y%m%dT%H%M%S%z";
 
@@ -81,7 +81,7 @@ impl SavedLogs {
         }
     }
 
-    /// The ConfigMap, with the version that was read.
+    /// Returns the ConfigMap, including the `resourceVersion` that it had when it was read.
     #[must_use]
     pub fn config_map(&self) -> &ConfigMap {
         &self.0
@@ -115,7 +115,8 @@ impl SavedLogs {
         Ok(redactor.text(&text))
     }
 
-    /// Adds the redacted end of a pod's logs, each given as its container, whether it is the previous one, and its text.
+    /// Saves the last lines of a pod's logs, redacted. Each entry of `logs` has the container's
+    /// name, whether the log is from before its last restart, and the text.
     ///
     /// # Errors
     /// When compression fails.
@@ -128,7 +129,8 @@ impl SavedLogs {
     ) -> io::Result<()> {
         let files = self.0.binary_data.get_or_insert_default();
         let time = time.strftime("%Y%m%dT%H%M%SZ").to_string();
-        // Shortest first, so that the server's log gets the share that quiet sidecars leave.
+        // Process the shortest logs first, so that the server's log can use the part of the size
+        // limit that quiet sidecars do not need.
         logs.sort_by_key(|(_, _, text)| text.len());
         let mut room = POD_BYTES;
         for (index, (container, is_previous, text)) in logs.iter().enumerate() {

@@ -52,10 +52,11 @@ async fn presents_release_certificate(
     Some(join_all(handshakes).await.contains(&Some(expected)))
 }
 
-/// Whether this host is on the cluster's network. Service IPs are routed only there, so it is if
-/// the IP of the `kubernetes` Service leads to this cluster's API server.
+/// Whether this host is on the cluster's network, which is the only place where Service IPs are
+/// routed. Tests that the IP of the `kubernetes` Service leads to this cluster's API server.
 async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Option<bool> {
-    // The kubeconfig's CA may be that of a proxy in front of several clusters.
+    // Use the cluster's own root CA, because the kubeconfig's CA may be that of a proxy in front of
+    // several clusters.
     let root: ConfigMap = resources(api, Some(&desired.namespace))
         .get("kube-root-ca.crt")
         .await
@@ -66,7 +67,8 @@ async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Op
         let spec = service.spec?;
         (spec.cluster_ip?, spec.ports?.first()?.port.try_into().ok()?)
     } else {
-        // Most users may read only their own namespace.
+        // Fall back to the Service's DNS name, because most users may not read Services outside
+        // their own namespace.
         let domain = desired.view().cluster_domain();
         let domain = domain.unwrap_or("cluster.local");
         (format!("kubernetes.default.svc.{domain}"), 443)

@@ -21,9 +21,10 @@ pub(super) struct VolumeListing {
     topics: BTreeMap<String, Vec<u32>>,
     /// The topics for which the last change to their directory was the removal of a consume queue.
     thinned: BTreeSet<String>,
-    /// Whether queues may be in `RocksDB` instead.
+    /// Whether the broker may store consume queues in `RocksDB` instead of in files.
     pub is_database: bool,
-    /// The offset of the first commit log file that has not expired. Brokers go by the time of the file, not that of its messages.
+    /// The offset of the first commit log file that has not expired. Brokers expire a file by its
+    /// own timestamp, not by those of its messages.
     pub retained_start: Option<u64>,
     /// The users, among those passed to the script, that the broker imports from its Secret at each
     /// start.
@@ -90,7 +91,9 @@ impl VolumeListing {
             .collect()
     }
 
-    /// Whether a queue was removed without its topic. Before 5.2, deleting a topic can leave its empty directory.
+    /// Whether a consume queue of `topic` was removed although the topic was not deleted. Before
+    /// RocketMQ 5.2, an empty directory does not count, because deleting a topic can leave it
+    /// behind.
     pub fn is_thinned(&self, topic: &str, tables: &BrokerMetadata) -> bool {
         self.thinned.contains(topic)
             && (tables.is_at_least(5, 2)

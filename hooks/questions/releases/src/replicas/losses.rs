@@ -30,7 +30,8 @@ pub(crate) struct BrokerLosses {
     pub topics: Vec<LostTopic>,
 }
 
-/// The retained messages of a queue that its slowest group has not read. Without a group, all are unread.
+/// Counts the stored messages of a queue that its slowest consumer group has not read. If no group
+/// has an offset in the queue, all messages count.
 async fn unread(
     broker: BrokerConnection<'_>,
     tables: &BrokerMetadata,

@@ -37,12 +37,14 @@ const CATCH_UP_POLLS: u32 = 40;
 const POLL: Duration = Duration::from_millis(250);
 /// How long a broker may need to index a message.
 const INDEXING: Duration = Duration::from_secs(1);
-/// With controllers, a replica indexes the last message only after the next heartbeat of its master.
+/// How long a replica may need to index a message in controller mode, where it indexes the last
+/// message only after its master's next heartbeat.
 const CONFIRMATION: Duration = Duration::from_secs(7);
-/// How long after its start a replica may need for its first fetch of the tables, in milliseconds.
+/// How long after its start a replica may need to fetch its master's metadata for the first time,
+/// in milliseconds.
 const FIRST_FETCH: u64 = 90_000;
 
-/// A queue that differs, with its ends on the master and on the replica.
+/// A queue that differs between a master and its replica, with its start and end offsets on each.
 struct DifferingQueue {
     topic: String,
     id: u32,
@@ -150,7 +152,9 @@ impl ReplicaPair<'_> {
             (QueueDeviation::Older, Some(first)) => first,
             _ => return &[Mismatch::Stale],
         };
-        // A deletion resets all queues of a topic, and since 5.2 it removes the offsets too.
+        // Look for signs that the master lost data, rather than that the topic was deleted. A
+        // deletion resets all queues of the topic, and since RocketMQ 5.2 also removes the consumer
+        // offsets.
         let has_lost = has_lost || oldest(survey.queues.get(topic).into_iter().flatten()) < first;
         let offsets = &self.tables.offsets;
         let was_read = |group: &String| offsets.offset(group, topic, suspect.id) > Some(own.end);
@@ -321,7 +325,8 @@ pub async fn compare(
         let text = format!(
             "has user {user} or its ACL, unlike the master; create or delete that on all brokers"
         );
-        // The replica may be a former master, and the only broker on which the user was created.
+        // In controller mode, also report the user as data that only the replica has. The replica
+        // may be a former master, and the only broker on which the user was created.
         if is_elected {
             found.add(Mismatch::Surplus, text.clone());
         }

@@ -7,7 +7,7 @@ use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest, 
 
 use crate::api::{Refusal, Result};
 
-/// A running broker.
+/// A running RocketMQ broker, with the client and the address that reach it.
 #[derive(Clone, Copy, Debug)]
 pub struct BrokerConnection<'a> {
     pub(super) client: &'a Client,

@@ -65,7 +65,8 @@ async fn read_topic(
     master: &BrokerMetadata,
 ) -> Result<Vec<QueueEnds>> {
     let reported = statistics(peer, topic).await?;
-    // A broker forwards the requests for one queue of a static topic to other brokers.
+    // Do not query the individual queues of a static topic, because the broker forwards such
+    // requests to other brokers.
     let (is_local, mut queues) = (!master.static_topics.contains_key(topic), Vec::new());
     for queue in 0..master.queues.get(topic).copied().unwrap_or(0) {
         let mut ends = QueueEnds::default();
@@ -85,7 +86,8 @@ async fn read_topic(
     Ok(queues)
 }
 
-/// Reads as many queues of each topic as the `master` has.
+/// Reads the start and end of each queue of `topics` from `peer`. The number of queues per topic
+/// comes from the `master`'s metadata.
 pub(super) async fn read(
     peer: BrokerConnection<'_>,
     topics: &[String],
@@ -116,8 +118,9 @@ pub(super) enum QueueDeviation {
     Fuller,
 }
 
-/// Compares a replica's queue with readings of the master's from `before` and `after` it. `horizons` are the times up to which messages
-/// may have expired only on the master, and only on the replica.
+/// Compares a replica's queue with the master's, which was read `before` and `after` the replica's.
+/// `horizons` holds two store times: messages up to the first may have expired only on the master,
+/// and messages up to the second only on the replica.
 pub(super) fn find_deviation(
     [before, replica, after]: [QueueEnds; 3],
     horizons: [i64; 2],
@@ -130,7 +133,9 @@ pub(super) fn find_deviation(
             .last
             .zip(replica.last)
             .is_some_and(|(own, copy)| own != copy);
-    // A broker moves the start of a queue a few seconds after an expiry. Until then, only the last message can be read.
+    // Whether `one` lacks the first message of `other`, and expiry does not explain that. A broker
+    // advances a queue's start offset a few seconds after an expiry; until then, only the last
+    // message can be read.
     let lacks_first = |one: QueueEnds, other: QueueEnds, horizon| {
         other.first.is_some_and(|time| time > horizon)
             && (other.start < one.start

@@ -249,7 +249,8 @@ impl BrokerMetadata {
             && (self.groups.contains_key(group) || is_system_group(group))
     }
 
-    /// The offsets of this master that differ on a replica.
+    /// Returns this master's committed consumer offsets that are different or missing on the
+    /// replica.
     #[must_use]
     pub fn unfetched_offsets(&self, replica: &Self) -> Vec<Position> {
         self.commits()
@@ -329,7 +330,8 @@ impl BrokerMetadata {
                 );
             }
         }
-        // A replica overwrites the offsets that its master has for a group and a topic, but never deletes any.
+        // Find the consumer offsets that only the replica has. A replica copies its master's
+        // offsets for each group and topic, but never deletes any.
         for (group, topic, ..) in replica
             .commits()
             .filter(|(group, .., offset)| *offset > 0 && !is_system_group(group))

@@ -14,7 +14,7 @@ use crate::api::Result;
 /// When a request fails.
 pub async fn totals(broker: BrokerConnection<'_>) -> Result<[(&'static str, u64); 3]> {
     let (tables, mut ends) = (BrokerMetadata::read(broker).await?, 0);
-    // Brokers remove unused retry topics by themselves.
+    // Do not count retry topics, because brokers remove unused ones by themselves.
     let topics = tables.topics.keys();
     let topics: Vec<_> = topics.filter(|it| !it.starts_with(RETRY_PREFIX)).collect();
     for some in topics.chunks(AT_ONCE) {

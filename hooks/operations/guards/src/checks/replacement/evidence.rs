@@ -22,7 +22,8 @@ pub enum ProbeOutcome {
 pub use self::ProbeOutcome as Evidence;
 
 impl ProbeOutcome {
-    /// A failure with Kubernetes' reason and message.
+    /// Creates the outcome for a pod that would fail, with the reason and message that Kubernetes
+    /// gave.
     #[must_use]
     pub fn no(reason: &str, message: &str) -> Self {
         Self::No(Finding {

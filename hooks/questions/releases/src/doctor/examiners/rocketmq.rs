@@ -14,7 +14,8 @@ use crate::doctor::{
 };
 use crate::families;
 
-/// Comparing RocketMQ brokers takes a request for each queue.
+/// The time limit for comparing replicas with their masters. It is long, because the comparison
+/// sends a request for each queue.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
 
 pub(super) const EXAMINER: FamilyExaminer = FamilyExaminer {

@@ -80,7 +80,8 @@ pub(super) fn peer(kind: LinkKind, address: &str, default_port: u16) -> RemoteAd
     }
 }
 
-/// The server in an AMQP URI. The URI holds a password, so nothing is returned from one that is not well-formed.
+/// Extracts the host and port from an AMQP URI. Returns `None` for a malformed URI, so that no part
+/// of its password can be shown.
 pub(super) fn amqp_peer(kind: LinkKind, uri: &str) -> Option<RemoteAddress> {
     let (scheme, rest) = uri.trim().split_once("://")?;
     let (authority, rest) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));

@@ -108,8 +108,9 @@ impl fmt::Display for Group {
     }
 }
 
-/// Returns the index of the site that a peer address leads to. A DNS name does not identify a site,
-/// but a linked standby has its primary's replication ID.
+/// Returns the index of the site that the address `peer` leads to. A DNS name may not identify a
+/// site, so Redis sites are also matched by replication ID, which a standby shares with its
+/// primary.
 fn target(sites: &[&Site], from: &Site, peer: &RemoteAddress) -> Option<usize> {
     let others = || {
         sites
@@ -129,7 +130,8 @@ fn target(sites: &[&Site], from: &Site, peer: &RemoteAddress) -> Option<usize> {
                 .and_then(|it| it.histories.first().cloned())
         };
         let is_primary = |site: &Site| site.role != Role::Standby;
-        // Two standbys of an unknown primary are related too, but neither follows the other.
+        // Skip standbys that connect to the same address as `from`. They share its replication ID,
+        // but only because both replicate from the same unknown primary.
         let candidates = related.filter(|(_, site)| {
             is_primary(site) || site.upstream().map(RemoteAddress::address) != Some(peer.address())
         });
@@ -159,7 +161,8 @@ pub(super) fn are_paired(one: &Site, other: &Site) -> bool {
             && (followed(one, other) || followed(other, one)))
 }
 
-/// The groups of linked sites, each with its members in the order of its nodes.
+/// Groups the sites that are linked to each other. Returns each group with its sites, in the order
+/// of `Group::nodes`.
 pub(super) fn groups(sites: &[Site]) -> Vec<(Vec<&Site>, Group)> {
     let all: Vec<_> = sites.iter().collect();
     let mut group_of: Vec<_> = (0..all.len()).collect();

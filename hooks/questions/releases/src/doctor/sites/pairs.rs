@@ -76,7 +76,7 @@ pub(super) fn add_findings(members: &[&Site], group: &mut Group) {
     group.findings = found.ranked().findings;
 }
 
-/// Whether the servers report another role than the values have.
+/// Whether the role that a site's servers report differs from the role in its Helm values.
 fn contradicts_role(site: &Site) -> bool {
     let has_master = site.replication.as_ref().map(|it| it.has_master);
     has_master == Some(site.role == Role::Standby)
@@ -140,7 +140,8 @@ fn without_primary(standbys: &[&Site], group: &Group, found: &mut Diagnosis) {
         .filter(|link| is_outside(link.to))
         .peekable();
     let is_closed = to_outside.peek().is_none();
-    // A working link shows that the primary exists, in a cluster that was not queried.
+    // Report nothing if a link may still work, because the primary then exists in a Kubernetes
+    // cluster that was not queried.
     if to_outside.any(|link| link.is_up != Some(false)) {
         return;
     }

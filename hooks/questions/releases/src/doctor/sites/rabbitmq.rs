@@ -21,8 +21,8 @@ pub(in crate::doctor) const LINKS: LinkDiscovery = LinkDiscovery {
     query: |linked, site| Box::pin(query(linked, site)),
 };
 
-/// Derives the cluster name from the values. An upstream's backlog matters most while the
-/// downstream is down and cannot report that name itself.
+/// Sets the site's RabbitMQ cluster name from the Helm values instead of querying it. The name
+/// identifies the site's backlog on an upstream, which matters most while the site is down.
 fn describe(desired: &Desired<Value>, site: &mut Site) {
     let configuration = desired.view().tuning().configuration();
     site.identity = match text(configuration, "/cluster_name") {

@@ -37,7 +37,8 @@ pub struct ClusterSites {
     pub unknown: Vec<UnreadablePart>,
 }
 
-/// Reads the sites among listed releases. The future is not `Send`.
+/// Finds the `releases` that may be linked to other sites, and queries their servers. The future is
+/// not `Send`.
 pub async fn survey(api: &impl Api, releases: &[Release]) -> ClusterSites {
     read(api, releases).await
 }
@@ -150,7 +151,8 @@ async fn query(
     };
     let mut found = Diagnosis::default();
     let observed = Box::pin(Observation::read(api, &place, &mut found)).await?;
-    // The nodes that run the release are known to be up, so they come first.
+    // Put the IPs of the nodes that run the release's pods first, because those nodes are known to
+    // be up.
     let hosts = observed
         .pods
         .iter()

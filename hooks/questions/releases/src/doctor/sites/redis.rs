@@ -141,7 +141,8 @@ pub(super) fn add_replication(servers: &[&Information], site: &mut Site) {
                 .find_map(|pair| pair.strip_prefix(name)?.parse::<u64>().ok())
         })
     };
-    // Before its first sync, a server's previous ID is all zeros.
+    // Collect the current and the previous replication ID. Skip an ID of all zeros, which a server
+    // reports as its previous ID before its first sync.
     let histories = ["master_replid", "master_replid2"]
         .into_iter()
         .filter_map(|name| server.text(name));

@@ -11,8 +11,8 @@ use super::site::{ListenAddress, Role, ServiceExposure, Site};
 /// The largest replication lag that allows a switchover. The Job stops writes for at most 30
 /// seconds, in which the standby must catch up.
 const MOST_BYTES: u64 = 64 << 20;
-/// The longest silence of a standby that allows a switchover. A healthy standby acknowledges every
-/// second.
+/// The maximum time since a standby's last acknowledgment that still allows a switchover. A healthy
+/// standby acknowledges every second.
 const MOST_SILENT_SECONDS: u64 = 5;
 
 /// One upgrade of a switchover.
@@ -74,7 +74,7 @@ impl fmt::Display for Switchover {
     }
 }
 
-/// The address under which one site reaches another's master.
+/// Returns the address at which the site `from` can reach the Redis master of the site `to`.
 fn route<'a>(from: &Site, to: &'a Site) -> Option<&'a ListenAddress> {
     let mut usable = to
         .addresses
