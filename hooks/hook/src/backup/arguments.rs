@@ -11,7 +11,7 @@ use midships_engine::step::Problem;
 
 use super::times;
 use crate::input::arguments::{OutputFormat, SecretMounts};
-use crate::input::confirmation::Confirmation;
+use crate::input::confirmation::SkipConfirmationFlag;
 
 const LOCAL: &str = "Without Kubernetes";
 /// The arguments that select a release in Kubernetes. They conflict with options such as `--store`,
@@ -303,7 +303,7 @@ pub struct RestoreArguments {
     pub keys: Vec<String>,
     /// What happens to existing data
     #[arg(long, value_enum, default_value = "never")]
-    pub overwrite: Overwrite,
+    pub overwrite: OverwriteMode,
     /// Overwrite a release's data without backing it up first
     #[arg(long, conflicts_with = "store")]
     pub skip_backup: bool,
@@ -314,7 +314,7 @@ pub struct RestoreArguments {
     #[arg(long, requires = "moment")]
     pub skip_failed_commands: bool,
     #[command(flatten)]
-    pub confirmation: Confirmation,
+    pub confirmation: SkipConfirmationFlag,
     /// Server that replays the log [default: redis-server or valkey-server]
     #[arg(long, value_name = "PROGRAM", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
     pub server_program: Option<PathBuf>,
@@ -352,7 +352,7 @@ pub enum Compression {
 
 /// The choices of `--overwrite`.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Overwrite {
+pub enum OverwriteMode {
     /// Refuse a target that has keys; with --keys, keep the keys that exist
     Never,
     /// Replace the keys and functions that are in the backup
@@ -363,12 +363,12 @@ pub enum Overwrite {
     Everything,
 }
 
-impl From<Overwrite> for restore::Overwrite {
-    fn from(choice: Overwrite) -> Self {
+impl From<OverwriteMode> for restore::Overwrite {
+    fn from(choice: OverwriteMode) -> Self {
         match choice {
-            Overwrite::Never => Self::Never,
-            Overwrite::MatchingKeys => Self::MatchingKeys,
-            Overwrite::Everything => Self::Everything,
+            OverwriteMode::Never => Self::Never,
+            OverwriteMode::MatchingKeys => Self::MatchingKeys,
+            OverwriteMode::Everything => Self::Everything,
         }
     }
 }

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use super::storage;
 use crate::engine::adapter::NoOpAdapter;
-use crate::engine::succession::{JobRank, Trigger};
+use crate::engine::succession::{JobRank, JobTrigger};
 use crate::engine::world::RealWorld;
 use crate::input::desired::DesiredFile;
 use crate::kubernetes::connection;
@@ -282,9 +282,9 @@ impl ReleaseHandle {
         )?;
         let identity = world.identity().to_owned();
         let trigger = if task.yields {
-            Trigger::Schedule
+            JobTrigger::Schedule
         } else {
-            Trigger::Manual
+            JobTrigger::Manual
         };
         let mut is_waiting = false;
         let Interrupted { why } = loop {

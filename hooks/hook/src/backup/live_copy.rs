@@ -23,7 +23,7 @@ pub fn address(values: &LiveSource) -> String {
 }
 
 /// One attempt to copy running servers.
-pub struct LiveCopy<'a> {
+pub struct LiveCopyAttempt<'a> {
     control: &'a Control,
     values: &'a LiveSource,
     servers: live::LiveSource,
@@ -31,7 +31,7 @@ pub struct LiveCopy<'a> {
     pub activity: Activity,
 }
 
-impl<'a> LiveCopy<'a> {
+impl<'a> LiveCopyAttempt<'a> {
     pub fn start(
         control: &'a Control,
         values: &'a LiveSource,

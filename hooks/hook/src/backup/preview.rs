@@ -8,7 +8,7 @@ use midships_client_kubernetes::Client;
 use midships_engine::step::Problem;
 use midships_questions_releases::{ReleaseRef, families};
 
-use super::arguments::{Overwrite, RestoreArguments};
+use super::arguments::{OverwriteMode, RestoreArguments};
 use crate::input::confirmation;
 use crate::kubernetes::lookup::UserKubernetesClient;
 
@@ -16,7 +16,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Whether the user has to confirm this restore.
 pub fn is_needed(restore: &RestoreArguments) -> bool {
-    !matches!(restore.overwrite, Overwrite::Never) && restore.confirmation.is_needed()
+    !matches!(restore.overwrite, OverwriteMode::Never) && restore.confirmation.is_needed()
 }
 
 /// Prompts the user to confirm a restore into a release.
@@ -83,7 +83,7 @@ fn text(restore: &RestoreArguments, target: &str, keys: Option<u64>) -> Result<S
         .as_ref()
         .map(|release| format!(", from {release}"));
     let replaced = match (restore.overwrite, &restore.keys[..]) {
-        (Overwrite::Everything, _) => {
+        (OverwriteMode::Everything, _) => {
             "ALL keys and functions; those that the source lacks are deleted".to_owned()
         }
         (_, []) => "every key and function that the source has".to_owned(),

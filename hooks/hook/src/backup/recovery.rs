@@ -11,7 +11,7 @@ use serde_json::json;
 use super::arguments::RestoreArguments;
 use super::job::ReleaseSettings;
 use super::restore::{self, ON_DEMAND};
-use super::restore_request::{Checkpoint, RestoreRequest, task_names};
+use super::restore_request::{RestoreCheckpoint, RestoreRequest, task_names};
 use super::{messages, times};
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
@@ -53,18 +53,18 @@ pub fn run(arguments: &RestoreArguments) -> Result<(), Failure> {
     let digest = hash(&json!([wanted.release, wanted.backup, moment, arguments.keys]).to_string());
     let (is_whole, overwrite) = (arguments.keys.is_empty(), arguments.overwrite.into());
     release.run(if is_whole { &ON_DEMAND } else { &SOME_KEYS }, &|control| {
-        let mut fresh = Checkpoint {
+        let mut fresh = RestoreCheckpoint {
             owner: job_name().unwrap_or_default(),
             request: digest.clone(),
-            ..Checkpoint::default()
+            ..RestoreCheckpoint::default()
         };
-        let unfinished = control.checkpoint::<Checkpoint>().filter(|it| it.request == digest && it.is_unfinished() && is_whole);
+        let unfinished = control.checkpoint::<RestoreCheckpoint>().filter(|it| it.request == digest && it.is_unfinished() && is_whole);
         let mut request =
             RestoreRequest::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         match unfinished {
             // Resume the unfinished restore. Otherwise, the keys that it has already written would
             // make the same command refuse the target as not empty.
-            Some(unfinished) if overwrite == Overwrite::Never => control.save(&Checkpoint {
+            Some(unfinished) if overwrite == Overwrite::Never => control.save(&RestoreCheckpoint {
                 owner: fresh.owner.clone(),
                 ..unfinished
             })?,

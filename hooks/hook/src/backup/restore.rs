@@ -12,7 +12,7 @@ use midships_model::{backup as values, redis_restore};
 use serde_json::json;
 
 use super::job::{ReleaseHandle, ReleaseSettings, note, succeeded};
-use super::restore_request::{Checkpoint, RestoreRequest, directory, task_names};
+use super::restore_request::{RestoreCheckpoint, RestoreRequest, directory, task_names};
 use super::subject::BackupOrRestoreServers;
 use super::{arguments as flags, gate, live_copy, preview, receipt, running};
 use crate::input::arguments::SecretMounts;
@@ -31,7 +31,7 @@ pub const ON_DEMAND: Task = Task {
     ..AT_INSTALL
 };
 
-fn checkpoint(journal: &StoredJournal, task: &Task) -> Checkpoint {
+fn checkpoint(journal: &StoredJournal, task: &Task) -> RestoreCheckpoint {
     Record::checkpoint(journal, task.name).unwrap_or_default()
 }
 
@@ -97,7 +97,7 @@ fn local(arguments: &flags::RestoreArguments) -> Result<(), Failure> {
         )?;
     }
     succeeded(ON_DEMAND.run_detached(&|control| {
-        RestoreRequest::local(arguments)?.run(control, Checkpoint::default())
+        RestoreRequest::local(arguments)?.run(control, RestoreCheckpoint::default())
     }))
 }
 
@@ -114,10 +114,10 @@ fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), F
         if !is_pending(settings, control.journal())? {
             return Ok(FINISHED.to_owned());
         }
-        let fresh = Checkpoint {
+        let fresh = RestoreCheckpoint {
             request: digest(release, &wanted),
             location: location(&wanted.source),
-            ..Checkpoint::default()
+            ..RestoreCheckpoint::default()
         };
         if receipt::is_valid(
             control,
@@ -126,7 +126,7 @@ fn at_install(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), F
             &fresh.request,
         )? {
             let result = "the kept volumes were already restored; nothing to do".to_owned();
-            control.save(&Checkpoint {
+            control.save(&RestoreCheckpoint {
                 result: Some(result.clone()),
                 ..fresh
             })?;
@@ -208,11 +208,11 @@ fn on_demand(settings: &ReleaseSettings, access: &SecretMounts) -> Result<(), Fa
         redis_restore::Overwrite::MatchingKeys => Overwrite::MatchingKeys,
         redis_restore::Overwrite::Everything => Overwrite::Everything,
     };
-    let fresh = Checkpoint {
+    let fresh = RestoreCheckpoint {
         owner: own.installation()?,
         request: digest(&target, &wanted),
         location: location(&wanted.source),
-        ..Checkpoint::default()
+        ..RestoreCheckpoint::default()
     };
     // The target's journal remembers only its last restore, so this `redis-restore` release also
     // keeps a history of the restores that it has run.

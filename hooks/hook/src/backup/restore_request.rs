@@ -22,7 +22,7 @@ use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
 
 use super::job::{LOCAL_PATIENCE, ReleaseHandle, expect_progress};
-use super::live_copy::{self, LiveCopy};
+use super::live_copy::{self, LiveCopyAttempt};
 use super::running;
 use super::subject::BackupOrRestoreServers;
 use super::workshop::TemporaryServerSetup;
@@ -30,7 +30,7 @@ use super::{arguments as flags, receipt, storage, undo};
 use crate::families::redis;
 use crate::input::arguments::SecretMounts;
 
-/// The tasks that keep a [`Checkpoint`] in the target's journal.
+/// The tasks that keep a [`RestoreCheckpoint`] in the target's journal.
 pub mod task_names {
     pub const AT_INSTALL: &str = "restore_at_install";
     pub const ON_DEMAND: &str = "restore_backup";
@@ -41,7 +41,7 @@ pub mod task_names {
 /// The state of a restore in the target's journal.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Checkpoint {
+pub struct RestoreCheckpoint {
     /// Identifies the initiator of the restore: the installation of a `redis-restore` release, or a
     /// Job.
     pub owner: String,
@@ -70,7 +70,7 @@ pub struct Checkpoint {
     pub ended: Option<i64>,
 }
 
-impl Checkpoint {
+impl RestoreCheckpoint {
     /// Whether the restore has begun to write and has not finished.
     pub fn is_unfinished(&self) -> bool {
         self.position.is_some() && self.result.is_none()
@@ -214,12 +214,12 @@ impl<'a> RestoreRequest<'a> {
         let BackupOrRestoreServers::Redis(servers) = &self.subject else {
             return;
         };
-        let checkpoints =
-            task_names::ALL.map(|task| Record::checkpoint::<Checkpoint>(control.journal(), task));
+        let checkpoints = task_names::ALL
+            .map(|task| Record::checkpoint::<RestoreCheckpoint>(control.journal(), task));
         let unfinished = checkpoints
             .into_iter()
             .flatten()
-            .filter(Checkpoint::is_unfinished);
+            .filter(RestoreCheckpoint::is_unfinished);
         for position in unfinished
             .filter_map(|it| it.position)
             .filter(|it| Some(it) != resumed)
@@ -231,9 +231,9 @@ impl<'a> RestoreRequest<'a> {
 
     /// Runs the restore. It resumes from the saved checkpoint if that belongs to the same request
     /// as `fresh`, and otherwise starts from `fresh`.
-    pub fn run(&self, control: &Control, fresh: Checkpoint) -> Result<String, Problem> {
+    pub fn run(&self, control: &Control, fresh: RestoreCheckpoint) -> Result<String, Problem> {
         let saved = control
-            .checkpoint::<Checkpoint>()
+            .checkpoint::<RestoreCheckpoint>()
             .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
         let mut state = saved.unwrap_or_else(|| fresh.clone());
         if let Some(result) = state.result {
@@ -258,7 +258,7 @@ impl<'a> RestoreRequest<'a> {
         let summary = summary.inspect_err(|_| self.reset_limits(control, None))?;
         let undo = state.undo.as_ref().map(|advice| format!("; {advice}"));
         let result = format!("{summary}{}", undo.unwrap_or_default());
-        control.save(&Checkpoint {
+        control.save(&RestoreCheckpoint {
             result: Some(result.clone()),
             ended: state.began.map(|_| now()),
             ..state
@@ -266,7 +266,11 @@ impl<'a> RestoreRequest<'a> {
         Ok(result)
     }
 
-    fn restore_stored(&self, control: &Control, state: &mut Checkpoint) -> Result<String, Problem> {
+    fn restore_stored(
+        &self,
+        control: &Control,
+        state: &mut RestoreCheckpoint,
+    ) -> Result<String, Problem> {
         let id = state.backup.as_deref().unwrap_or(self.backup);
         if id == "latest" && self.files.is_empty() {
             check_latest_backup(&self.store)?;
@@ -293,7 +297,7 @@ impl<'a> RestoreRequest<'a> {
         moment: &RecoveryTarget,
         tools: &TemporaryServerSetup,
         target: &Servers,
-        state: &mut Checkpoint,
+        state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
         let mut recording = Recording::read(&self.store, self.identities.clone())?;
         // A retry reuses the saved restore point instead of resolving `latest` again, because the
@@ -352,9 +356,9 @@ impl<'a> RestoreRequest<'a> {
         control: &Control,
         live: &LiveSource,
         target: &Servers,
-        state: &mut Checkpoint,
+        state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
-        let copy = LiveCopy::start(control, live, target)?;
+        let copy = LiveCopyAttempt::start(control, live, target)?;
         // If the source has changed since an interrupted attempt, the keys that the attempt copied
         // may be outdated. Replacing them requires `overwrite`.
         if let Some(change) = state
@@ -387,7 +391,7 @@ impl<'a> RestoreRequest<'a> {
         control: &Control,
         servers: &Servers,
         source: &Source,
-        state: &mut Checkpoint,
+        state: &mut RestoreCheckpoint,
     ) -> Result<String, Problem> {
         let (resumed, advice, revoked) = (state.position.take(), OnceLock::new(), OnceLock::new());
         let began = state.began.map_or_else(OnceLock::new, OnceLock::from);
@@ -396,7 +400,7 @@ impl<'a> RestoreRequest<'a> {
             revoked
                 .get_or_init(|| self.revokes.map_or(Ok(()), receipt::revoke))
                 .clone()?;
-            control.save(&Checkpoint {
+            control.save(&RestoreCheckpoint {
                 position: Some(position.clone()),
                 undo: undo(),
                 began: Some(*began.get_or_init(now)),
@@ -470,7 +474,7 @@ pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
 
 /// Refuses to restore to `end` if the release was only partly restored at that time.
 fn require_no_restore_at(control: &Control, end: i64) -> Result<(), Problem> {
-    let last = Record::checkpoint::<Checkpoint>(control.journal(), task_names::ON_DEMAND);
+    let last = Record::checkpoint::<RestoreCheckpoint>(control.journal(), task_names::ON_DEMAND);
     let Some(last) = last.filter(|it| it.was_writing_at(end)) else {
         return Ok(());
     };
@@ -494,7 +498,7 @@ fn import(
     control: &Control,
     family: &dyn Metadata,
     source: &Source,
-    state: &Checkpoint,
+    state: &RestoreCheckpoint,
 ) -> Result<String, Problem> {
     let manifest = source.manifest.as_ref();
     let age = taken(manifest.and_then(|it| it.created_at.parse().ok()));
@@ -506,7 +510,7 @@ fn import(
     ));
     let documents = metadata::read(control, source)?;
     // An import only adds, so a retry may use a newer `latest` in which a rejected definition is corrected.
-    control.save(&Checkpoint {
+    control.save(&RestoreCheckpoint {
         backup: None,
         ..state.clone()
     })?;
@@ -520,23 +524,24 @@ mod tests {
 
     #[test]
     fn only_the_time_of_the_writes_shows_a_half_restored_release() {
-        let unfinished = Checkpoint {
+        let unfinished = RestoreCheckpoint {
             position: Some(Position::default()),
             began: Some(10),
-            ..Checkpoint::default()
+            ..RestoreCheckpoint::default()
         };
-        let finished = Checkpoint {
+        let finished = RestoreCheckpoint {
             result: Some(String::new()),
             ended: Some(20),
             ..unfinished.clone()
         };
-        let of_older_version = Checkpoint {
+        let of_older_version = RestoreCheckpoint {
             began: None,
             ended: None,
             ..finished.clone()
         };
-        let damaged =
-            |checkpoint: &Checkpoint| [5, 15, 25].map(|time| checkpoint.was_writing_at(time));
+        let damaged = |checkpoint: &RestoreCheckpoint| {
+            [5, 15, 25].map(|time| checkpoint.was_writing_at(time))
+        };
         assert_eq!(damaged(&unfinished), [false, true, true]);
         assert_eq!(damaged(&finished), [false, true, false]);
         assert_eq!(damaged(&of_older_version), [false; 3]);

@@ -6,7 +6,7 @@ use midships_engine::step::Problem;
 use midships_questions_releases::ReleaseRef;
 
 use crate::input::arguments::ReleaseArguments;
-use crate::input::confirmation::{self, Confirmation};
+use crate::input::confirmation::{self, SkipConfirmationFlag};
 use crate::kubernetes::job_log;
 use crate::kubernetes::lookup::with_release;
 use crate::output::clock::Clock;
@@ -24,7 +24,7 @@ pub enum ActionCommand {
         #[arg(long)]
         accept_data_loss: bool,
         #[command(flatten)]
-        confirmation: Confirmation,
+        confirmation: SkipConfirmationFlag,
     },
     /// Restart one pod, or all pods in a rolling restart.
     Restart {
@@ -60,7 +60,7 @@ pub enum ActionCommand {
         #[arg(long)]
         accept_data_loss: bool,
         #[command(flatten)]
-        confirmation: Confirmation,
+        confirmation: SkipConfirmationFlag,
     },
     /// Register RocketMQ brokers with controllers that have lost their volumes.
     RecoverControllers {
@@ -70,7 +70,7 @@ pub enum ActionCommand {
         #[arg(long)]
         accept_data_loss: bool,
         #[command(flatten)]
-        confirmation: Confirmation,
+        confirmation: SkipConfirmationFlag,
     },
 }
 

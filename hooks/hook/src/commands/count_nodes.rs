@@ -16,7 +16,7 @@ use crate::output::log;
 
 /// The options of `count-nodes`, which identify the pods that each need a node of their own.
 #[derive(Args, Debug)]
-pub struct CountNodes {
+pub struct CountNodesArguments {
     /// Number of nodes required
     #[arg(value_name = "NUMBER")]
     pub wanted: usize,
@@ -46,8 +46,8 @@ const LOOK: Duration = Duration::from_secs(1);
 const JOB_LABEL: &str = "batch.kubernetes.io/controller-uid";
 
 /// Waits until there are enough nodes, or refuses.
-pub fn count(arguments: &CountNodes) -> Exit {
-    let CountNodes { wanted, field, .. } = arguments;
+pub fn count(arguments: &CountNodesArguments) -> Exit {
+    let CountNodesArguments { wanted, field, .. } = arguments;
     run_command(async {
         let nodes = wait_for_nodes(arguments).await?;
         if nodes.len() >= *wanted {
@@ -64,7 +64,7 @@ pub fn count(arguments: &CountNodes) -> Exit {
 }
 
 /// Polls until there are enough nodes or the timeout expires, and returns the nodes found.
-async fn wait_for_nodes(arguments: &CountNodes) -> Result<Vec<String>, Error> {
+async fn wait_for_nodes(arguments: &CountNodesArguments) -> Result<Vec<String>, Error> {
     let client = Client::connect(Some(&arguments.namespace)).await?;
     let query = Query::Pods {
         cluster: arguments.cluster.clone(),

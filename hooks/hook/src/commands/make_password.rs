@@ -17,7 +17,7 @@ use crate::output::log;
 
 /// The options of `make-password`, which name the Secret to create.
 #[derive(Args, Debug)]
-pub struct MakePassword {
+pub struct MakePasswordArguments {
     /// The names of the Secrets
     #[arg(value_name = "SECRET", required = true)]
     pub secrets: Vec<String>,
@@ -34,11 +34,11 @@ const BYTES: usize = 32;
 
 /// Creates each Secret, unless it exists.
 pub fn make(
-    MakePassword {
+    MakePasswordArguments {
         secrets,
         namespace,
         cluster,
-    }: &MakePassword,
+    }: &MakePasswordArguments,
 ) -> Exit {
     run_command(async {
         let client = Client::connect(Some(namespace)).await?;

@@ -120,10 +120,10 @@ enum TopLevelCommand {
     },
     /// Create a Secret with a random password if it does not exist.
     #[command(hide = true)]
-    MakePassword(make_password::MakePassword),
+    MakePassword(make_password::MakePasswordArguments),
     /// Check that there are enough nodes for hard anti-affinity. Runs in one pod per required node.
     #[command(hide = true)]
-    CountNodes(count_nodes::CountNodes),
+    CountNodes(count_nodes::CountNodesArguments),
     /// Repeat the reason of a failed hook Job, so that Argo CD shows it in the Application's status.
     #[command(hide = true)]
     ReportFailure {

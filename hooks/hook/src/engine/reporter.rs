@@ -22,7 +22,7 @@ const DIAGNOSIS_INTERVAL: u64 = 8_000;
 
 /// The log and the Events of one run.
 #[derive(Debug)]
-pub struct Reporter {
+pub struct ProgressReporter {
     identity: String,
     /// The cluster whose pods are diagnosed. A topic transfer has none.
     cluster: Option<String>,
@@ -38,7 +38,7 @@ pub struct Reporter {
     stalled: Option<Problem>,
 }
 
-impl Reporter {
+impl ProgressReporter {
     /// A reporter for the run with this identity.
     pub fn new(identity: String, cluster: Option<String>) -> Self {
         Self {

@@ -12,7 +12,7 @@ use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 
 /// A release whose operations are ready to run.
-pub trait Session {
+pub trait ReleaseSession {
     /// Runs one phase.
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure>;
 
@@ -24,7 +24,7 @@ pub trait Session {
 }
 
 /// A session is a family's world, paired with a function that returns the work of each phase.
-impl<A, S, W> Session for (RealWorld<A>, W)
+impl<A, S, W> ReleaseSession for (RealWorld<A>, W)
 where
     S: Step,
     A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,

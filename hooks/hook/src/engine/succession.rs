@@ -38,7 +38,7 @@ const LONGEST_DELAY: u64 = 366 * 24 * 60 * MINUTE;
 
 /// The event that created a Job.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Trigger {
+pub enum JobTrigger {
     /// Helm's pre-upgrade or pre-rollback hook.
     PreUpgrade,
     /// Helm's post-install, post-upgrade or post-rollback hook. A Job that the console starts has
@@ -50,7 +50,7 @@ pub enum Trigger {
     Manual,
 }
 
-impl Trigger {
+impl JobTrigger {
     /// Classifies a Job by name. The `CronJob` controller appends the scheduled time in minutes since 1970.
     fn of(job: &str, full_name: &str, now: Moment) -> Self {
         let suffix = job.strip_prefix(full_name).unwrap_or_default();
@@ -111,7 +111,7 @@ impl UpgradeStateInLease {
 #[derive(Clone, Debug)]
 pub struct JobRank {
     /// The event that created this Job.
-    pub trigger: Trigger,
+    pub trigger: JobTrigger,
     full_name: String,
     created: Moment,
     /// A digest of the applied values, if this Job's revision changes them.
@@ -126,7 +126,7 @@ pub struct JobRank {
 
 impl JobRank {
     /// Describes a Job whose trigger is not derived from its name, such as a backup.
-    pub fn new(trigger: Trigger, full_name: &str, created: Moment) -> Self {
+    pub fn new(trigger: JobTrigger, full_name: &str, created: Moment) -> Self {
         Self {
             trigger,
             full_name: full_name.to_owned(),
@@ -150,7 +150,7 @@ impl JobRank {
         let Some(name) = job_name() else {
             return Ok(None);
         };
-        let trigger = Trigger::of(&name, full_name, now);
+        let trigger = JobTrigger::of(&name, full_name, now);
         // The Job's Role allows reading only the pre-upgrade and post-upgrade Jobs. Any other Job
         // uses the current time as its creation time.
         let job = if trigger.is_hook() {
@@ -171,7 +171,7 @@ impl JobRank {
     /// Returns the start time of the last upgrade, if it began after this Job and was refused.
     pub fn refusal_since_start(&self, marks: &UpgradeStateInLease) -> Option<Moment> {
         let is_later = marks.upgrade_started + SAME_REVISION >= self.created;
-        (marks.is_refused && is_later && self.trigger != Trigger::PreUpgrade)
+        (marks.is_refused && is_later && self.trigger != JobTrigger::PreUpgrade)
             .then_some(marks.upgrade_started)
     }
 
@@ -185,12 +185,12 @@ impl JobRank {
         match self.trigger {
             // A pre-upgrade Job never has a successor, because Helm deletes it before it creates
             // the next Job with the same name.
-            Trigger::PreUpgrade => false,
-            Trigger::Schedule => {
+            JobTrigger::PreUpgrade => false,
+            JobTrigger::Schedule => {
                 active("before").await.is_some() || active("after").await.is_some()
             }
-            Trigger::Manual if self.reads_values => active("before").await.is_some(),
-            Trigger::PostUpgrade | Trigger::Manual => active("before")
+            JobTrigger::Manual if self.reads_values => active("before").await.is_some(),
+            JobTrigger::PostUpgrade | JobTrigger::Manual => active("before")
                 .await
                 .is_some_and(|job| self.is_older_than(job.created)),
         }
@@ -208,8 +208,8 @@ impl JobRank {
     /// pre-upgrade and post-upgrade hooks.
     pub fn apply_time_left(&self, marks: &UpgradeStateInLease, now: Moment) -> Option<u64> {
         let limit = match self.trigger {
-            Trigger::Schedule => LONGEST_APPLY,
-            Trigger::Manual
+            JobTrigger::Schedule => LONGEST_APPLY,
+            JobTrigger::Manual
                 if self.reads_values && self.failed_upgrade != Some(marks.upgrade_started) =>
             {
                 USUAL_APPLY
@@ -226,17 +226,17 @@ impl JobRank {
     pub fn rank(&self, marks: &UpgradeStateInLease, lease: &LeaseRecord, now: Moment) -> Priority {
         // A newer upgrade does not supersede a user's action, because the action reads the values
         // only after it has the lease.
-        let is_action = self.trigger == Trigger::Manual && self.reads_values;
+        let is_action = self.trigger == JobTrigger::Manual && self.reads_values;
         let is_superseded =
             self.is_older_than(marks.upgrade_started) && self.refusal_since_start(marks).is_none();
         match self.trigger {
             _ if is_superseded && !is_action => Priority::Yield,
             _ if self.apply_time_left(marks, now).is_some() => Priority::Yield,
-            Trigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => Priority::Queue,
-            Trigger::PreUpgrade => Priority::Preempt,
+            JobTrigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => Priority::Queue,
+            JobTrigger::PreUpgrade => Priority::Preempt,
             // Self-healing yields while the lease's epoch is 0, which means that the post-install
             // hook has not run yet.
-            Trigger::Schedule if lease.epoch == 0 => Priority::Yield,
+            JobTrigger::Schedule if lease.epoch == 0 => Priority::Yield,
             _ => Priority::Queue,
         }
     }
@@ -248,7 +248,7 @@ impl JobRank {
         has_succeeded: bool,
         now: Moment,
     ) -> Vec<(&'static str, String)> {
-        let is_pre_upgrade = self.trigger == Trigger::PreUpgrade;
+        let is_pre_upgrade = self.trigger == JobTrigger::PreUpgrade;
         let announces_apply = is_pre_upgrade && has_succeeded;
         let marks = [
             (YIELDING_EPOCH, Some(epoch.to_string())),
@@ -288,7 +288,7 @@ mod tests {
     const NOW: Moment = 1_767_225_600_000;
 
     fn rank(
-        trigger: Trigger,
+        trigger: JobTrigger,
         created: Moment,
         marks: &UpgradeStateInLease,
         epoch: u64,
@@ -310,15 +310,15 @@ mod tests {
     #[test]
     fn only_jobs_named_by_the_cronjob_controller_count_as_scheduled() {
         for (name, trigger) in [
-            ("r-before", Trigger::PreUpgrade),
-            ("r-after", Trigger::PostUpgrade),
-            ("r-after-29453760", Trigger::Schedule),
-            ("r-after-1", Trigger::Manual),
-            ("r-after-20260101", Trigger::Manual),
-            ("r-after-1767225600", Trigger::Manual),
-            ("fix", Trigger::Manual),
+            ("r-before", JobTrigger::PreUpgrade),
+            ("r-after", JobTrigger::PostUpgrade),
+            ("r-after-29453760", JobTrigger::Schedule),
+            ("r-after-1", JobTrigger::Manual),
+            ("r-after-20260101", JobTrigger::Manual),
+            ("r-after-1767225600", JobTrigger::Manual),
+            ("fix", JobTrigger::Manual),
         ] {
-            assert_eq!(Trigger::of(name, "r", NOW), trigger, "{name}");
+            assert_eq!(JobTrigger::of(name, "r", NOW), trigger, "{name}");
         }
     }
 
@@ -333,10 +333,10 @@ mod tests {
             (NOW - 1_000, Priority::Queue),
             (NOW + MINUTE, Priority::Queue),
         ] {
-            assert_eq!(rank(Trigger::PostUpgrade, created, &marks, 3), priority);
+            assert_eq!(rank(JobTrigger::PostUpgrade, created, &marks, 3), priority);
         }
         assert_eq!(
-            rank(Trigger::PreUpgrade, NOW - MINUTE, &marks, 3),
+            rank(JobTrigger::PreUpgrade, NOW - MINUTE, &marks, 3),
             Priority::Yield
         );
     }
@@ -347,9 +347,15 @@ mod tests {
             yielding_epoch: Some(3),
             ..UpgradeStateInLease::default()
         };
-        assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 3), Priority::Queue);
-        assert_eq!(rank(Trigger::PreUpgrade, NOW, &marks, 4), Priority::Preempt);
-        assert_eq!(rank(Trigger::Manual, NOW, &marks, 4), Priority::Queue);
+        assert_eq!(
+            rank(JobTrigger::PreUpgrade, NOW, &marks, 3),
+            Priority::Queue
+        );
+        assert_eq!(
+            rank(JobTrigger::PreUpgrade, NOW, &marks, 4),
+            Priority::Preempt
+        );
+        assert_eq!(rank(JobTrigger::Manual, NOW, &marks, 4), Priority::Queue);
     }
 
     #[test]
@@ -358,22 +364,35 @@ mod tests {
             applying_since: Some(NOW),
             ..UpgradeStateInLease::default()
         };
-        assert_eq!(rank(Trigger::Schedule, NOW, &pending, 3), Priority::Yield);
         assert_eq!(
-            rank(Trigger::Schedule, NOW + LONGEST_APPLY, &pending, 3),
-            Priority::Queue
-        );
-        assert_eq!(rank(Trigger::Manual, NOW, &pending, 3), Priority::Yield);
-        assert_eq!(
-            rank(Trigger::Manual, NOW + USUAL_APPLY, &pending, 3),
-            Priority::Queue
-        );
-        assert_eq!(
-            rank(Trigger::Schedule, NOW, &UpgradeStateInLease::default(), 0),
+            rank(JobTrigger::Schedule, NOW, &pending, 3),
             Priority::Yield
         );
         assert_eq!(
-            rank(Trigger::Schedule, NOW, &UpgradeStateInLease::default(), 1),
+            rank(JobTrigger::Schedule, NOW + LONGEST_APPLY, &pending, 3),
+            Priority::Queue
+        );
+        assert_eq!(rank(JobTrigger::Manual, NOW, &pending, 3), Priority::Yield);
+        assert_eq!(
+            rank(JobTrigger::Manual, NOW + USUAL_APPLY, &pending, 3),
+            Priority::Queue
+        );
+        assert_eq!(
+            rank(
+                JobTrigger::Schedule,
+                NOW,
+                &UpgradeStateInLease::default(),
+                0
+            ),
+            Priority::Yield
+        );
+        assert_eq!(
+            rank(
+                JobTrigger::Schedule,
+                NOW,
+                &UpgradeStateInLease::default(),
+                1
+            ),
             Priority::Queue
         );
     }

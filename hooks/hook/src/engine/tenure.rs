@@ -9,7 +9,7 @@ use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
 
 use super::succession::{JobRank, UpgradeStateInLease};
-use crate::input::signals::Signals;
+use crate::input::signals::TerminationSignals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -54,7 +54,7 @@ impl LeaseOwnership {
 struct LeaseKeeperState {
     runtime: Runtime,
     store: Store,
-    signals: Signals,
+    signals: TerminationSignals,
     clock: Clock,
     identity: String,
     succession: Option<JobRank>,
@@ -153,7 +153,7 @@ impl LeaseKeeper {
             Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
         };
         let tenure = Self(Arc::new(Mutex::new(LeaseKeeperState {
-            signals: Signals::listen(runtime.handle())?,
+            signals: TerminationSignals::listen(runtime.handle())?,
             succession: runtime.block_on(JobRank::discover(
                 store.client(),
                 full_name,

@@ -16,10 +16,10 @@ use midships_engine::world::{
 
 use super::adapter::{Adapter, PodRemoval};
 use super::log_saver::LogSaver;
-use super::reporter::Reporter;
+use super::reporter::ProgressReporter;
 use super::succession::JobRank;
 use super::tenure::LeaseKeeper;
-use crate::input::signals::Signals;
+use crate::input::signals::TerminationSignals;
 use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
@@ -39,10 +39,10 @@ pub struct RealWorld<F> {
     store: Store,
     family: F,
     identity: String,
-    signals: Signals,
+    signals: TerminationSignals,
     /// Set after a signal or a stall. All later calls fail with it.
     stopped: Option<Interrupted>,
-    reporter: Reporter,
+    reporter: ProgressReporter,
     /// This Job's rank among the Jobs that compete for the lease. `None` outside such a Job.
     succession: Option<JobRank>,
     /// Keeps the release's lease, if the run holds it beyond the operations that this value
@@ -74,13 +74,13 @@ impl<F: Adapter> RealWorld<F> {
     ) -> Result<Self, Failure> {
         let (runtime, identity) = (runtime().map_err(Failure::Crash)?, identity(clock));
         let store = store(runtime.block_on(Client::connect(Some(namespace)))?);
-        let signals = Signals::listen(runtime.handle())?;
+        let signals = TerminationSignals::listen(runtime.handle())?;
         Ok(Self {
             runtime,
             clock,
             store,
             family,
-            reporter: Reporter::new(identity.clone(), None),
+            reporter: ProgressReporter::new(identity.clone(), None),
             identity,
             signals,
             stopped: None,
@@ -104,7 +104,7 @@ impl<F: Adapter> RealWorld<F> {
     /// Names the release's cluster, so that its pods are diagnosed and this Job is ranked against
     /// its other Jobs.
     pub fn join(&mut self, cluster: &str, succession: Option<JobRank>, ends_on_stall: bool) {
-        self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
+        self.reporter = ProgressReporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
         if ends_on_stall {
             self.reporter.watch_stalls();

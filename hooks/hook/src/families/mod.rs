@@ -14,7 +14,7 @@ use clap::{ArgMatches, Command};
 use midships_model::desired::Desired;
 use serde_json::Value;
 
-use crate::families::registration::{Chart, FamilyCommands, ProductFamily, Release};
+use crate::families::registration::{Chart, ProductFamily, Release, SubcommandRegistration};
 use crate::input::arguments::JobInput;
 use crate::input::desired::{self, DesiredFile};
 use crate::input::secrets::SecretReference;
@@ -25,9 +25,10 @@ use crate::output::failure::Failure;
 const FAMILIES: &[ProductFamily] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
 /// The subcommand that the charts of all families run.
-const EXPORTER: FamilyCommands = FamilyCommands::of::<certificate_metrics::ExporterCommand>();
+const EXPORTER: SubcommandRegistration =
+    SubcommandRegistration::of::<certificate_metrics::ExporterCommand>();
 
-fn commands() -> impl Iterator<Item = &'static FamilyCommands> {
+fn commands() -> impl Iterator<Item = &'static SubcommandRegistration> {
     let own = FAMILIES.iter().map(|family| &family.commands);
     own.chain([&EXPORTER])
 }

@@ -26,7 +26,7 @@ use crate::engine::adapter::{Adapter, PhaseOperations};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::log_saver::LogSaver;
 use crate::engine::members::ReplicaGroupClient;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::{JobInput, Phase, SecretMounts};
 use crate::input::certificates::ServerCertificate;
@@ -45,7 +45,7 @@ pub struct ProductFamily {
     /// Finds the user's credentials Secret in the values of a cluster chart.
     pub secret: fn(&Value) -> Option<SecretReference>,
     /// The family's own subcommands.
-    pub commands: FamilyCommands,
+    pub commands: SubcommandRegistration,
     /// Runs a task that `midships_actions::start_task` has requested, given its input as JSON.
     pub task: Option<TaskRunner>,
 }
@@ -216,7 +216,7 @@ impl RunContext<'_> {
         (namespace, full_name): (&str, &str),
         adapter: A,
         work: impl Fn(Phase) -> PhaseOperations<S> + 'static,
-    ) -> Result<Box<dyn Session>, Failure>
+    ) -> Result<Box<dyn ReleaseSession>, Failure>
     where
         S: Step,
         A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command> + 'static,
@@ -413,7 +413,10 @@ pub trait Release {
     ) -> Result<Rc<dyn ReplicaGroupClient>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.
-    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure>;
+    fn connect(
+        self: Box<Self>,
+        context: &RunContext<'_>,
+    ) -> Result<Box<dyn ReleaseSession>, Failure>;
 }
 
 /// An enum whose variants are top-level subcommands of `midships-hook`.
@@ -423,7 +426,7 @@ pub trait FamilyCommand: Subcommand {
 }
 
 /// A [`FamilyCommand`] with its type erased.
-pub struct FamilyCommands {
+pub struct SubcommandRegistration {
     /// Adds the subcommands to the command line.
     pub add: fn(Command) -> Command,
     /// Whether a subcommand belongs to the family.
@@ -432,7 +435,7 @@ pub struct FamilyCommands {
     pub run: fn(&ArgMatches) -> Result<Exit, clap::Error>,
 }
 
-impl FamilyCommands {
+impl SubcommandRegistration {
     /// The subcommands of `C`.
     pub const fn of<C: FamilyCommand>() -> Self {
         Self {

@@ -8,13 +8,13 @@ use midships_engine::step::Problem;
 
 /// The flag that skips the confirmation prompt.
 #[derive(Args, Debug)]
-pub struct Confirmation {
+pub struct SkipConfirmationFlag {
     /// Do not ask before data is deleted. Without a terminal, the command never asks
     #[arg(long, short)]
     yes: bool,
 }
 
-impl Confirmation {
+impl SkipConfirmationFlag {
     /// Whether to prompt the user. Standard output must be a terminal too, because a script that
     /// was started from a terminal usually captures it.
     pub fn is_needed(&self) -> bool {

@@ -7,14 +7,14 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::output::failure::Failure;
 
-/// The name under which [`Signals`] reports Ctrl-C.
+/// The name under which [`TerminationSignals`] reports Ctrl-C.
 pub const INTERRUPT: &str = "SIGINT";
 
 /// Listens for SIGTERM and SIGINT. Each listener receives every signal that arrives after its creation.
 #[derive(Debug)]
-pub struct Signals([(&'static str, Signal); 2]);
+pub struct TerminationSignals([(&'static str, Signal); 2]);
 
-impl Signals {
+impl TerminationSignals {
     /// Starts to listen. From then on, these signals no longer end the process by themselves.
     pub fn listen(runtime: &Handle) -> Result<Self, Failure> {
         let _entered = runtime.enter();

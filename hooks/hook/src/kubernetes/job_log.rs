@@ -7,7 +7,7 @@ use midships_client_kubernetes::{Client, Selection};
 use tokio::runtime::Handle;
 use tokio::signal::unix::SignalKind;
 
-use crate::input::signals::{INTERRUPT, Signals};
+use crate::input::signals::{INTERRUPT, TerminationSignals};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
@@ -19,7 +19,7 @@ pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
 
 /// Like [`follow`], with the function that prints a line of the log.
 pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Exit, Failure> {
-    let mut signals = Signals::listen(&Handle::current())?;
+    let mut signals = TerminationSignals::listen(&Handle::current())?;
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
         ended = relay(client, job, print) => {

@@ -2,7 +2,7 @@
 
 use midships_engine::report::Outcome;
 
-use super::job::Run;
+use super::job::JobRun;
 use super::runtime::JobRuntime;
 use super::stages;
 use crate::input::arguments::{JobInput, Phase, RequestedAction};
@@ -21,10 +21,11 @@ pub fn run(phase: Phase, source: &JobInput, requested: &RequestedAction) -> Exit
             Err(error) => break Err(error.into()),
         };
         let runtime = JobRuntime::new(clock, &file.desired, &source.access);
-        let result = Run::start(&runtime, file, phase, &source.access, requested).and_then(|run| {
-            stages::perform_all(&run, run.situation().stages())
-                .inspect_err(|failure| note = run.advice(failure))
-        });
+        let result =
+            JobRun::start(&runtime, file, phase, &source.access, requested).and_then(|run| {
+                stages::perform_all(&run, run.situation().stages())
+                    .inspect_err(|failure| note = run.advice(failure))
+            });
         runtime.release_lease(result.is_ok());
         let has_yielded = matches!(result, Err(Failure::Ended(Outcome::Superseded, _)));
         let refusal = (has_yielded && phase == Phase::After)

@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use super::consent::RunOrigin;
 use super::environment::Environment;
 use crate::engine::reporter::SYNC_ADVICE;
-use crate::engine::succession::{JobRank, REPLACED_VALUES, Trigger};
+use crate::engine::succession::{JobRank, JobTrigger, REPLACED_VALUES};
 use crate::families;
 use crate::input::arguments::Phase;
 use crate::input::desired::DesiredFile;
@@ -206,14 +206,18 @@ impl InstalledRelease {
     }
 
     /// The event that created this Job.
-    pub fn trigger(&self) -> Option<Trigger> {
+    pub fn trigger(&self) -> Option<JobTrigger> {
         self.succession.as_ref().map(|job| job.trigger)
     }
 
     /// Classifies this run for the decision about consent to data loss.
     pub fn origin(&self) -> RunOrigin<'_> {
         match &self.rollout.applied {
-            _ if matches!(self.trigger(), Some(Trigger::Manual | Trigger::Schedule)) => {
+            _ if matches!(
+                self.trigger(),
+                Some(JobTrigger::Manual | JobTrigger::Schedule)
+            ) =>
+            {
                 RunOrigin::Other
             }
             None => RunOrigin::Applied,
@@ -453,12 +457,12 @@ impl InstalledRelease {
     ///
     /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.
     pub fn advice(&self) -> Option<String> {
-        if self.is_offline && self.trigger() == Some(Trigger::PostUpgrade) {
+        if self.is_offline && self.trigger() == Some(JobTrigger::PostUpgrade) {
             return Some(SYNC_ADVICE.to_owned());
         }
         if Deployer::current() != Deployer::Helm
             || self.is_new()
-            || !self.trigger().is_some_and(Trigger::is_hook)
+            || !self.trigger().is_some_and(JobTrigger::is_hook)
         {
             return None;
         }

@@ -12,7 +12,7 @@ use super::environment::Environment;
 use super::installation::InstalledRelease;
 use super::triggers::{ReleaseState, StageSelector};
 use crate::engine::execution::PhaseExecution;
-use crate::engine::succession::Trigger;
+use crate::engine::succession::JobTrigger;
 use crate::engine::tenure::LeaseOwnership;
 use crate::families;
 use crate::families::registration::Release;
@@ -21,7 +21,7 @@ use crate::input::desired::DesiredFile;
 use crate::output::failure::Failure;
 
 /// One run of a hook Job, after it has waited for the lease and read its release.
-pub struct Run<'a, E> {
+pub struct JobRun<'a, E> {
     pub env: &'a E,
     pub phase: Phase,
     pub access: &'a SecretMounts,
@@ -51,7 +51,7 @@ pub fn applied_file(
     Ok(DesiredFile::applied(&name, &data)?)
 }
 
-impl<'a, E: Environment> Run<'a, E> {
+impl<'a, E: Environment> JobRun<'a, E> {
     /// Takes the lease, and then reads the release. The caller releases the lease, also after a failure.
     pub fn start(
         env: &'a E,
@@ -182,7 +182,7 @@ impl<'a, E: Environment> Run<'a, E> {
         self.installation
             .as_ref()
             .and_then(InstalledRelease::trigger)
-            == Some(Trigger::Schedule)
+            == Some(JobTrigger::Schedule)
     }
 
     /// Returns the state of the installed release, if there is one and the predicate `applies` is

@@ -2,7 +2,7 @@
 
 use midships_operations_guards::Stage as Guard;
 
-use crate::engine::succession::Trigger;
+use crate::engine::succession::JobTrigger;
 use crate::input::arguments::{Action, Phase};
 
 /// How far a run has come when it writes the connection Secret.
@@ -250,7 +250,7 @@ const OPERATION: &[Stage] = &[AwaitSecrets, Operate];
 #[derive(Clone, Copy, Debug)]
 pub struct StageSelector {
     pub phase: Phase,
-    pub trigger: Option<Trigger>,
+    pub trigger: Option<JobTrigger>,
     pub action: Option<Action>,
     pub release: ReleaseState,
     /// Whether the run's values stop the release.
@@ -282,7 +282,7 @@ impl StageSelector {
                 &[RefuseStopped]
             }
             (_, Phase::After, _) if self.stops => POST_STOP,
-            _ if self.trigger == Some(Trigger::Schedule) => SCHEDULE,
+            _ if self.trigger == Some(JobTrigger::Schedule) => SCHEDULE,
             (.., Some(Action::Switchover)) => SWITCHOVER,
             (.., Some(Action::Rebalance)) => REBALANCE,
             (.., Some(Action::Rebuild)) => REBUILD,

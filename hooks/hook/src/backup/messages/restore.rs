@@ -20,7 +20,7 @@ use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use serde::{Deserialize, Serialize};
 
 use super::fill::{self, BrokerGroupDestination, StoreWriter};
-use crate::backup::arguments::{Overwrite, RestoreArguments};
+use crate::backup::arguments::{OverwriteMode, RestoreArguments};
 use crate::backup::job::{ReleaseHandle, ReleaseSettings, mismatch, note};
 use crate::backup::{storage, times};
 use crate::families::rocketmq::backup;
@@ -91,7 +91,7 @@ pub fn run(
     settings: &ReleaseSettings,
     moment: &RecoveryTarget,
 ) -> Result<(), Failure> {
-    if !arguments.keys.is_empty() || !matches!(arguments.overwrite, Overwrite::Never) {
+    if !arguments.keys.is_empty() || !matches!(arguments.overwrite, OverwriteMode::Never) {
         return Err(Problem::new(
             "--keys, --overwrite",
             "RocketMQ messages are restored as a whole, and replace none",

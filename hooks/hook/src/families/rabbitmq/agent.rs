@@ -30,7 +30,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::credentials::{self, ADMIN_PASSWORD, COOKIE, HOOK_PASSWORD, cookie_digest};
 use super::nodes::{self, READ_TIMEOUT};
-use super::volume::{self, Volume};
+use super::volume::{self, SharedVolumes};
 use crate::input::namespace;
 use crate::kubernetes::connection::runtime;
 use crate::output::clock::Clock;
@@ -76,7 +76,7 @@ pub fn run() -> Exit {
 }
 
 async fn serve(names: Names, ordinal: u32) -> io::Result<()> {
-    let volume = Volume {
+    let volume = SharedVolumes {
         data: "/var/lib/rabbitmq".into(),
         run: "/run/midships".into(),
     };
@@ -190,7 +190,7 @@ struct AgentState {
 struct Agent {
     names: Names,
     ordinal: u32,
-    volume: Volume,
+    volume: SharedVolumes,
     state: Mutex<AgentState>,
 }
 

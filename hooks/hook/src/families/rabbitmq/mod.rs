@@ -25,7 +25,7 @@ use midships_model::rabbitmq;
 
 use self::release::RabbitmqRelease;
 use super::registration::{
-    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+    Chart, DataLossOptInField, FamilyCommand, ProductFamily, SubcommandRegistration,
 };
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
@@ -54,7 +54,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
     // A RabbitMQ release has no single credentials Secret. It has many, which the module
     // `credentials` checks.
     secret: |_| None,
-    commands: FamilyCommands::of::<RabbitmqCommand>(),
+    commands: SubcommandRegistration::of::<RabbitmqCommand>(),
     task: Some(messages::redrive_in_job),
 };
 

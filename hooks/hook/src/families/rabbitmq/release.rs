@@ -22,7 +22,7 @@ use super::{backup, counts, leftovers, messages, migration, queue_types, tls};
 use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::members::ReplicaGroupClient;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
 use crate::families::registration::{OperationScope, Release, RunContext};
@@ -198,7 +198,10 @@ impl Release for RabbitmqRelease {
         Ok(Rc::new(RabbitmqMembers::new(nodes, &self.file.values)))
     }
 
-    fn connect(mut self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(
+        mut self: Box<Self>,
+        context: &RunContext<'_>,
+    ) -> Result<Box<dyn ReleaseSession>, Failure> {
         self.file.values.queues.rebalance |= context.scope == OperationScope::Rebalance;
         let file = &self.file;
         let is_before = context.phase == Some(Phase::Before);

@@ -22,7 +22,7 @@ const DATABASE: &str = "mnesia";
 
 /// The data volume and the pod's runtime directory.
 #[derive(Debug)]
-pub struct Volume {
+pub struct SharedVolumes {
     pub data: PathBuf,
     pub run: PathBuf,
 }
@@ -39,7 +39,7 @@ pub fn replace(path: &Path, text: &str) -> io::Result<()> {
         .map_or(Ok(()), |directory| File::open(directory)?.sync_all())
 }
 
-impl Volume {
+impl SharedVolumes {
     /// Reads the node's membership record from the volume, or creates one. If there is data but the
     /// record is missing or truncated, the node counts as a cluster member, so that its data is
     /// never replaced.
@@ -202,7 +202,7 @@ mod tests {
     #[test]
     fn data_without_a_record_is_adopted_and_never_erased() {
         let root = tempfile::tempdir().unwrap();
-        let volume = Volume {
+        let volume = SharedVolumes {
             data: root.path().into(),
             run: root.path().into(),
         };
@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn a_record_or_a_cookie_that_was_cut_off_anywhere_is_restored() {
         let root = tempfile::tempdir().unwrap();
-        let volume = Volume {
+        let volume = SharedVolumes {
             data: root.path().into(),
             run: root.path().into(),
         };

@@ -47,7 +47,7 @@ pub enum QueryCommand {
         limit: usize,
         /// Scan rate
         #[command(flatten)]
-        pace: ScanRate,
+        pace: ScanRateLimit,
     },
     /// Show a key's type, TTL, encoding, memory usage and a preview of its value.
     Value {
@@ -83,7 +83,7 @@ pub enum QueryCommand {
         limit: usize,
         /// Scan rate
         #[command(flatten)]
-        pace: ScanRate,
+        pace: ScanRateLimit,
     },
     /// Show the latest SLOWLOG entries of all servers.
     SlowLog {
@@ -227,7 +227,7 @@ impl ConnectionOptions {
 
 /// Rate limit for key scans.
 #[derive(Args, Debug)]
-pub struct ScanRate {
+pub struct ScanRateLimit {
     /// Keys to scan per second across all masters
     #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,

@@ -22,7 +22,7 @@ use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::Desired;
 
 use super::registration::{
-    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+    Chart, DataLossOptInField, FamilyCommand, ProductFamily, SubcommandRegistration,
 };
 use crate::input::arguments::{JobInput, SecretMounts};
 use crate::input::desired::{DesiredFile, Error};
@@ -49,7 +49,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
         },
     ],
     secret: release::secret,
-    commands: FamilyCommands::of::<RedisCommand>(),
+    commands: SubcommandRegistration::of::<RedisCommand>(),
     task: None,
 };
 

@@ -27,7 +27,7 @@ use super::{backup, credentials, preflight, source, stopping, takeover, tls};
 use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::members::ReplicaGroupClient;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::families::counts::DataCount;
 use crate::families::registration::{Release, RunContext};
 use crate::input::arguments::SecretMounts;
@@ -256,7 +256,10 @@ impl Release for Desired {
         }))
     }
 
-    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(
+        self: Box<Self>,
+        context: &RunContext<'_>,
+    ) -> Result<Box<dyn ReleaseSession>, Failure> {
         let credentials = credentials::read(context.access.credentials.as_deref())?;
         let encryption = tls::encryption(context.access.tls.as_deref())?;
         let mut desired = self.showing(available_passwords(credentials.as_ref()));

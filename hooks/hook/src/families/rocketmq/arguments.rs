@@ -80,11 +80,11 @@ pub enum QueryCommand {
     /// Find messages by ID, key or time, and show which groups have consumed them.
     Message(FindArguments),
     /// List a consumer group's dead letters.
-    DeadLetters(DeadLetters),
+    DeadLetters(DeadLettersArguments),
     /// Resend a consumer group's dead letters to that group only, in a Job.
-    Resend(Resend),
+    Resend(ResendArguments),
     /// Move a stopped consumer group to a time, the start or the end.
-    ResetOffset(ResetOffset),
+    ResetOffset(ResetOffsetArguments),
 }
 
 /// The options for printing a list of messages.
@@ -123,7 +123,7 @@ pub struct FindArguments {
 }
 
 #[derive(Args, Debug)]
-pub struct DeadLetters {
+pub struct DeadLettersArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -134,7 +134,7 @@ pub struct DeadLetters {
 }
 
 #[derive(Args, Debug)]
-pub struct Resend {
+pub struct ResendArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -151,7 +151,7 @@ pub struct Resend {
 }
 
 #[derive(Args, Debug)]
-pub struct ResetOffset {
+pub struct ResetOffsetArguments {
     #[command(flatten)]
     pub common: CommonOptions,
     /// Consumer group name
@@ -193,9 +193,9 @@ impl QueryCommand {
             | Self::Progress { common, .. }
             | Self::Offsets { common, .. }
             | Self::Message(FindArguments { common, .. })
-            | Self::DeadLetters(DeadLetters { common, .. })
-            | Self::Resend(Resend { common, .. })
-            | Self::ResetOffset(ResetOffset { common, .. }) => common,
+            | Self::DeadLetters(DeadLettersArguments { common, .. })
+            | Self::Resend(ResendArguments { common, .. })
+            | Self::ResetOffset(ResetOffsetArguments { common, .. }) => common,
         }
     }
 }

@@ -30,7 +30,7 @@ const POLL: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
 
 /// The observations of a replica since its master was fenced.
-struct ProgressSinceFence {
+struct ReplicaCatchUpProgress {
     since: Instant,
     /// The master's timer message progress when it was fenced.
     timers: Option<[i64; 2]>,
@@ -39,7 +39,7 @@ struct ProgressSinceFence {
     offsets_copied: Option<Instant>,
 }
 
-impl ProgressSinceFence {
+impl ReplicaCatchUpProgress {
     /// Whether the replica would deliver scheduled messages again that the master has delivered.
     fn repeats(&mut self, master: &Tables, replica: &Tables, current: Duration) -> bool {
         if self.delays != replica.delays {
@@ -67,7 +67,7 @@ struct SwitchoverState {
     compared: Option<([u64; 2], Result<Comparison, String>)>,
     /// A difference that was found after the comparison, and that prevents a switchover.
     obstacle: Option<String>,
-    fenced: Option<ProgressSinceFence>,
+    fenced: Option<ReplicaCatchUpProgress>,
     waiting_since: Option<Instant>,
 }
 
@@ -241,13 +241,15 @@ impl SwitchoverTracker {
         // are read a few more times before the next command.
         let (found, current) = (own.compare(&copy), CURRENT + started.elapsed() * 6);
         self.with(pair, |handover| {
-            let fenced = handover.fenced.get_or_insert_with(|| ProgressSinceFence {
-                since: started,
-                timers: own.timers,
-                delays: copy.delays.clone(),
-                delays_fetched: None,
-                offsets_copied: None,
-            });
+            let fenced = handover
+                .fenced
+                .get_or_insert_with(|| ReplicaCatchUpProgress {
+                    since: started,
+                    timers: own.timers,
+                    delays: copy.delays.clone(),
+                    delays_fetched: None,
+                    offsets_copied: None,
+                });
             let repeats = fenced
                 .repeats(&own, &copy, current)
                 .then(|| "has not fetched which scheduled messages are delivered".to_owned());

@@ -71,7 +71,7 @@ pub async fn find(
 pub async fn dead_letters(
     brokers: &dyn Brokers,
     scope: &Scope,
-    list: &arguments::DeadLetters,
+    list: &arguments::DeadLettersArguments,
 ) -> Exit {
     let found = DeadLetters::ask(
         brokers,
@@ -86,7 +86,7 @@ pub async fn dead_letters(
 pub async fn resend(
     brokers: &dyn Brokers,
     scope: &Scope,
-    resend: &arguments::Resend,
+    resend: &arguments::ResendArguments,
     release: TargetRelease<'_>,
 ) -> Exit {
     let plan = Resend::plan_for(
@@ -118,7 +118,7 @@ pub async fn resend(
 pub async fn reset(
     brokers: &dyn Brokers,
     mut scope: Scope,
-    reset: &arguments::ResetOffset,
+    reset: &arguments::ResetOffsetArguments,
     release: TargetRelease<'_>,
 ) -> Exit {
     scope.topic.clone_from(&reset.topic);

@@ -28,7 +28,7 @@ use midships_model::{rocketmq, rocketmq_topic_transfer};
 
 use self::wanted::{ClusterValues, DesiredRelease};
 use super::registration::{
-    Chart, DataLossOptInField, FamilyCommand, FamilyCommands, ProductFamily,
+    Chart, DataLossOptInField, FamilyCommand, ProductFamily, SubcommandRegistration,
 };
 use crate::input::arguments::JobInput;
 use crate::output::exit::Exit;
@@ -65,7 +65,7 @@ pub const FAMILY: ProductFamily = ProductFamily {
         }),
     ],
     secret: release::secret,
-    commands: FamilyCommands::of::<RocketmqCommand>(),
+    commands: SubcommandRegistration::of::<RocketmqCommand>(),
     task: Some(messages::resend_in_job),
 };
 
@@ -85,7 +85,7 @@ pub enum RocketmqCommand {
     Encrypted(scripts::AwaitTlsArguments),
     /// Write the load balancer address of a Service to a file (used before brokers start).
     #[command(hide = true)]
-    ServiceAddress(service_address::ServiceAddress),
+    ServiceAddress(service_address::ServiceAddressArguments),
 }
 
 impl FamilyCommand for RocketmqCommand {

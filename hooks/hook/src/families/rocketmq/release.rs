@@ -26,14 +26,14 @@ use super::copies::LogComparisons;
 use super::handover::SwitchoverTracker;
 use super::members::RocketmqMembers;
 use super::restore::{RestorePlanner, SessionWithStoreRepairs, StoreOperations};
-use super::users::Users;
+use super::users::DeclaredUsers;
 use super::wanted::DesiredRelease;
 use super::{backup, counts, credentials, leftovers, preflight, renewal, tls};
 use crate::backup::subject::BackupOrRestoreServers;
 use crate::engine::adapter::PhaseOperations;
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::ReplicaGroupClient;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
 use crate::families::registration::{Release, RunContext};
@@ -222,7 +222,10 @@ impl Release for DesiredRelease {
         }))
     }
 
-    fn connect(self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(
+        self: Box<Self>,
+        context: &RunContext<'_>,
+    ) -> Result<Box<dyn ReleaseSession>, Failure> {
         let (desired, phase) = (*self, context.phase);
         let is_delete = phase == Some(Phase::Delete);
         if is_delete && context.is_run {
@@ -252,7 +255,7 @@ impl Release for DesiredRelease {
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
             DesiredRelease::Rocketmq { file } if context.is_run && !is_delete => {
-                Users::read(file, &family, context)
+                DeclaredUsers::read(file, &family, context)
             }
             _ => None,
         };

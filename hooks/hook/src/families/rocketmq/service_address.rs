@@ -19,14 +19,14 @@ const POLLS: u32 = 25;
 
 /// The options of `service-address`.
 #[derive(Args, Debug)]
-pub struct ServiceAddress {
+pub struct ServiceAddressArguments {
     /// Name of a Service in the pod's namespace
     service: String,
     /// File to write the address to
     file: PathBuf,
 }
 
-impl ServiceAddress {
+impl ServiceAddressArguments {
     /// Waits for the address and writes it.
     pub fn run(&self) -> Exit {
         let written = connection::runtime().and_then(|runtime| {

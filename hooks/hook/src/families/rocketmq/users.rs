@@ -48,7 +48,7 @@ fn secret_key(user: &DeclaredUser) -> Option<String> {
 }
 
 /// The declared users of a release whose brokers store users.
-pub struct Users {
+pub struct DeclaredUsers {
     declaration: Declaration,
     servers: RocketmqAdapter,
     brokers: Vec<Broker>,
@@ -56,7 +56,7 @@ pub struct Users {
     fault: Option<Problem>,
 }
 
-impl Users {
+impl DeclaredUsers {
     /// Reads the declared users. It skips a user that has no secret key, or that the
     /// administrator's Secret also defines. [`Self::check`] and [`Self::apply`] report such a user.
     pub fn read(

@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use super::guards;
 use crate::engine::members::SwitchoverAndRebuildAdapter;
-use crate::engine::reporter::Reporter;
+use crate::engine::reporter::ProgressReporter;
 use crate::engine::tenure::LeaseKeeper;
 use crate::input::arguments::SecretMounts;
 use crate::kubernetes::connection::{identity, runtime};
@@ -90,7 +90,7 @@ impl Kubernetes for JobRuntime {
         // The messages are also in the log, so a failed connection loses nothing.
         let _ = self.request(async |client| {
             let store = Store::new(client.clone(), &self.full_name);
-            let reporter = Reporter::new(identity(self.clock), None);
+            let reporter = ProgressReporter::new(identity(self.clock), None);
             for text in messages {
                 reporter.event(&store, reason, text, self.clock.now()).await;
             }

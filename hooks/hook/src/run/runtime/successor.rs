@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use k8s_openapi::api::batch::v1::Job;
 
 use super::JobRuntime;
-use crate::engine::succession::Trigger;
+use crate::engine::succession::JobTrigger;
 use crate::output::log;
 
 const POLL: Duration = Duration::from_secs(1);
@@ -19,7 +19,7 @@ impl JobRuntime {
     /// must then continue, because no other Job finishes the work.
     pub fn await_refusal(&self) -> Option<u64> {
         let tenure = self.tenure.get()?;
-        let own = (tenure.succession()).filter(|job| job.trigger != Trigger::Schedule)?;
+        let own = (tenure.succession()).filter(|job| job.trigger != JobTrigger::Schedule)?;
         let (name, mut had_pod) = (format!("{}-before", self.full_name), Instant::now());
         log::note(&format!("waiting for Job {name}, in case it is refused"));
         loop {

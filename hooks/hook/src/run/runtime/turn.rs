@@ -9,7 +9,7 @@ use midships_engine::runner;
 
 use crate::engine::adapter::NoOpAdapter;
 use crate::engine::execution::PhaseExecution;
-use crate::engine::succession::Trigger;
+use crate::engine::succession::JobTrigger;
 use crate::engine::tenure::LeaseKeeper;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::RequestedAction;
@@ -35,7 +35,7 @@ pub fn take(
     tenure.set_succession(succession.clone());
     if succession
         .as_ref()
-        .is_some_and(|job| job.trigger == Trigger::Schedule)
+        .is_some_and(|job| job.trigger == JobTrigger::Schedule)
     {
         return Ok(());
     }
@@ -47,7 +47,7 @@ pub fn take(
     };
     let action = succession
         .as_ref()
-        .filter(|job| job.trigger == Trigger::Manual);
+        .filter(|job| job.trigger == JobTrigger::Manual);
     for poll in 0.. {
         if let Some(job) = action {
             if with_client(namespace, async |client| {

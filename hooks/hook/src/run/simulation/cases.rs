@@ -7,12 +7,12 @@ use midships_engine::harness::seed;
 /// Runs named test cases without stopping at a panic, and at the end fails with the names of the
 /// cases that have panicked.
 #[derive(Default)]
-pub struct Cases {
+pub struct TestCaseRunner {
     count: usize,
     failed: Vec<String>,
 }
 
-impl Cases {
+impl TestCaseRunner {
     pub fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
         self.count += 1;
         catch_unwind(AssertUnwindSafe(case)).unwrap_or_else(|_| {

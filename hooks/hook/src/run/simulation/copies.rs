@@ -13,9 +13,9 @@ use midships_operations_rocketmq::copies::vocabulary::{self, Answer, Command, Lo
 use midships_operations_rocketmq::{Broker, Desired};
 use serde_json::json;
 
-use super::release::Release;
-use super::servers::{Pod, Server, Servers, declined};
-use super::world::{Vocabulary, server};
+use super::release::SimulatedRelease;
+use super::servers::{PodState, SimulatedServer, SimulatedServers, declined};
+use super::world::{StepSimulator, server};
 use crate::kubernetes::lookup::COPIES_JOURNAL;
 
 /// The desired state of the simulated RocketMQ release: two broker groups with one replica each.
@@ -31,22 +31,25 @@ pub static BROKERS: LazyLock<Desired> = LazyLock::new(|| {
     }
 });
 
-pub struct Copies;
+pub struct ReplicaRepairSimulator;
 
-fn responding<'a>(servers: &'a mut Servers, broker: &Broker) -> Result<&'a mut Server, Unanswered> {
+fn responding<'a>(
+    servers: &'a mut SimulatedServers,
+    broker: &Broker,
+) -> Result<&'a mut SimulatedServer, Unanswered> {
     Some(server(servers, broker))
         .filter(|it| it.responds())
         .ok_or_else(|| declined("connection refused"))
 }
 
-fn log(server: &Server) -> Log {
+fn log(server: &SimulatedServer) -> Log {
     let mut log = Log::default();
     (log.start, log.end) = (server.log_start as u64, server.log.len() as u64);
     log.retained_start = log.start;
     log
 }
 
-fn record(servers: &mut Servers, group: &str) -> Option<Election> {
+fn record(servers: &mut SimulatedServers, group: &str) -> Option<Election> {
     let mut election = Election::default();
     for broker in BROKERS.brokers.iter().filter(|it| it.name == group) {
         let server = server(servers, broker);
@@ -63,18 +66,18 @@ fn record(servers: &mut Servers, group: &str) -> Option<Election> {
     (!election.in_sync.is_empty()).then_some(election)
 }
 
-impl Vocabulary for Copies {
+impl StepSimulator for ReplicaRepairSimulator {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
     const SECTION: &'static str = COPIES_JOURNAL;
 
-    fn ask(release: &Release, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(release: &SimulatedRelease, query: &Query) -> Result<Answer, Unanswered> {
         let servers = &mut *release.servers();
         Ok(match query {
             Query::Log(broker) => Answer::Log(log(responding(servers, broker)?)),
             Query::IsMaster(broker) => Answer::IsMaster(responding(servers, broker)?.is_master),
-            Query::Volume(broker) if server(servers, broker).pod != Pod::Running => {
+            Query::Volume(broker) if server(servers, broker).pod != PodState::Running => {
                 return Err(declined("the container is not running"));
             }
             Query::Volume(broker) => {
@@ -109,7 +112,7 @@ impl Vocabulary for Copies {
         })
     }
 
-    fn perform(release: &Release, command: &Command) -> Result<(), CommandFault> {
+    fn perform(release: &SimulatedRelease, command: &Command) -> Result<(), CommandFault> {
         let servers = &mut *release.servers();
         match command {
             Command::Copy(seed, _) => server(servers, &seed.replica).volume.has_stage = true,

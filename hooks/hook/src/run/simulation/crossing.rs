@@ -12,18 +12,21 @@ use midships_engine::world::Priority;
 use midships_operations_members::Kind;
 use serde_json::json;
 
-use super::cases::Cases;
+use super::cases::TestCaseRunner;
 use super::objects::CLASS;
-use super::release::{Accident, Ask, Ending, FAMILIES, Family, Release, STATES, State};
+use super::release::{
+    FAMILIES, FamilyLayout, InitialState, JobInterruption, JobOutcome, JobRequest, STATES,
+    SimulatedRelease,
+};
 use super::servers;
-use crate::engine::succession::{JobRank, Trigger, UpgradeStateInLease};
+use crate::engine::succession::{JobRank, JobTrigger, UpgradeStateInLease};
 use crate::input::arguments::Action;
 use crate::run::consent;
 
 /// Makes pseudo-random choices for one test case, determined by the seed and the case's name.
-struct Dice(String);
+struct SeededRandom(String);
 
-impl Dice {
+impl SeededRandom {
     fn new(case: &str) -> Self {
         Self(format!("{} {case}", seed()))
     }
@@ -34,29 +37,41 @@ impl Dice {
     }
 }
 
-fn asks(family: &Family) -> Vec<Ask> {
-    let rebuilds = (0..family.size).map(|index| Ask::Rebuild(format!("g0-{index}"), false));
+fn asks(family: &FamilyLayout) -> Vec<JobRequest> {
+    let rebuilds = (0..family.size).map(|index| JobRequest::Rebuild(format!("g0-{index}"), false));
     let plain = [
         Action::Reconcile,
         Action::Restart,
         Action::Switchover,
         Action::Rebalance,
     ]
-    .map(Ask::Action);
+    .map(JobRequest::Action);
     plain
         .into_iter()
         .chain(rebuilds)
-        .chain((family.kind == Kind::Elected).then_some(Ask::Action(Action::RecoverControllers)))
-        .chain([Ask::Heal, Ask::Stop, Ask::Upgrade(None), replacement()])
+        .chain(
+            (family.kind == Kind::Elected)
+                .then_some(JobRequest::Action(Action::RecoverControllers)),
+        )
+        .chain([
+            JobRequest::Heal,
+            JobRequest::Stop,
+            JobRequest::Upgrade(None),
+            replacement(),
+        ])
         .collect()
 }
 
-fn replacement() -> Ask {
-    Ask::Upgrade(Some((CLASS.to_owned(), json!("new"))))
+fn replacement() -> JobRequest {
+    JobRequest::Upgrade(Some((CLASS.to_owned(), json!("new"))))
 }
 
 /// Follows the advice in a refusal, as a user would, and returns the request to make next, if any.
-fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<Ask> {
+fn take_way_out(
+    release: &Rc<SimulatedRelease>,
+    ask: &JobRequest,
+    problem: &Problem,
+) -> Option<JobRequest> {
     // If a replacement of all volumes was refused, extract the refusal for the single pod that its
     // message quotes.
     let problem = &problem
@@ -68,15 +83,15 @@ fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<A
         );
     let says = |phrases: &[&str]| phrases.iter().any(|phrase| problem.remedy.contains(phrase));
     let rebuild = |pod: String| {
-        insist(release, Ask::Rebuild(pod, false));
+        insist(release, JobRequest::Rebuild(pod, false));
     };
     let field = consent::fields(release.family.chart).find(|field| says(&[field.path]));
     if says(&["`reconcile` first"]) {
-        insist(release, Ask::Action(Action::Reconcile));
+        insist(release, JobRequest::Action(Action::Reconcile));
     } else if says(&["kubectl taint node"]) {
         release.servers().fence_nodes();
     } else if says(&["use `restart` for others"]) {
-        return Some(Ask::Action(Action::Restart));
+        return Some(JobRequest::Action(Action::Restart));
     } else if says(&["run `rebuild` for it"]) {
         rebuild(problem.object.trim_start_matches("pod ").to_owned());
     } else if says(&["back it up"]) {
@@ -111,25 +126,25 @@ fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<A
         "fix the cause and retry",
         "see why with `kubectl describe pod",
     ]) && !(says(&["--accept-data-loss"])
-        && matches!(ask, Ask::Rebuild(..) | Ask::Upgrade(_))
+        && matches!(ask, JobRequest::Rebuild(..) | JobRequest::Upgrade(_))
         && release
             .servers()
             .is_stranded(problem.object.trim_start_matches("pod ")))
     {
         let broken = release.servers().recover();
         if release.servers().all.iter().any(|it| !it.is_registered) {
-            release.run(&Ask::Action(Action::RecoverControllers));
+            release.run(&JobRequest::Action(Action::RecoverControllers));
         }
         broken.into_iter().for_each(rebuild);
-        release.run(&Ask::Action(Action::Reconcile));
-    } else if let (true, Ask::Rebuild(pod, false)) = (says(&["--accept-data-loss"]), ask) {
-        return Some(Ask::Rebuild(pod.clone(), true));
+        release.run(&JobRequest::Action(Action::Reconcile));
+    } else if let (true, JobRequest::Rebuild(pod, false)) = (says(&["--accept-data-loss"]), ask) {
+        return Some(JobRequest::Rebuild(pod.clone(), true));
     } else if says(&["`rebuild` for that pod with --accept-data-loss"]) {
         let pod = problem.object.trim_start_matches("pod ").to_owned();
-        insist(release, Ask::Rebuild(pod, true));
+        insist(release, JobRequest::Rebuild(pod, true));
     } else if let Some(field) = field {
-        release.run(&Ask::Upgrade(Some((field.pointer(), json!(false)))));
-        release.run(&Ask::Upgrade(Some((field.pointer(), json!(true)))));
+        release.run(&JobRequest::Upgrade(Some((field.pointer(), json!(false)))));
+        release.run(&JobRequest::Upgrade(Some((field.pointer(), json!(true)))));
     } else {
         panic!("{ask:?} has no way out of {problem:?}");
     }
@@ -138,9 +153,9 @@ fn take_way_out(release: &Rc<Release>, ask: &Ask, problem: &Problem) -> Option<A
 
 /// Repeats a request until it succeeds, following the advice of each refusal. Returns the number of
 /// refusals.
-fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
+fn insist(release: &Rc<SimulatedRelease>, mut ask: JobRequest) -> usize {
     let mut problems = Vec::new();
-    while let Ending::Failed(problem) = release.run(&ask) {
+    while let JobOutcome::Failed(problem) = release.run(&ask) {
         problems.push(problem.clone());
         assert!(
             problems.len() < 6 && release.go_deeper(),
@@ -149,8 +164,8 @@ fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
         match take_way_out(release, &ask, &problem) {
             // These servers do not support a switchover, so treat the advised restart as a separate
             // request.
-            Some(next @ Ask::Action(Action::Restart))
-                if matches!(ask, Ask::Action(Action::Switchover)) =>
+            Some(next @ JobRequest::Action(Action::Restart))
+                if matches!(ask, JobRequest::Action(Action::Switchover)) =>
             {
                 return problems.len() + insist(release, next);
             }
@@ -163,7 +178,7 @@ fn insist(release: &Rc<Release>, mut ask: Ask) -> usize {
 
 #[test]
 fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_dead_end() {
-    let (mut cases, mut refusals) = (Cases::default(), 0);
+    let (mut cases, mut refusals) = (TestCaseRunner::default(), 0);
     for family in &FAMILIES {
         let leftovers = consent::fields(family.chart)
             .map(|field| Some(field.pointer()))
@@ -173,9 +188,9 @@ fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_d
         {
             for ask in asks(family) {
                 let name = format!("{} {state:?} {leftover:?} {ask:?}", family.name);
-                let mut dice = Dice::new(&name);
+                let mut dice = SeededRandom::new(&name);
                 let Some(release) =
-                    Release::new(family, state, leftover.as_deref(), dice.below(2) == 0)
+                    SimulatedRelease::new(family, state, leftover.as_deref(), dice.below(2) == 0)
                 else {
                     continue;
                 };
@@ -196,20 +211,25 @@ fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_d
 
 /// Starts `second` when `first` reaches the stage with the index `stage`. Returns false if `first`
 /// ends before that stage.
-fn meet(family: &'static Family, first: &Ask, stage: usize, second: &Ask) -> bool {
-    let release = Release::new(family, State::Healthy, None, true).unwrap();
+fn meet(
+    family: &'static FamilyLayout,
+    first: &JobRequest,
+    stage: usize,
+    second: &JobRequest,
+) -> bool {
+    let release = SimulatedRelease::new(family, InitialState::Healthy, None, true).unwrap();
     release.start_at(stage, second.clone());
     let ending = release.run(first);
     let Some(other) = release.finish_other() else {
         return false;
     };
-    let upgrade = if matches!(first, Ask::Upgrade(_)) {
+    let upgrade = if matches!(first, JobRequest::Upgrade(_)) {
         ending
     } else {
         other
     };
     assert!(
-        matches!(upgrade, Ending::Done),
+        matches!(upgrade, JobOutcome::Done),
         "the upgrade ended as {upgrade:?}"
     );
     true
@@ -217,11 +237,11 @@ fn meet(family: &'static Family, first: &Ask, stage: usize, second: &Ask) -> boo
 
 #[test]
 fn an_action_and_an_upgrade_never_interleave_whichever_stage_the_other_has_reached() {
-    let (mut cases, upgrade) = (Cases::default(), Ask::Upgrade(None));
+    let (mut cases, upgrade) = (TestCaseRunner::default(), JobRequest::Upgrade(None));
     for family in &FAMILIES {
         for ask in asks(family)
             .into_iter()
-            .filter(|ask| !matches!(ask, Ask::Stop | Ask::Upgrade(_)))
+            .filter(|ask| !matches!(ask, JobRequest::Stop | JobRequest::Upgrade(_)))
         {
             for (first, second) in [(&upgrade, &ask), (&ask, &upgrade)] {
                 let mut stage = 0;
@@ -239,21 +259,26 @@ fn an_action_and_an_upgrade_never_interleave_whichever_stage_the_other_has_reach
 
 /// Starts `second` after `first` has made `requests` simulated calls, and returns whether `first`
 /// has given up the lease to it.
-fn interrupt(release: &Rc<Release>, first: &Ask, requests: usize, second: &Ask) -> bool {
+fn interrupt(
+    release: &Rc<SimulatedRelease>,
+    first: &JobRequest,
+    requests: usize,
+    second: &JobRequest,
+) -> bool {
     let created = release.clock.get();
-    (release.accident).replace(Some((requests, Accident::Start(second.clone()))));
-    let has_yielded = matches!(release.run(first), Ending::Abandoned);
+    (release.accident).replace(Some((requests, JobInterruption::Start(second.clone()))));
+    let has_yielded = matches!(release.run(first), JobOutcome::Abandoned);
     release.accident.take();
-    let is_held = |server: &servers::Server| server.volume.held.is_some();
+    let is_held = |server: &servers::SimulatedServer| server.volume.held.is_some();
     assert!(
         !release.servers().all.iter().any(is_held),
         "it has left a broker stopped"
     );
     release.object_to("preflight");
-    let is_refused = matches!(release.finish_other(), Some(Ending::Failed(_)));
-    if has_yielded && is_refused && matches!(second, Ask::Upgrade(_)) {
+    let is_refused = matches!(release.finish_other(), Some(JobOutcome::Failed(_)));
+    if has_yielded && is_refused && matches!(second, JobRequest::Upgrade(_)) {
         let marks = UpgradeStateInLease::read(|key| Some(&*release.mark(key)?.leak()));
-        let job = JobRank::new(Trigger::PostUpgrade, "r", created);
+        let job = JobRank::new(JobTrigger::PostUpgrade, "r", created);
         assert!(job.refusal_since_start(&marks).is_some());
         let rank = job.rank(&marks, &release.lease.borrow(), release.clock.get());
         assert_eq!(
@@ -267,22 +292,24 @@ fn interrupt(release: &Rc<Release>, first: &Ask, requests: usize, second: &Ask) 
 
 #[test]
 fn no_trigger_in_the_middle_of_an_operation_leaves_a_server_stopped_or_a_job_displaced() {
-    let (mut cases, mut yields) = (Cases::default(), 0);
+    let (mut cases, mut yields) = (TestCaseRunner::default(), 0);
     for family in &FAMILIES {
         for first in asks(family) {
             let state = match first {
-                Ask::Action(Action::RecoverControllers) => State::ControllersLost,
-                Ask::Action(Action::Reconcile) | Ask::Heal if family.restores => State::MasterEmpty,
-                _ => State::Healthy,
+                JobRequest::Action(Action::RecoverControllers) => InitialState::ControllersLost,
+                JobRequest::Action(Action::Reconcile) | JobRequest::Heal if family.restores => {
+                    InitialState::MasterEmpty
+                }
+                _ => InitialState::Healthy,
             };
             for second in asks(family) {
                 let name = format!("{}: {second:?} in {first:?}", family.name);
-                let is_helm = matches!(second, Ask::Upgrade(None));
+                let is_helm = matches!(second, JobRequest::Upgrade(None));
                 let (step, offset) = if is_helm { (7, 0) } else { (60, 60) };
-                let start = Dice::new(&name).below(step);
+                let start = SeededRandom::new(&name).below(step);
                 for requests in (start..120 - offset).step_by(step) {
                     yields += usize::from(cases.run(&format!("{name} after {requests}"), || {
-                        let release = Release::new(family, state, None, true).unwrap();
+                        let release = SimulatedRelease::new(family, state, None, true).unwrap();
                         interrupt(&release, &first, requests, &second)
                     }));
                 }
@@ -295,17 +322,18 @@ fn no_trigger_in_the_middle_of_an_operation_leaves_a_server_stopped_or_a_job_dis
 
 #[test]
 fn a_replacement_of_all_volumes_resumes_wherever_its_job_is_killed() {
-    let mut cases = Cases::default();
+    let mut cases = TestCaseRunner::default();
     for family in FAMILIES.iter().filter(|family| family.size > 1) {
         for requests in (0..600).step_by(7) {
             cases.run(&format!("{} {requests}", family.name), || {
-                let release = Release::new(family, State::Healthy, None, true).unwrap();
+                let release =
+                    SimulatedRelease::new(family, InitialState::Healthy, None, true).unwrap();
                 let claims = || {
                     release
                         .servers()
                         .all
                         .iter()
-                        .map(servers::Server::claim)
+                        .map(servers::SimulatedServer::claim)
                         .collect::<Vec<_>>()
                 };
                 let old = claims();
@@ -326,19 +354,23 @@ fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
         .filter(|family| family.kind == Kind::Coordinated || family.restores)
     {
         let pointer = consent::fields(family.chart).next().unwrap().pointer();
-        let release = Release::new(family, State::MasterEmpty, None, false).unwrap();
+        let release =
+            SimulatedRelease::new(family, InitialState::MasterEmpty, None, false).unwrap();
         release.servers().stop("g0-1");
         assert!(
-            matches!(release.run(&Ask::Upgrade(None)), Ending::Failed(_)),
+            matches!(
+                release.run(&JobRequest::Upgrade(None)),
+                JobOutcome::Failed(_)
+            ),
             "{}",
             family.name
         );
         release.skip_next_post_upgrade();
-        release.run(&Ask::Upgrade(Some((pointer.clone(), json!(true)))));
+        release.run(&JobRequest::Upgrade(Some((pointer.clone(), json!(true)))));
         assert!(
             matches!(
-                release.run(&Ask::Upgrade(Some((pointer, json!(true))))),
-                Ending::Done
+                release.run(&JobRequest::Upgrade(Some((pointer, json!(true))))),
+                JobOutcome::Done
             ),
             "{}",
             family.name
@@ -353,14 +385,15 @@ fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
 fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
     let family = FAMILIES.iter().find(|family| family.restores).unwrap();
     let pointer = consent::fields(family.chart).next().unwrap().pointer();
-    let give_up = Ask::Upgrade(Some((pointer, json!(true))));
-    let mut cases = Cases::default();
+    let give_up = JobRequest::Upgrade(Some((pointer, json!(true))));
+    let mut cases = TestCaseRunner::default();
     for (lost, other) in [(0, 1), (1, 0)] {
         for (is_later, is_replica_down) in
             [(false, false), (false, true), (true, false), (true, true)]
         {
             cases.run(&format!("g{lost} {is_later} {is_replica_down}"), || {
-                let release = Release::new(family, State::Healthy, None, false).unwrap();
+                let release =
+                    SimulatedRelease::new(family, InitialState::Healthy, None, false).unwrap();
                 let lose = |group: usize, is_replica_down| {
                     release.servers().get(&format!("g{group}-0")).lose_volume();
                     if is_replica_down {
@@ -377,15 +410,15 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
                 lose(other, is_replica_down);
                 if !is_later && !is_replica_down {
                     assert!(matches!(
-                        release.run(&Ask::Action(Action::Reconcile)),
-                        Ending::Failed(_)
+                        release.run(&JobRequest::Action(Action::Reconcile)),
+                        JobOutcome::Failed(_)
                     ));
                     assert!(!release.servers().get(&format!("g{other}-0")).is_blank);
                     lose(other, false);
                 }
                 let ending = release.run(&give_up);
                 assert_eq!(
-                    matches!(ending, Ending::Done),
+                    matches!(ending, JobOutcome::Done),
                     !is_replica_down,
                     "{ending:?}"
                 );
@@ -403,12 +436,13 @@ fn giving_up_one_rocketmq_group_never_erases_another_nor_delays_its_restore() {
 fn no_volume_is_discarded_while_the_new_pod_or_pvc_would_be_denied() {
     for family in FAMILIES.iter().filter(|family| family.size > 1) {
         for kind in ["Pod", "PersistentVolumeClaim"] {
-            let release = Release::new(family, State::Healthy, None, false).unwrap();
-            let rebuild = Ask::Rebuild("g0-1".to_owned(), true);
+            let release =
+                SimulatedRelease::new(family, InitialState::Healthy, None, false).unwrap();
+            let rebuild = JobRequest::Rebuild("g0-1".to_owned(), true);
             release.objects().denied.insert(kind, "a policy denies it");
             let ending = release.run(&rebuild);
             assert!(
-                matches!(&ending, Ending::Failed(it) if it.why.contains("a policy denies it")),
+                matches!(&ending, JobOutcome::Failed(it) if it.why.contains("a policy denies it")),
                 "{}: {ending:?}",
                 family.name
             );
@@ -416,7 +450,7 @@ fn no_volume_is_discarded_while_the_new_pod_or_pvc_would_be_denied() {
             assert!(server.responds() && !server.is_claim_deleted && server.volumes == 0);
             release.objects().denied.clear();
             assert!(
-                matches!(release.run(&rebuild), Ending::Done),
+                matches!(release.run(&rebuild), JobOutcome::Done),
                 "{}",
                 family.name
             );
@@ -427,12 +461,12 @@ fn no_volume_is_discarded_while_the_new_pod_or_pvc_would_be_denied() {
 #[test]
 fn a_denial_in_the_middle_of_a_step_ends_the_job_and_reopens_the_master() {
     let family = FAMILIES.iter().find(|it| it.kind == Kind::Elected).unwrap();
-    let release = Release::new(family, State::Healthy, None, true).unwrap();
+    let release = SimulatedRelease::new(family, InitialState::Healthy, None, true).unwrap();
     let denial = Problem::new("pod", "it is denied", "change the policy");
     release.veto.replace(Some(denial.clone()));
-    let ending = release.run(&Ask::Action(Action::Switchover));
+    let ending = release.run(&JobRequest::Action(Action::Switchover));
     assert!(
-        matches!(&ending, Ending::Failed(it) if it.why.contains(&denial.why)),
+        matches!(&ending, JobOutcome::Failed(it) if it.why.contains(&denial.why)),
         "{ending:?}"
     );
     assert!(!release.is_fenced() && release.servers().get("g0-0").is_master);

@@ -13,10 +13,10 @@ use midships_operations_guards::Guard;
 use midships_operations_members::{Group, MemberOperation, MemberStep};
 
 use super::family::SimulatedFamily;
-use super::world::{self, Guards, Process, Stage, result};
+use super::world::{self, GuardSimulator, SimulatedJobPod, SimulatedWorld, result};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::{ReplicaGroupClient, SwitchoverAndRebuildAdapter};
-use crate::engine::succession::{JobRank, Trigger};
+use crate::engine::succession::{JobRank, JobTrigger};
 use crate::engine::tenure::LeaseOwnership;
 use crate::families::registration::Release;
 use crate::input::arguments::{Phase, RequestedAction};
@@ -25,7 +25,7 @@ use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::run::environment::{DataInspection, Environment};
 
-impl Environment for Rc<Process> {
+impl Environment for Rc<SimulatedJobPod> {
     fn now(&self) -> Moment {
         self.release.clock.get()
     }
@@ -54,7 +54,7 @@ impl Environment for Rc<Process> {
 
     fn take_turn(&self, _: Phase, _: &RequestedAction) -> Result<Option<JobRank>, Failure> {
         let (release, job) = (&self.release, self.succession.borrow().clone());
-        if job.trigger == Trigger::Schedule {
+        if job.trigger == JobTrigger::Schedule {
             let lease = release.lease.borrow().clone();
             self.hold.set(Some(LeaseOwnership::Optional(lease.epoch)));
             let is_free =
@@ -62,7 +62,7 @@ impl Environment for Rc<Process> {
             if !is_free && (release.is_upgrading.get() || release.is_operating.get()) {
                 return Err(Failure::Ended(Outcome::Superseded, Vec::new()));
             }
-        } else if job.trigger == Trigger::Manual && self.is_outranked() {
+        } else if job.trigger == JobTrigger::Manual && self.is_outranked() {
             return Err(upgrade_in_progress("r").into());
         } else if release
             .objects()
@@ -70,7 +70,7 @@ impl Environment for Rc<Process> {
             .is_some()
         {
             self.hold.set(Some(LeaseOwnership::Queued));
-            let mut world = Stage::<world::Members>::new(self);
+            let mut world = SimulatedWorld::<world::MemberSimulator>::new(self);
             result(runner::acquire(&mut world, &self.identity))?;
         }
         self.is_impatient.set(false);
@@ -119,7 +119,7 @@ impl Environment for Rc<Process> {
     }
 
     fn run_guard(&self, guard: &Guard<'_>, _: &str, _: &PhaseExecution<'_>) -> Result<(), Failure> {
-        Stage::<Guards>::new(self).run(guard)
+        SimulatedWorld::<GuardSimulator>::new(self).run(guard)
     }
 
     fn run_members(
@@ -129,7 +129,7 @@ impl Environment for Rc<Process> {
         execution: &PhaseExecution<'_>,
     ) -> Result<(), Failure> {
         self.release.checks_admission.set(members.checks_admission);
-        let mut world = Stage::<world::Members>::new(self);
+        let mut world = SimulatedWorld::<world::MemberSimulator>::new(self);
         world.is_unranked = execution.succession.is_none();
         world.run(operation)
     }
@@ -140,8 +140,11 @@ impl Environment for Rc<Process> {
         operation: &MemberOperation,
     ) -> Result<PlanningOutcome<MemberStep>, Failure> {
         self.release.checks_admission.set(members.checks_admission);
-        runner::plan_once(&mut Stage::<world::Members>::new(self), operation)
-            .map_err(|stop| Failure::Crash(stop.why))
+        runner::plan_once(
+            &mut SimulatedWorld::<world::MemberSimulator>::new(self),
+            operation,
+        )
+        .map_err(|stop| Failure::Crash(stop.why))
     }
 
     fn observe_members(

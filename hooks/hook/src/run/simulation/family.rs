@@ -18,11 +18,11 @@ use midships_operations_rocketmq::copies::{CopyOperation, Task};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use serde_json::Value;
 
-use super::copies::{BROKERS, Copies};
-use super::world::{MAIN, Process, Stage, Stores, broker_pod};
+use super::copies::{BROKERS, ReplicaRepairSimulator};
+use super::world::{MAIN, MasterRestoreSimulator, SimulatedJobPod, SimulatedWorld, broker_pod};
 use crate::engine::execution::PhaseExecution;
 use crate::engine::members::ReplicaGroupClient;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::families::counts::DataCount;
 use crate::families::leftovers::RollbackLeftovers;
 use crate::families::registration::{OperationScope, Release, RunContext};
@@ -35,14 +35,14 @@ use crate::run::consent;
 
 #[derive(Clone)]
 pub struct SimulatedFamily {
-    process: Rc<Process>,
+    process: Rc<SimulatedJobPod>,
     values: Value,
     scope: OperationScope,
     given_up: Option<BTreeSet<String>>,
 }
 
 impl SimulatedFamily {
-    pub fn new(process: &Rc<Process>, file: &DesiredFile) -> Self {
+    pub fn new(process: &Rc<SimulatedJobPod>, file: &DesiredFile) -> Self {
         Self {
             process: process.clone(),
             values: file.values().clone(),
@@ -55,7 +55,9 @@ impl SimulatedFamily {
         let mut desired = BROKERS.clone();
         desired.digest.clone_from(&self.process.identity);
         let operation = CopyOperation::new(task, desired);
-        (0..2).try_for_each(|_| Stage::<Copies>::new(&self.process).run(&operation))
+        (0..2).try_for_each(|_| {
+            SimulatedWorld::<ReplicaRepairSimulator>::new(&self.process).run(&operation)
+        })
     }
 
     fn restore_masters(
@@ -71,7 +73,9 @@ impl SimulatedFamily {
             pods.iter().map(name).collect()
         });
         let restores = RestorePlanner::new(desired, given_up, Vec::new());
-        let run = |restore: &RestoreMasters| Stage::<Stores>::new(&self.process).run(restore);
+        let run = |restore: &RestoreMasters| {
+            SimulatedWorld::<MasterRestoreSimulator>::new(&self.process).run(restore)
+        };
         if execution.phase == Phase::After && !execution.is_scheduled {
             restores.finish(run)?;
         } else {
@@ -89,7 +93,7 @@ impl SimulatedFamily {
     }
 }
 
-impl Session for SimulatedFamily {
+impl ReleaseSession for SimulatedFamily {
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let (release, is_after) = (&self.process.release, execution.phase == Phase::After);
         release.call("operate")?;
@@ -256,7 +260,10 @@ impl Release for SimulatedFamily {
         Ok(Rc::new(self.clone()))
     }
 
-    fn connect(mut self: Box<Self>, context: &RunContext<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn connect(
+        mut self: Box<Self>,
+        context: &RunContext<'_>,
+    ) -> Result<Box<dyn ReleaseSession>, Failure> {
         if let Some(missing) = self.missing_secret(context.access) {
             return Err(Problem::new(missing, "it does not exist", "create it").into());
         }

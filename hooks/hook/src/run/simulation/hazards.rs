@@ -16,14 +16,14 @@ use midships_operations_members::{Command, ServerInstruction};
 use midships_questions_releases::long_stop::{LAST_STOP, LOST_IN_STOP, STOPPED_AT};
 use serde_json::json;
 
-use self::Expected::{Failure, Holds, Refusal, Trace};
+use self::ExpectedResult::{Failure, Holds, Refusal, Trace};
 #[allow(clippy::enum_glob_use, reason = "the table names nothing else")]
-use self::Start::*;
-use super::cases::Cases;
-use super::objects::{CLASS, Revision, parse};
-use super::release::{Ask, Ending, FAMILIES, Release, State};
-use super::servers::Pod;
-use crate::engine::succession::{REPLACED_VALUES, Trigger};
+use self::JobScenario::*;
+use super::cases::TestCaseRunner;
+use super::objects::{CLASS, HelmRevision, parse};
+use super::release::{FAMILIES, InitialState, JobOutcome, JobRequest, SimulatedRelease};
+use super::servers::PodState;
+use crate::engine::succession::{JobTrigger, REPLACED_VALUES};
 use crate::input::arguments::{Action, Phase};
 use crate::output::log::format_problem;
 use crate::run::consent;
@@ -31,7 +31,7 @@ use crate::run::triggers::{self, Stage, StageSelector};
 
 /// The scenarios in which a test starts a Job. There is one for each list of stages.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Start {
+enum JobScenario {
     Install,
     PreUpgrade,
     WithoutSecret,
@@ -49,7 +49,7 @@ enum Start {
     Transfer,
 }
 
-const STARTS: [Start; 15] = [
+const STARTS: [JobScenario; 15] = [
     Install,
     PreUpgrade,
     WithoutSecret,
@@ -67,7 +67,7 @@ const STARTS: [Start; 15] = [
     Transfer,
 ];
 
-enum Expected {
+enum ExpectedResult {
     /// The Job fails with this text, before the family's operations.
     Refusal(&'static str),
     /// The Job fails with an error that contains this text.
@@ -75,12 +75,16 @@ enum Expected {
     /// The recorded trace of the Job's logs and calls contains this text.
     Trace(&'static str),
     /// The Job succeeds, and this predicate is then true for the release.
-    Holds(fn(&Release) -> bool),
+    Holds(fn(&SimulatedRelease) -> bool),
 }
 
 /// A situation that a stage must handle: the kinds of Job that encounter it, a function that sets
 /// it up, and the expected result. The function gets the release and the Job's Helm revision.
-type Hazard = (&'static [Start], fn(&Rc<Release>, &mut Revision), Expected);
+type Hazard = (
+    &'static [JobScenario],
+    fn(&Rc<SimulatedRelease>, &mut HelmRevision),
+    ExpectedResult,
+);
 
 #[rustfmt::skip]
 const HAZARDS: &[Hazard] = &[
@@ -110,7 +114,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade], deleted_claim, Failure("its PVC is being deleted")),
     (&[PreStop, Switchover, Rebalance, Restart], |it, _| it.leave_plan_open(), Refusal("it is unfinished")),
     (&[PostUpgrade], unscheduled_server, Trace("need not wait for the new volumes of late-0")),
-    (&[PreStop], nothing, Holds(Release::is_fenced)),
+    (&[PreStop], nothing, Holds(SimulatedRelease::is_fenced)),
     (&[PreStop], |it, _| it.object_to("stop_risk"), Refusal("a stop would lose data")),
     (&[PreStop], |it, new| { it.object_to("stop_risk"); consent_to_stop(it, new); }, Holds(|it| it.has_recorded("loses data in this stop"))),
     (&[PreStop], |it, new| { it.object_to("stop_risk"); consent_to_stop(it, new); it.apply(new); }, Refusal("to false first")),
@@ -145,7 +149,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PostUpgrade], applied_move, Holds(|it| it.servers().all.iter().all(|server| server.volumes > 0))),
     (&[Switchover], nothing, Holds(|it| !it.servers().get("g0-0").is_master)),
     (&[Rebuild], nothing, Holds(is_rebuilt)),
-    (&[Schedule], |it, _| it.servers().get("g0-1").pod = Pod::Stranded, Holds(is_rebuilt)),
+    (&[Schedule], |it, _| it.servers().get("g0-1").pod = PodState::Stranded, Holds(is_rebuilt)),
     (&[Schedule], healing_restarts, Trace("load_certificate")),
     (&[RecoverControllers], lost_controllers, Holds(|it| it.servers().get("g0-0").is_registered)),
     (&[PostUpgrade], unready_deployment, Failure("Deployment r-proxy")),
@@ -172,21 +176,21 @@ const HAZARDS: &[Hazard] = &[
     (&[WhileStopped], |it, _| it.set_mark(STOPPED_AT, "2020-01-01T00:00:00Z"), Trace("has been stopped for")),
 ];
 
-fn nothing(_: &Rc<Release>, _: &mut Revision) {}
+fn nothing(_: &Rc<SimulatedRelease>, _: &mut HelmRevision) {}
 
-fn another_chart(it: &Rc<Release>, new: &mut Revision) {
+fn another_chart(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.is_offline.set(true);
     new.chart = "redis";
 }
 
-fn foreign_service(it: &Rc<Release>, new: &mut Revision) {
+fn foreign_service(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     let (labels, mut objects) = (json!({"app.kubernetes.io/name": "redis"}), it.objects());
     objects.remove_servers();
     objects.store("Service", "other", json!({"spec": {"selector": labels}}));
     new.rendering["podLabels"] = json!([labels]);
 }
 
-fn unusable_password(it: &Rc<Release>, new: &mut Revision) {
+fn unusable_password(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     let mount = it.credentials.get_or_init(|| tempfile::tempdir().unwrap());
     for key in ["password", "accessKey"] {
         std::fs::write(mount.path().join(key), "a\nb").unwrap();
@@ -197,34 +201,34 @@ fn unusable_password(it: &Rc<Release>, new: &mut Revision) {
     it.objects().store_input(new);
 }
 
-fn replaced_password(it: &Rc<Release>, new: &mut Revision) {
+fn replaced_password(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.object_to("login");
     new.rendering["createsSecrets"] = json!(true);
 }
 
 /// Sets up a rollback that would leave settings of the newer revision in effect on the servers.
-fn rollback(it: &Rc<Release>, _: &mut Revision) {
+fn rollback(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     it.object_to("leftovers");
     let key = ("ConfigMap".to_owned(), "r-after".to_owned());
     it.objects().stored.get_mut(&key).unwrap()["data"]["revision"] = json!("2");
 }
 
-fn connection(_: &Rc<Release>, new: &mut Revision) {
+fn connection(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.rendering["connection"] = json!({"secret": "r-connection"});
 }
 
-fn stale_connection(it: &Rc<Release>, new: &mut Revision) {
+fn stale_connection(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     connection(it, new);
     let secret = json!({"metadata": {"labels": {"midships/cluster": "r"}}});
     it.objects().store("Secret", "r-connection", secret);
 }
 
-fn missing_user(it: &Rc<Release>, new: &mut Revision) {
+fn missing_user(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     connection(it, new);
     new.rendering["connection"]["files"] = json!({"password": "/nonexistent/password"});
 }
 
-fn scale(_: &Rc<Release>, new: &mut Revision) {
+fn scale(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     (
         new.values["servers"]["replicas"],
         new.values["brokers"]["groups"],
@@ -232,7 +236,7 @@ fn scale(_: &Rc<Release>, new: &mut Revision) {
 }
 
 /// Edits the metadata of the StatefulSets.
-fn edit_sets(it: &Release, edit: impl Fn(&mut ObjectMeta)) {
+fn edit_sets(it: &SimulatedRelease, edit: impl Fn(&mut ObjectMeta)) {
     it.objects()
         .live
         .sets
@@ -240,13 +244,13 @@ fn edit_sets(it: &Release, edit: impl Fn(&mut ObjectMeta)) {
         .for_each(|set| edit(&mut set.metadata));
 }
 
-fn outdate(it: &Release) {
+fn outdate(it: &SimulatedRelease) {
     for set in &mut it.objects().live.sets {
         set.status = parse(json!({"updateRevision": "two"}));
     }
 }
 
-fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
+fn denied_pods(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     outdate(it);
     it.is_offline.set(true);
     let message = "maximum memory usage per Container is 200Mi, but limit is 256Mi";
@@ -255,34 +259,34 @@ fn denied_pods(it: &Rc<Release>, new: &mut Revision) {
 }
 
 /// Sets up an admission policy that denies the new revision's pods, but admits the current ones.
-fn denied_change(it: &Rc<Release>, new: &mut Revision) {
+fn denied_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     denied_pods(it, new);
     it.objects().denied_text = "too-large";
     let pod = json!({"metadata": {"labels": {"size": "too-large"}}});
     new.rendering["pods"] = json!({"server": pod});
 }
 
-fn consent_to_stop(_: &Rc<Release>, new: &mut Revision) {
+fn consent_to_stop(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.manifest["allowDataLossOnStop"] = json!(true);
 }
 
-fn stale_consent_to_stop(it: &Rc<Release>, new: &mut Revision) {
+fn stale_consent_to_stop(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     consent_to_stop(it, new);
     new.values["brokers"]["storage"] = json!({"mode": "EmptyDir"});
     it.objects().store_input(new);
 }
 
-fn less_memory(_: &Rc<Release>, new: &mut Revision) {
+fn less_memory(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.values["brokers"]["resources"] = json!({"limits": {"memory": "1000Mi"}});
 }
 
-fn loss_in_stop(it: &Rc<Release>, _: &mut Revision) {
+fn loss_in_stop(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     it.set_mark("countsAtStop", r#"{"seconds": 1, "floors": {"keys": 9}}"#);
     it.set_mark(LAST_STOP, "2020-01-01T00:00:00Z");
     it.object_to("counts");
 }
 
-fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
+fn denied_claims(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.objects()
         .denied
         .insert("PersistentVolumeClaim", "exceeded quota");
@@ -290,46 +294,51 @@ fn denied_claims(it: &Rc<Release>, new: &mut Revision) {
     new.rendering["pods"] = json!({});
 }
 
-fn deleted_claim(it: &Rc<Release>, _: &mut Revision) {
+fn deleted_claim(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     outdate(it);
     it.servers().get("g0-1").is_claim_deleted = true;
 }
 
-fn abandoned_fence(it: &Rc<Release>, _: &mut Revision) {
-    it.run(&Ask::Action(Action::Switchover));
+fn abandoned_fence(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
+    it.run(&JobRequest::Action(Action::Switchover));
     let master = it.servers().master(0).unwrap().name.clone();
     let fence = Command::Server(master, ServerInstruction::Fence(Moment::MAX));
     it.servers().perform(&fence).unwrap();
 }
 
-fn pre_upgrade(it: &Rc<Release>, new: &Revision) {
-    let ending = it.job(&Ask::Upgrade(None), Trigger::PreUpgrade, new, false);
-    assert!(matches!(ending, Ending::Done), "{ending:?}");
+fn pre_upgrade(it: &Rc<SimulatedRelease>, new: &HelmRevision) {
+    let ending = it.job(
+        &JobRequest::Upgrade(None),
+        JobTrigger::PreUpgrade,
+        new,
+        false,
+    );
+    assert!(matches!(ending, JobOutcome::Done), "{ending:?}");
     it.apply(new);
     it.is_upgrading.set(false);
 }
 
-fn given_consent(it: &Rc<Release>, new: &mut Revision) {
+fn given_consent(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.values["brokers"]["discardUnreadMessages"] = json!(true);
     pre_upgrade(it, new);
 }
 
-fn applied_move(it: &Rc<Release>, new: &mut Revision) {
+fn applied_move(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     *new.values.pointer_mut(CLASS).unwrap() = json!("new");
     pre_upgrade(it, new);
 }
 
-fn shards(it: &Rc<Release>, _: &mut Revision) {
+fn shards(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     edit_sets(it, |set| set.labels = parse(json!({"midships/shard": "0"})));
 }
 
-fn blank_claim(it: &Rc<Release>, new: &mut Revision) {
+fn blank_claim(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     let claim = json!({"metadata": {"name": "data-g0-0", "uid": "blank"}, "spec": {}});
     it.objects().live.claims = vec![parse(claim)];
     new.rendering["hasInstallStore"] = json!(true);
 }
 
-fn unscheduled_server(it: &Rc<Release>, _: &mut Revision) {
+fn unscheduled_server(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     let mut labels = it.objects().live.pods[0].metadata.labels.clone().unwrap();
     labels.insert("midships/component".to_owned(), "server".to_owned());
     let pod = json!({
@@ -340,78 +349,78 @@ fn unscheduled_server(it: &Rc<Release>, _: &mut Revision) {
     it.objects().live.pods.push(parse(pod));
 }
 
-fn more_memory(it: &Rc<Release>, new: &mut Revision) {
+fn more_memory(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     outdate(it);
     let pod = |memory| json!({"spec": {"containers": [{"name": "server", "resources": {"limits": {"memory": memory}}}]}});
     it.objects().live.templates = parse(json!({"one": pod("1Gi"), "two": pod("2Gi")}));
     new.rendering["resizesPods"] = json!(true);
 }
 
-fn abandoned_move(it: &Rc<Release>, _: &mut Revision) {
+fn abandoned_move(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     it.objects().live.claims[0].metadata.annotations =
         parse(json!({REPLACE_ANNOTATION: "new/1024Mi"}));
 }
 
-fn skipped_restart(it: &Rc<Release>, new: &mut Revision) {
+fn skipped_restart(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     outdate(it);
     it.objects().live.pods[0].metadata.annotations =
         parse(json!({"midships/skipped-template": "one"}));
     new.rendering["keepsPods"] = json!(true);
 }
 
-fn claim_labels(_: &Rc<Release>, new: &mut Revision) {
+fn claim_labels(_: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.manifest["persistence.storage.labels"] = json!({"backup": "daily"});
 }
 
-fn unfinished_restore(it: &Rc<Release>, _: &mut Revision) {
+fn unfinished_restore(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
     let job = json!({"metadata": {"name": "r-restore", "uid": "restore"}});
     it.objects().live.jobs = vec![parse(job)];
 }
 
-fn late_secret(it: &Rc<Release>, new: &mut Revision) {
+fn late_secret(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.secret_created.set(it.clock.get() + 60_000);
     new.rendering["createsSecrets"] = json!(true);
 }
 
-fn is_rebuilt(it: &Release) -> bool {
+fn is_rebuilt(it: &SimulatedRelease) -> bool {
     it.servers().get("g0-1").volumes > 0
         && (it.has_recorded("ran refill_member") || it.has_recorded("has its data again"))
 }
 
-fn healing_restarts(it: &Rc<Release>, new: &mut Revision) {
+fn healing_restarts(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.manifest["selfHealing.restarts"] = json!(true);
     it.set_mark(RECONCILED, &new.file().digest);
 }
 
-fn lost_controllers(it: &Rc<Release>, _: &mut Revision) {
-    it.enter(State::ControllersLost).unwrap();
+fn lost_controllers(it: &Rc<SimulatedRelease>, _: &mut HelmRevision) {
+    it.enter(InitialState::ControllersLost).unwrap();
 }
 
-fn unready_deployment(it: &Rc<Release>, new: &mut Revision) {
+fn unready_deployment(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     let deployment = json!({"metadata": {"labels": {"midships/cluster": "r"}}});
     it.objects().store("Deployment", "r-proxy", deployment);
     new.rendering["hasDeployments"] = json!(true);
 }
 
-fn hook_objects(it: &Rc<Release>, new: &mut Revision) {
+fn hook_objects(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     it.objects().store("Job", "r-before", json!({}));
     new.rendering["ownsHookObjects"] = json!(true);
 }
 
-fn undone_change(it: &Rc<Release>, new: &mut Revision) {
+fn undone_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
     new.values["label"] = json!("earlier");
     it.set_mark(REPLACED_VALUES, &hash(&new.values.to_string()));
 }
 
 /// Returns a healthy release in which a Job runs the stages of the scenario `start`, and the Helm
 /// revision of that Job.
-fn prepare(start: Start) -> (Rc<Release>, Revision) {
+fn prepare(start: JobScenario) -> (Rc<SimulatedRelease>, HelmRevision) {
     let name = match start {
         WithoutSecret | Switchover | Schedule | Rebuild => "Sentinel",
         _ => "RocketMQ with controllers",
     };
     let family = FAMILIES.iter().find(|it| it.name == name).unwrap();
-    let release = Release::new(family, State::Healthy, None, false).unwrap();
+    let release = SimulatedRelease::new(family, InitialState::Healthy, None, false).unwrap();
     let mut new = release.applied.borrow().clone();
     match start {
         Install => {
@@ -436,7 +445,7 @@ fn prepare(start: Start) -> (Rc<Release>, Revision) {
 /// Sets up a hazard, and runs the Job without the stage `omitted`. Returns whether the Job had the
 /// expected result, and its list of stages.
 fn meet(
-    start: Start,
+    start: JobScenario,
     (_, arrange, expected): &Hazard,
     omitted: Option<Stage>,
 ) -> (Result<(), String>, Vec<Stage>) {
@@ -447,30 +456,37 @@ fn meet(
     }
     let (ask, trigger) = match start {
         Install | PreUpgrade | WithoutSecret | PreStop | WhileStopped => {
-            (Ask::Upgrade(None), Trigger::PreUpgrade)
+            (JobRequest::Upgrade(None), JobTrigger::PreUpgrade)
         }
-        PostUpgrade | PostStop | Transfer => (Ask::Upgrade(None), Trigger::PostUpgrade),
-        Schedule => (Ask::Heal, Trigger::Schedule),
-        Rebuild => (Ask::Rebuild("g0-1".to_owned(), false), Trigger::Manual),
-        Restart => (Ask::Action(Action::Restart), Trigger::Manual),
-        Switchover | ActionWhileStopped => (Ask::Action(Action::Switchover), Trigger::Manual),
-        Rebalance => (Ask::Action(Action::Rebalance), Trigger::Manual),
-        RecoverControllers => (Ask::Action(Action::RecoverControllers), Trigger::Manual),
+        PostUpgrade | PostStop | Transfer => (JobRequest::Upgrade(None), JobTrigger::PostUpgrade),
+        Schedule => (JobRequest::Heal, JobTrigger::Schedule),
+        Rebuild => (
+            JobRequest::Rebuild("g0-1".to_owned(), false),
+            JobTrigger::Manual,
+        ),
+        Restart => (JobRequest::Action(Action::Restart), JobTrigger::Manual),
+        Switchover | ActionWhileStopped => {
+            (JobRequest::Action(Action::Switchover), JobTrigger::Manual)
+        }
+        Rebalance => (JobRequest::Action(Action::Rebalance), JobTrigger::Manual),
+        RecoverControllers => (
+            JobRequest::Action(Action::RecoverControllers),
+            JobTrigger::Manual,
+        ),
     };
-    if trigger != Trigger::PreUpgrade {
+    if trigger != JobTrigger::PreUpgrade {
         release.objects().store_input(&new);
         release.applied.replace(new.clone());
     }
     release.trace.take();
     release.omitted.set(omitted);
     let ending = release.job(&ask, trigger, &new, false);
-    let fails_with =
-        |text| matches!(&ending, Ending::Failed(problem) if format_problem(problem).contains(text));
+    let fails_with = |text| matches!(&ending, JobOutcome::Failed(problem) if format_problem(problem).contains(text));
     let is_handled = match *expected {
         Refusal(text) => fails_with(text) && !release.has_recorded("operate"),
         Failure(text) => fails_with(text),
         Trace(text) => release.has_recorded(text),
-        Holds(holds) => matches!(ending, Ending::Done) && holds(&release),
+        Holds(holds) => matches!(ending, JobOutcome::Done) && holds(&release),
     };
     let describe = || format!("{ending:?} after {:?}", release.trace.borrow());
     (
@@ -479,17 +495,17 @@ fn meet(
     )
 }
 
-fn hazards(start: Start) -> impl Iterator<Item = &'static Hazard> {
+fn hazards(start: JobScenario) -> impl Iterator<Item = &'static Hazard> {
     HAZARDS.iter().filter(move |it| it.0.contains(&start))
 }
 
-fn stages(start: Start) -> Vec<Stage> {
+fn stages(start: JobScenario) -> Vec<Stage> {
     meet(start, &(&[], nothing, Trace("")), None).1
 }
 
 #[test]
 fn every_trigger_handles_its_hazards() {
-    let mut cases = Cases::default();
+    let mut cases = TestCaseRunner::default();
     for (index, hazard) in HAZARDS.iter().enumerate() {
         for &start in hazard.0 {
             cases.run(&format!("hazard {index} in {start:?}"), || {
@@ -505,7 +521,12 @@ fn refused_pods_do_not_count_as_reconciled() {
     let (release, mut new) = prepare(PostUpgrade);
     denied_pods(&release, &mut new);
     release.set_mark(RECONCILED, &new.file().digest);
-    release.job(&Ask::Upgrade(None), Trigger::PostUpgrade, &new, false);
+    release.job(
+        &JobRequest::Upgrade(None),
+        JobTrigger::PostUpgrade,
+        &new,
+        false,
+    );
     assert_ne!(release.mark(RECONCILED), Some(new.file().digest));
 }
 
@@ -514,7 +535,7 @@ fn no_stage_can_be_left_out_of_any_trigger() {
     // `restart` has the stages of an upgrade, after its own.
     let shared = stages(PostUpgrade);
     assert!(stages(Restart).ends_with(&shared));
-    let mut cases = Cases::default();
+    let mut cases = TestCaseRunner::default();
     for start in STARTS {
         // `Done` needs no hazard because it only logs, and `AwaitNewPods` because it only saves
         // time.
@@ -541,9 +562,9 @@ fn every_list_of_stages_has_a_start() {
     for action in actions.chain([None]) {
         for release in [WithoutServers, New, Stopped, WithoutSecret, Running] {
             for (phase, trigger) in [
-                (Phase::Before, Trigger::PreUpgrade),
-                (Phase::After, Trigger::Manual),
-                (Phase::After, Trigger::Schedule),
+                (Phase::Before, JobTrigger::PreUpgrade),
+                (Phase::After, JobTrigger::Manual),
+                (Phase::After, JobTrigger::Schedule),
             ] {
                 for stops in [false, true] {
                     let situation = StageSelector {

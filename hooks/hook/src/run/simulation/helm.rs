@@ -8,26 +8,26 @@ use midships_engine::world::LeaseRecord;
 use midships_operations_members::{MemberOperation, Request};
 use serde_json::json;
 
-use super::objects::Revision;
-use super::release::{Ask, Ending, Other, Release};
-use super::servers::Pod;
-use super::world::{MAIN, Members, Process, Stage as World};
-use crate::engine::succession::{JobRank, Trigger};
+use super::objects::HelmRevision;
+use super::release::{ConcurrentRun, JobOutcome, JobRequest, SimulatedRelease};
+use super::servers::PodState;
+use super::world::{MAIN, MemberSimulator, SimulatedJobPod, SimulatedWorld};
+use crate::engine::succession::{JobRank, JobTrigger};
 use crate::engine::tenure::LeaseOwnership;
 use crate::input::arguments::{Action, Phase, RequestedAction, SecretMounts};
 use crate::output::failure::Failure;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 use crate::run::{consent, stages};
 
 /// Does what `midships-hook run` does. Before each stage, another run may start.
 fn run_pod(
-    process: &Rc<Process>,
-    ask: &Ask,
-    mounted: &Revision,
+    process: &Rc<SimulatedJobPod>,
+    ask: &JobRequest,
+    mounted: &HelmRevision,
     requested: &RequestedAction,
 ) -> Result<(), Failure> {
     let (release, trigger) = (&process.release, process.succession.borrow().trigger);
-    let phase = if trigger == Trigger::PreUpgrade {
+    let phase = if trigger == JobTrigger::PreUpgrade {
         Phase::Before
     } else {
         Phase::After
@@ -36,14 +36,14 @@ fn run_pod(
         credentials: release.credentials.get().map(|it| it.path().to_owned()),
         tls: None,
     };
-    let run = Run::start(process, mounted.file(), phase, &access, requested)?;
+    let run = JobRun::start(process, mounted.file(), phase, &access, requested)?;
     let mut list = run.situation().stages();
     release.stages.replace(list.clone());
     list.retain(|stage| Some(*stage) != release.omitted.get());
     let list = list.into_iter().inspect(|stage| {
         release
             .is_upgrading
-            .set(release.is_upgrading.get() || matches!(ask, Ask::Upgrade(_)));
+            .set(release.is_upgrading.get() || matches!(ask, JobRequest::Upgrade(_)));
         release.reach_stage();
         if let Some(read) = run.when(|_| !trigger.is_hook()) {
             assert!(
@@ -60,11 +60,16 @@ fn run_pod(
     stages::perform_all(&run, list)
 }
 
-impl Release {
-    fn process(self: &Rc<Self>, job: &str, trigger: Trigger, is_impatient: bool) -> Rc<Process> {
+impl SimulatedRelease {
+    fn process(
+        self: &Rc<Self>,
+        job: &str,
+        trigger: JobTrigger,
+        is_impatient: bool,
+    ) -> Rc<SimulatedJobPod> {
         let mut succession = JobRank::new(trigger, "r", self.clock.get());
         succession.reads_values = true;
-        Rc::new(Process {
+        Rc::new(SimulatedJobPod {
             release: self.clone(),
             job: job.to_owned(),
             identity: format!("pod-{}", self.jobs.replace(self.jobs.get() + 1)),
@@ -76,10 +81,12 @@ impl Release {
         })
     }
 
-    fn requested(&self, ask: &Ask) -> RequestedAction {
+    fn requested(&self, ask: &JobRequest) -> RequestedAction {
         let (action, pod, accept_data_loss) = match ask {
-            Ask::Action(action) => (Some(*action), None, false),
-            Ask::Rebuild(pod, accepts_loss) => (Some(Action::Rebuild), Some(pod), *accepts_loss),
+            JobRequest::Action(action) => (Some(*action), None, false),
+            JobRequest::Rebuild(pod, accepts_loss) => {
+                (Some(Action::Rebuild), Some(pod), *accepts_loss)
+            }
             _ => (None, None, false),
         };
         RequestedAction {
@@ -95,11 +102,11 @@ impl Release {
     /// Runs a Job, with a retry if its pod is killed.
     pub fn job(
         self: &Rc<Self>,
-        ask: &Ask,
-        trigger: Trigger,
-        mounted: &Revision,
+        ask: &JobRequest,
+        trigger: JobTrigger,
+        mounted: &HelmRevision,
         is_impatient: bool,
-    ) -> Ending {
+    ) -> JobOutcome {
         let (name, requested) = (format!("job-{}", self.jobs.get()), self.requested(ask));
         loop {
             let process = self.process(&name, trigger, is_impatient);
@@ -118,12 +125,12 @@ impl Release {
                 );
             }
             return match ended {
-                Ok(()) => Ending::Done,
-                Err(_) if process.is_impatient.get() => Ending::Waiting,
+                Ok(()) => JobOutcome::Done,
+                Err(_) if process.is_impatient.get() => JobOutcome::Waiting,
                 Err(failure) => failure
                     .problem()
                     .cloned()
-                    .map_or(Ending::Abandoned, Ending::Failed),
+                    .map_or(JobOutcome::Abandoned, JobOutcome::Failed),
             };
         }
     }
@@ -131,25 +138,25 @@ impl Release {
     /// Called before each stage. Starts the concurrent run that the test has scheduled if it is
     /// due, or retries it if it is waiting.
     pub fn reach_stage(self: &Rc<Self>) {
-        let other = match self.other.replace(Other::None) {
-            Other::Due(stage @ 1.., ask) => Other::Due(stage - 1, ask),
+        let other = match self.other.replace(ConcurrentRun::None) {
+            ConcurrentRun::Due(stage @ 1.., ask) => ConcurrentRun::Due(stage - 1, ask),
             // A pre-upgrade Job waits for the lease. Record that it exists, so that the run which
             // holds the lease can see it.
-            Other::Due(_, ask) | Other::Waiting(ask)
-                if matches!(ask, Ask::Upgrade(_) | Ask::Stop) =>
+            ConcurrentRun::Due(_, ask) | ConcurrentRun::Waiting(ask)
+                if matches!(ask, JobRequest::Upgrade(_) | JobRequest::Stop) =>
             {
                 self.has_pre_upgrade_job.set(true);
-                Other::Waiting(ask)
+                ConcurrentRun::Waiting(ask)
             }
-            Other::Due(_, ask) | Other::Waiting(ask) => {
-                let trigger = if matches!(ask, Ask::Heal) {
-                    Trigger::Schedule
+            ConcurrentRun::Due(_, ask) | ConcurrentRun::Waiting(ask) => {
+                let trigger = if matches!(ask, JobRequest::Heal) {
+                    JobTrigger::Schedule
                 } else {
-                    Trigger::Manual
+                    JobTrigger::Manual
                 };
                 match self.job(&ask, trigger, &self.mounted, true) {
-                    Ending::Waiting | Ending::Failed(_) => Other::Waiting(ask),
-                    ending => Other::Ended(ending),
+                    JobOutcome::Waiting | JobOutcome::Failed(_) => ConcurrentRun::Waiting(ask),
+                    ending => ConcurrentRun::Ended(ending),
                 }
             }
             other => other,
@@ -157,13 +164,13 @@ impl Release {
         self.other.replace(other);
     }
 
-    fn upgrade(self: &Rc<Self>, ask: &Ask) -> Ending {
+    fn upgrade(self: &Rc<Self>, ask: &JobRequest) -> JobOutcome {
         let mut new = self.applied.borrow().clone();
         match ask {
-            Ask::Upgrade(Some((pointer, value))) => {
+            JobRequest::Upgrade(Some((pointer, value))) => {
                 *new.values.pointer_mut(pointer).unwrap() = value.clone();
             }
-            Ask::Stop => new.manifest["stopped"] = json!(true),
+            JobRequest::Stop => new.manifest["stopped"] = json!(true),
             _ => new.values["label"] = json!(self.jobs.get()),
         }
         // Record the data loss that the user accepts. Setting a `discard…` field gives up a lost
@@ -175,7 +182,7 @@ impl Release {
             // A replica that responds can still restore its master.
             let is_restorable = self.family.restores && servers.get("g0-1").responds();
             if field.covers_loss
-                && matches!(ask, Ask::Upgrade(Some(_)))
+                && matches!(ask, JobRequest::Upgrade(Some(_)))
                 && servers.get("g0-0").is_blank
                 && !is_restorable
             {
@@ -192,14 +199,14 @@ impl Release {
             servers.check_writes();
         }
         self.has_pre_upgrade_job.set(true);
-        let mut ending = self.job(ask, Trigger::PreUpgrade, &new, false);
+        let mut ending = self.job(ask, JobTrigger::PreUpgrade, &new, false);
         self.has_pre_upgrade_job.set(false);
-        if matches!((&ending, ask), (Ending::Done, Ask::Upgrade(_))) {
+        if matches!((&ending, ask), (JobOutcome::Done, JobRequest::Upgrade(_))) {
             self.reach_stage();
             self.apply(&new);
             self.reach_stage();
             if !self.skips_post_upgrade.take() {
-                ending = self.job(ask, Trigger::PostUpgrade, &new, false);
+                ending = self.job(ask, JobTrigger::PostUpgrade, &new, false);
             }
         }
         self.is_upgrading.set(false);
@@ -207,20 +214,20 @@ impl Release {
     }
 
     /// Runs a request to its end, and then checks the state in which it leaves the servers.
-    pub fn run(self: &Rc<Self>, ask: &Ask) -> Ending {
+    pub fn run(self: &Rc<Self>, ask: &JobRequest) -> JobOutcome {
         let was_doomed = self
             .servers()
             .all
             .iter()
             .any(|server| server.is_claim_deleted);
-        if let Ask::Rebuild(pod, true) = ask {
+        if let JobRequest::Rebuild(pod, true) = ask {
             self.servers().given_up.insert(pod.clone());
             self.servers().check_writes();
         }
         let ending = match ask {
-            Ask::Stop | Ask::Upgrade(_) => self.upgrade(ask),
-            Ask::Heal => self.job(ask, Trigger::Schedule, &self.mounted, false),
-            _ => self.job(ask, Trigger::Manual, &self.mounted, false),
+            JobRequest::Stop | JobRequest::Upgrade(_) => self.upgrade(ask),
+            JobRequest::Heal => self.job(ask, JobTrigger::Schedule, &self.mounted, false),
+            _ => self.job(ask, JobTrigger::Manual, &self.mounted, false),
         };
         self.pass(1000);
         let mut servers = self.servers();
@@ -238,8 +245,8 @@ impl Release {
 
     /// Leaves an unfinished plan in the journal, by interrupting an operation that waits for a pod.
     pub fn leave_plan_open(self: &Rc<Self>) {
-        let process = self.process("helm", Trigger::PostUpgrade, true);
-        let mut world = World::<Members>::new(&process);
+        let process = self.process("helm", JobTrigger::PostUpgrade, true);
+        let mut world = SimulatedWorld::<MemberSimulator>::new(&process);
         world.section = MAIN;
         self.servers().stop("g0-0");
         let waiting = MemberOperation::new(
@@ -248,7 +255,7 @@ impl Release {
             "helm",
         );
         assert!(runner::run(&mut world, &waiting, &process.identity).is_err());
-        self.servers().get("g0-0").pod = Pod::Running;
+        self.servers().get("g0-0").pod = PodState::Running;
         self.lease.borrow_mut().holder = None;
     }
 }

@@ -17,9 +17,9 @@ use midships_operations_guards::{Scope, Snapshot};
 use midships_operations_members::Group;
 use serde_json::{Value, json};
 
-use super::objects::{Objects, forbidden, parse};
+use super::objects::{SimulatedObjects, forbidden, parse};
 use super::servers::{self, declined};
-use super::world::Process;
+use super::world::SimulatedJobPod;
 use crate::run::environment::Kubernetes;
 
 fn is_selected(object: &Value, selector: &str) -> bool {
@@ -33,9 +33,9 @@ fn is_selected(object: &Value, selector: &str) -> bool {
         })
 }
 
-impl Process {
+impl SimulatedJobPod {
     /// The objects, unless the process has been killed.
-    fn objects(&self) -> Result<RefMut<'_, Objects>, Error> {
+    fn objects(&self) -> Result<RefMut<'_, SimulatedObjects>, Error> {
         if self.is_killed.get() {
             let why = "killed".to_owned();
             return Err(Error::Unusable { why });
@@ -43,14 +43,18 @@ impl Process {
         Ok(self.release.objects())
     }
 
-    fn write<K: Namespaced>(&self, verb: &str, name: &str) -> Result<RefMut<'_, Objects>, Error> {
+    fn write<K: Namespaced>(
+        &self,
+        verb: &str,
+        name: &str,
+    ) -> Result<RefMut<'_, SimulatedObjects>, Error> {
         self.release
             .record(format!("{verb} {} {name}", K::kind(&())));
         self.objects()
     }
 }
 
-impl Kubernetes for Rc<Process> {
+impl Kubernetes for Rc<SimulatedJobPod> {
     fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>, Error> {
         Ok(self
             .objects()?
@@ -112,7 +116,7 @@ impl Kubernetes for Rc<Process> {
 
     /// Simulates `du`, and always reports 1 MiB for a running pod.
     fn exec(&self, pod: &str, _: &str, _: &[String]) -> Result<Output, Error> {
-        if self.release.servers().get(pod).pod != servers::Pod::Running {
+        if self.release.servers().get(pod).pod != servers::PodState::Running {
             return Err(forbidden(pod, "the container is not running"));
         }
         Ok(Output {

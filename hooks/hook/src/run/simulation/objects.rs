@@ -14,7 +14,7 @@ use midships_operations_guards::steps::{Command, RESIZE_REFUSED};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::servers::{Pod, Server, Servers};
+use super::servers::{PodState, SimulatedServer, SimulatedServers};
 use crate::input::desired::DesiredFile;
 
 /// The field whose change replaces every volume.
@@ -35,7 +35,7 @@ pub fn forbidden(object: &str, message: &str) -> Error {
 
 /// The hook's input in one Helm revision, as the chart would render it.
 #[derive(Clone, Debug)]
-pub struct Revision {
+pub struct HelmRevision {
     pub chart: &'static str,
     pub values: Value,
     /// The values in `manifest.json`, which has the fields that `desired.json` omits, by dotted
@@ -44,7 +44,7 @@ pub struct Revision {
     pub rendering: Value,
 }
 
-impl Revision {
+impl HelmRevision {
     /// The data of the hook's ConfigMap.
     fn data(&self) -> BTreeMap<String, String> {
         let desired = json!({
@@ -69,7 +69,7 @@ impl Revision {
 }
 
 #[derive(Default)]
-pub struct Objects {
+pub struct SimulatedObjects {
     /// The StatefulSets, their pods and PVCs, and the Jobs that the guards delete.
     pub live: Snapshot,
     /// All objects that are not in `live`, by kind and name.
@@ -88,14 +88,14 @@ fn deletion(is_deleted: bool) -> Option<Time> {
     is_deleted.then_some(Time(jiff::Timestamp::UNIX_EPOCH))
 }
 
-fn status(server: &Server) -> core::PodStatus {
+fn status(server: &SimulatedServer) -> core::PodStatus {
     let conditions = [
         ("Ready", server.responds()),
         (
             "ContainersReady",
-            server.responds() || server.pod == Pod::Unreachable,
+            server.responds() || server.pod == PodState::Unreachable,
         ),
-        ("PodScheduled", server.pod != Pod::Stranded),
+        ("PodScheduled", server.pod != PodState::Stranded),
     ];
     let conditions = conditions.map(|(kind, holds)| core::PodCondition {
         type_: kind.to_owned(),
@@ -126,7 +126,7 @@ fn current<'a, K: Object>(
     &mut all[index]
 }
 
-impl Objects {
+impl SimulatedObjects {
     /// Adds or replaces an object. Its name is also its UID.
     pub fn store(&mut self, kind: &str, name: &str, mut object: Value) {
         (object["metadata"]["name"], object["metadata"]["uid"]) = (json!(name), json!(name));
@@ -155,7 +155,7 @@ impl Objects {
     }
 
     /// Applies only the hook's ConfigMap.
-    pub fn store_input(&mut self, revision: &Revision) {
+    pub fn store_input(&mut self, revision: &HelmRevision) {
         self.store("ConfigMap", "r-after", json!({"data": revision.data()}));
     }
 
@@ -164,7 +164,7 @@ impl Objects {
     }
 
     /// Applies a revision, with one StatefulSet for each group.
-    pub fn apply(&mut self, revision: &Revision, groups: usize, size: usize) {
+    pub fn apply(&mut self, revision: &HelmRevision, groups: usize, size: usize) {
         self.store_input(revision);
         for name in ["r-journal", "r-operations"] {
             self.store("ConfigMap", name, json!({}));
@@ -189,7 +189,7 @@ impl Objects {
 
     /// Updates the pods and PVCs from the simulated servers, as the Kubernetes controllers and the
     /// kubelet would.
-    pub fn follow(&mut self, servers: &Servers) {
+    pub fn follow(&mut self, servers: &SimulatedServers) {
         for server in servers.all.iter().filter(|_| self.runs_servers) {
             let (name, uid) = (&server.name, server.pod_uid());
             let pod = current(&mut self.live.pods, (name, &uid), || {
@@ -199,7 +199,7 @@ impl Objects {
                     json!({"metadata": {"name": name, "uid": uid, "labels": labels}, "spec": {"nodeName": "node", "containers": [server]}}),
                 )
             });
-            pod.metadata.deletion_timestamp = deletion(server.pod == Pod::Evicted);
+            pod.metadata.deletion_timestamp = deletion(server.pod == PodState::Evicted);
             pod.status = Some(status(server));
             let (name, uid) = (format!("data-{name}"), server.claim());
             let claim = current(&mut self.live.claims, (&name, &uid), || {

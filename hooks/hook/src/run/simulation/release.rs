@@ -10,15 +10,15 @@ use midships_engine::world::{LeaseRecord, StoredJournal};
 use midships_operations_members::Kind;
 use serde_json::{Value, json};
 
-use super::objects::{Objects, Revision};
-use super::servers::{Pod, Servers};
+use super::objects::{HelmRevision, SimulatedObjects};
+use super::servers::{PodState, SimulatedServers};
 use crate::input::arguments::Action;
 use crate::run::consent;
 use crate::run::triggers::Stage;
 
 /// The health of a simulated release at the start of a case.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum State {
+pub enum InitialState {
     Healthy,
     ReplicaDown,
     MasterDown,
@@ -40,31 +40,31 @@ pub enum State {
     ControllersLost,
 }
 
-pub const STATES: [State; 19] = [
-    State::Healthy,
-    State::ReplicaDown,
-    State::MasterDown,
-    State::ReplicaAhead,
-    State::ReplicaDiverged,
-    State::ReplicaEmpty,
-    State::MasterEmpty,
-    State::EvictionRefused,
-    State::VolumeTerminating,
-    State::AllVolumesTerminating,
-    State::NodeUnreachable,
-    State::ReplicaStranded,
-    State::ReplicaAheadAndStranded,
-    State::MasterStranded,
-    State::MastersEmpty,
-    State::PlanOpen,
-    State::ScaleInSkipped,
-    State::ReplicaPartial,
-    State::ControllersLost,
+pub const STATES: [InitialState; 19] = [
+    InitialState::Healthy,
+    InitialState::ReplicaDown,
+    InitialState::MasterDown,
+    InitialState::ReplicaAhead,
+    InitialState::ReplicaDiverged,
+    InitialState::ReplicaEmpty,
+    InitialState::MasterEmpty,
+    InitialState::EvictionRefused,
+    InitialState::VolumeTerminating,
+    InitialState::AllVolumesTerminating,
+    InitialState::NodeUnreachable,
+    InitialState::ReplicaStranded,
+    InitialState::ReplicaAheadAndStranded,
+    InitialState::MasterStranded,
+    InitialState::MastersEmpty,
+    InitialState::PlanOpen,
+    InitialState::ScaleInSkipped,
+    InitialState::ReplicaPartial,
+    InitialState::ControllersLost,
 ];
 
 /// A request from a user or the schedule, which starts a Job.
 #[derive(Clone, Debug)]
-pub enum Ask {
+pub enum JobRequest {
     Action(Action),
     /// The rebuild of a pod, and whether the loss of its data is accepted.
     Rebuild(String, bool),
@@ -77,7 +77,7 @@ pub enum Ask {
 }
 
 #[derive(Debug)]
-pub enum Ending {
+pub enum JobOutcome {
     Done,
     Failed(Problem),
     /// The Job was deleted, or has given up the lease to another Job.
@@ -86,7 +86,7 @@ pub enum Ending {
     Waiting,
 }
 
-pub struct Family {
+pub struct FamilyLayout {
     pub name: &'static str,
     pub chart: &'static str,
     pub kind: Kind,
@@ -103,8 +103,8 @@ const fn family(
     kind: Kind,
     groups: usize,
     size: usize,
-) -> Family {
-    Family {
+) -> FamilyLayout {
+    FamilyLayout {
         name,
         chart,
         kind,
@@ -114,7 +114,7 @@ const fn family(
     }
 }
 
-pub const FAMILIES: [Family; 7] = [
+pub const FAMILIES: [FamilyLayout; 7] = [
     family("Redis", "redis", Kind::Fixed, 1, 1),
     family("Sentinel", "redis-sentinel", Kind::Monitored, 1, 3),
     family("Redis Cluster", "redis-cluster", Kind::Coordinated, 2, 2),
@@ -126,7 +126,7 @@ pub const FAMILIES: [Family; 7] = [
 
 /// An event that interrupts a Job after it has made a given number of simulated calls.
 #[derive(Clone, Debug)]
-pub enum Accident {
+pub enum JobInterruption {
     /// The Job's process ends at once, and the Job retries.
     Kill,
     /// The Job is deleted, and may clean up.
@@ -134,24 +134,24 @@ pub enum Accident {
     /// A second server fails.
     Fail(String),
     /// Another run starts.
-    Start(Ask),
+    Start(JobRequest),
 }
 
 /// The state of a second run, which a test starts when the first run reaches a given stage.
-pub enum Other {
+pub enum ConcurrentRun {
     None,
-    Due(usize, Ask),
-    Waiting(Ask),
-    Ended(Ending),
+    Due(usize, JobRequest),
+    Waiting(JobRequest),
+    Ended(JobOutcome),
 }
 
-pub struct Release {
-    pub family: &'static Family,
-    servers: RefCell<Servers>,
-    objects: RefCell<Objects>,
-    pub applied: RefCell<Revision>,
+pub struct SimulatedRelease {
+    pub family: &'static FamilyLayout,
+    servers: RefCell<SimulatedServers>,
+    objects: RefCell<SimulatedObjects>,
+    pub applied: RefCell<HelmRevision>,
     /// The first revision, which the kubelet still shows to the Jobs of actions.
-    pub mounted: Revision,
+    pub mounted: HelmRevision,
     pub credentials: OnceCell<tempfile::TempDir>,
     /// The simulated time from which the Secret with the servers' credentials exists.
     pub secret_created: Cell<Moment>,
@@ -178,8 +178,8 @@ pub struct Release {
     pub marks: RefCell<BTreeMap<String, String>>,
     /// The journal's sections.
     pub journal: RefCell<BTreeMap<&'static str, StoredJournal>>,
-    pub accident: RefCell<Option<(usize, Accident)>>,
-    pub other: RefCell<Other>,
+    pub accident: RefCell<Option<(usize, JobInterruption)>>,
+    pub other: RefCell<ConcurrentRun>,
     /// Whether the pre-upgrade Job exists and is unfinished.
     pub has_pre_upgrade_job: Cell<bool>,
     /// Whether an upgrade is between its first and its last stage.
@@ -189,13 +189,13 @@ pub struct Release {
     ways_out: Cell<u32>,
 }
 
-impl Release {
+impl SimulatedRelease {
     /// Creates an installed release in `state`. Returns `None` if that state cannot occur in the
     /// family. `leftover` is the JSON pointer of a `discard…` field that an earlier upgrade has
     /// left on.
     pub fn new(
-        family: &'static Family,
-        state: State,
+        family: &'static FamilyLayout,
+        state: InitialState,
         leftover: Option<&str>,
         is_busy: bool,
     ) -> Option<Rc<Self>> {
@@ -205,7 +205,7 @@ impl Release {
             let (group, name) = field.path.split_once('.').unwrap();
             values[group][name] = json!(false);
         }
-        let first = Revision {
+        let first = HelmRevision {
             chart: family.chart,
             values,
             manifest: json!({"persistence.storage.replaceVolumes": true, "selfHealing.rebuildAfterNodeLoss": true}),
@@ -213,7 +213,7 @@ impl Release {
         };
         let release = Rc::new(Self {
             family,
-            servers: Servers::new(family.kind, family.groups, family.size).into(),
+            servers: SimulatedServers::new(family.kind, family.groups, family.size).into(),
             objects: RefCell::default(),
             applied: first.clone().into(),
             mounted: first,
@@ -240,7 +240,7 @@ impl Release {
             marks: RefCell::default(),
             journal: RefCell::default(),
             accident: RefCell::default(),
-            other: Other::None.into(),
+            other: ConcurrentRun::None.into(),
             has_pre_upgrade_job: Cell::default(),
             is_upgrading: Cell::default(),
             skips_post_upgrade: Cell::default(),
@@ -251,8 +251,11 @@ impl Release {
         release.objects().runs_servers = true;
         if let Some(pointer) = leftover {
             assert!(matches!(
-                release.run(&Ask::Upgrade(Some((pointer.to_owned(), json!(true))))),
-                Ending::Done
+                release.run(&JobRequest::Upgrade(Some((
+                    pointer.to_owned(),
+                    json!(true)
+                )))),
+                JobOutcome::Done
             ));
         }
         release.enter(state)?;
@@ -260,84 +263,93 @@ impl Release {
         Some(release)
     }
 
-    pub fn enter(self: &Rc<Self>, state: State) -> Option<()> {
-        if state == State::PlanOpen {
+    pub fn enter(self: &Rc<Self>, state: InitialState) -> Option<()> {
+        if state == InitialState::PlanOpen {
             self.leave_plan_open();
         }
         let (mut servers, kind) = (self.servers(), self.family.kind);
         let replica = (self.family.size > 1).then_some("g0-1");
         match state {
-            State::Healthy | State::PlanOpen => {}
-            State::ReplicaDown => servers.stop(replica?),
-            State::ReplicaStranded => servers.get(replica?).pod = Pod::Stranded,
-            State::NodeUnreachable => servers.get(replica.unwrap_or("g0-0")).pod = Pod::Unreachable,
-            State::MasterDown | State::MasterStranded => {
+            InitialState::Healthy | InitialState::PlanOpen => {}
+            InitialState::ReplicaDown => servers.stop(replica?),
+            InitialState::ReplicaStranded => servers.get(replica?).pod = PodState::Stranded,
+            InitialState::NodeUnreachable => {
+                servers.get(replica.unwrap_or("g0-0")).pod = PodState::Unreachable
+            }
+            InitialState::MasterDown | InitialState::MasterStranded => {
                 // Give the master an acknowledged write that no replica has, except with a quorum
                 // or on a standby. A standby acknowledges no write, and what only one of its
                 // servers has is still in the continuous backup.
                 let is_asynchronous = !matches!(kind, Kind::Voters | Kind::Peers);
                 let unreplicated = Vec::from_iter(is_asynchronous.then(|| servers.write()));
                 servers.get("g0-0").log.extend(unreplicated);
-                servers.get("g0-0").pod = if state == State::MasterDown {
-                    Pod::Crashing
+                servers.get("g0-0").pod = if state == InitialState::MasterDown {
+                    PodState::Crashing
                 } else {
-                    Pod::Stranded
+                    PodState::Stranded
                 };
             }
             // These states cannot occur with controllers, which reset a replica that is ahead or
             // has diverged.
-            State::ReplicaAhead | State::ReplicaDiverged if kind == Kind::Elected => return None,
+            InitialState::ReplicaAhead | InitialState::ReplicaDiverged if kind == Kind::Elected => {
+                return None;
+            }
             // A standby's servers cannot diverge, because they all apply the same continuous
             // backup.
-            State::ReplicaDiverged if kind == Kind::Peers => return None,
+            InitialState::ReplicaDiverged if kind == Kind::Peers => return None,
             // These states apply only to a family that restores masters from replicas. In the
             // others, a replica is reset when its node returns, so it loses only writes that any
             // failover would lose.
-            State::ReplicaAheadAndStranded | State::MastersEmpty | State::ReplicaPartial
+            InitialState::ReplicaAheadAndStranded
+            | InitialState::MastersEmpty
+            | InitialState::ReplicaPartial
                 if !self.family.restores =>
             {
                 return None;
             }
-            State::ReplicaAhead | State::ReplicaDiverged | State::ReplicaAheadAndStranded => {
+            InitialState::ReplicaAhead
+            | InitialState::ReplicaDiverged
+            | InitialState::ReplicaAheadAndStranded => {
                 // The master has lost its last write in a restart.
                 servers.restart("g0-0");
-                for pod in [replica?, "g0-0"]
-                    .into_iter()
-                    .take(if state == State::ReplicaDiverged {
-                        2
-                    } else {
-                        1
-                    })
+                for pod in
+                    [replica?, "g0-0"]
+                        .into_iter()
+                        .take(if state == InitialState::ReplicaDiverged {
+                            2
+                        } else {
+                            1
+                        })
                 {
                     let write = servers.write();
                     servers.get(pod).log.push(write);
                 }
-                if state == State::ReplicaAheadAndStranded {
-                    servers.get(replica?).pod = Pod::Stranded;
+                if state == InitialState::ReplicaAheadAndStranded {
+                    servers.get(replica?).pod = PodState::Stranded;
                 }
             }
-            State::MastersEmpty => {
+            InitialState::MastersEmpty => {
                 servers.get("g0-0").lose_volume();
                 servers.get("g1-0").lose_volume();
                 servers.stop("g0-1");
             }
-            State::ReplicaPartial => servers.get(replica?).log_start = 2,
-            State::ControllersLost if kind != Kind::Elected => return None,
-            State::ControllersLost => servers
+            InitialState::ReplicaPartial => servers.get(replica?).log_start = 2,
+            InitialState::ControllersLost if kind != Kind::Elected => return None,
+            InitialState::ControllersLost => servers
                 .all
                 .iter_mut()
                 .for_each(|it| it.is_registered = false),
-            State::ReplicaEmpty => servers.get(replica?).lose_volume(),
-            State::MasterEmpty => servers.get(replica.and(Some("g0-0"))?).lose_volume(),
-            State::EvictionRefused => servers.has_budget = false,
-            State::VolumeTerminating => {
+            InitialState::ReplicaEmpty => servers.get(replica?).lose_volume(),
+            InitialState::MasterEmpty => servers.get(replica.and(Some("g0-0"))?).lose_volume(),
+            InitialState::EvictionRefused => servers.has_budget = false,
+            InitialState::VolumeTerminating => {
                 servers.get(replica.unwrap_or("g0-0")).is_claim_deleted = true;
             }
-            State::AllVolumesTerminating => servers
+            InitialState::AllVolumesTerminating => servers
                 .all
                 .iter_mut()
                 .for_each(|server| server.is_claim_deleted = true),
-            State::ScaleInSkipped => {
+            InitialState::ScaleInSkipped => {
                 consent::fields(self.family.chart).find(|field| field.covers_scale_in)?;
                 servers.surplus = vec![servers.write()];
             }
@@ -345,12 +357,12 @@ impl Release {
         Some(())
     }
 
-    pub fn servers(&self) -> RefMut<'_, Servers> {
+    pub fn servers(&self) -> RefMut<'_, SimulatedServers> {
         self.servers.borrow_mut()
     }
 
     /// The objects, as they are now.
-    pub fn objects(&self) -> RefMut<'_, Objects> {
+    pub fn objects(&self) -> RefMut<'_, SimulatedObjects> {
         let mut objects = self.objects.borrow_mut();
         objects.follow(&self.servers.borrow());
         objects
@@ -365,7 +377,7 @@ impl Release {
         members.iter().any(|member| member.fenced_until.is_some())
     }
 
-    pub fn apply(&self, revision: &Revision) {
+    pub fn apply(&self, revision: &HelmRevision) {
         self.objects()
             .apply(revision, self.family.groups, self.family.size);
         self.applied.replace(revision.clone());
@@ -435,30 +447,34 @@ impl Release {
     }
 
     pub fn kill_after(&self, requests: usize) {
-        self.accident.replace(Some((requests, Accident::Kill)));
+        self.accident
+            .replace(Some((requests, JobInterruption::Kill)));
     }
 
     pub fn terminate_after(&self, requests: usize) {
-        self.accident.replace(Some((requests, Accident::Terminate)));
+        self.accident
+            .replace(Some((requests, JobInterruption::Terminate)));
     }
 
     pub fn fail_after(&self, requests: usize, server: usize) {
-        self.accident
-            .replace(Some((requests, Accident::Fail(format!("g0-{server}")))));
+        self.accident.replace(Some((
+            requests,
+            JobInterruption::Fail(format!("g0-{server}")),
+        )));
     }
 
     /// Starts `ask` before the stage with this number. Helm's apply counts as a stage.
-    pub fn start_at(&self, stage: usize, ask: Ask) {
-        self.other.replace(Other::Due(stage, ask));
+    pub fn start_at(&self, stage: usize, ask: JobRequest) {
+        self.other.replace(ConcurrentRun::Due(stage, ask));
     }
 
     /// Lets the concurrent second run finish, and returns its outcome. Returns `None` if it never
     /// started.
-    pub fn finish_other(self: &Rc<Self>) -> Option<Ending> {
-        match self.other.replace(Other::None) {
-            Other::None | Other::Due(..) => None,
-            Other::Waiting(ask) => Some(self.run(&ask)),
-            Other::Ended(ending) => Some(ending),
+    pub fn finish_other(self: &Rc<Self>) -> Option<JobOutcome> {
+        match self.other.replace(ConcurrentRun::None) {
+            ConcurrentRun::None | ConcurrentRun::Due(..) => None,
+            ConcurrentRun::Waiting(ask) => Some(self.run(&ask)),
+            ConcurrentRun::Ended(ending) => Some(ending),
         }
     }
 

@@ -12,7 +12,7 @@ use midships_operations_members::{Command, Group, Kind, Lineage, Role, ServerIns
 use midships_operations_rocketmq::copies::vocabulary::Volume;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Pod {
+pub enum PodState {
     Running,
     Crashing,
     /// The pod's node has stopped reporting its status.
@@ -24,10 +24,10 @@ pub enum Pod {
 
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they change independently")]
-pub struct Server {
+pub struct SimulatedServer {
     pub name: String,
     pub group: usize,
-    pub pod: Pod,
+    pub pod: PodState,
     pub is_master: bool,
     pub log: Vec<u32>,
     /// The index of the first write in `log` that the server really holds.
@@ -53,9 +53,9 @@ pub struct Server {
 }
 
 #[derive(Debug)]
-pub struct Servers {
+pub struct SimulatedServers {
     pub kind: Kind,
-    pub all: Vec<Server>,
+    pub all: Vec<SimulatedServer>,
     /// The writes that must stay on some volume.
     pub acknowledged: BTreeSet<u32>,
     /// The pods whose writes the user has given up.
@@ -77,9 +77,9 @@ pub fn declined(why: &str) -> Unanswered {
     }
 }
 
-impl Server {
+impl SimulatedServer {
     pub fn responds(&self) -> bool {
-        self.pod == Pod::Running && !self.is_blank && self.volume.held.is_none()
+        self.pod == PodState::Running && !self.is_blank && self.volume.held.is_none()
     }
 
     pub fn claim(&self) -> String {
@@ -106,14 +106,14 @@ impl Server {
     }
 }
 
-impl Servers {
+impl SimulatedServers {
     /// Creates `groups` groups of `size` servers, named `g0-0`, `g0-1` and so on. The first server
     /// of each group is its master.
     pub fn new(kind: Kind, groups: usize, size: usize) -> Self {
-        let server = |(group, index)| Server {
+        let server = |(group, index)| SimulatedServer {
             name: format!("g{group}-{index}"),
             group,
-            pod: Pod::Running,
+            pod: PodState::Running,
             is_master: index == 0 && kind != Kind::Peers,
             log: Vec::new(),
             log_start: 0,
@@ -151,7 +151,7 @@ impl Servers {
         servers
     }
 
-    pub fn get(&mut self, pod: &str) -> &mut Server {
+    pub fn get(&mut self, pod: &str) -> &mut SimulatedServer {
         self.all
             .iter_mut()
             .find(|server| server.name == pod)
@@ -166,7 +166,7 @@ impl Servers {
 
     /// Returns the responding master of a group. A standby has none, so its most advanced server
     /// represents the continuous backup, which may hold nothing newer.
-    pub fn master(&self, group: usize) -> Option<&Server> {
+    pub fn master(&self, group: usize) -> Option<&SimulatedServer> {
         let mut responding = self
             .all
             .iter()
@@ -177,7 +177,7 @@ impl Servers {
         responding.find(|server| server.is_master)
     }
 
-    fn follows(&self, server: &Server) -> bool {
+    fn follows(&self, server: &SimulatedServer) -> bool {
         self.master(server.group)
             .is_some_and(|master| master.log.starts_with(&server.log))
     }
@@ -193,7 +193,7 @@ impl Servers {
                 .map(|master| master.log.clone());
             let server = &mut self.all[index];
             match (server.pod, source) {
-                (Pod::Evicted, _) => {
+                (PodState::Evicted, _) => {
                     if server.is_claim_deleted {
                         server.lose_volume();
                     }
@@ -202,12 +202,12 @@ impl Servers {
                         server.fence,
                         server.is_excluded,
                         server.is_preferred,
-                    ) = (Pod::Running, None, false, false);
+                    ) = (PodState::Running, None, false, false);
                     server.pods += 1;
                     server.restarted = Some(now);
                 }
                 _ if server.volume.held.is_some() => {}
-                (Pod::Running, Some(log)) if !server.is_master && follows => {
+                (PodState::Running, Some(log)) if !server.is_master && follows => {
                     // An empty RocketMQ replica starts at the newest commit log file.
                     if kind == Kind::Fixed && server.log.is_empty() {
                         server.log_start = log.len().saturating_sub(1);
@@ -216,10 +216,12 @@ impl Servers {
                 }
                 // A RocketMQ replica continues to replicate from its own offset, even if its
                 // earlier writes differ from the master's.
-                (Pod::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => server
-                    .log
-                    .extend(log.get(server.log.len()..).unwrap_or_default()),
-                (Pod::Running, None) if !server.is_master && kind == Kind::Fixed => {
+                (PodState::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => {
+                    server
+                        .log
+                        .extend(log.get(server.log.len()..).unwrap_or_default())
+                }
+                (PodState::Running, None) if !server.is_master && kind == Kind::Fixed => {
                     server.is_blank = false;
                 }
                 _ => {}
@@ -240,7 +242,7 @@ impl Servers {
                 // Select the servers that get the write at once. A quorum stores every write before
                 // it is acknowledged, and on a standby `backup feed` sends it to every server that
                 // is up to date.
-                let holds = |(other, server): &(usize, &mut Server)| {
+                let holds = |(other, server): &(usize, &mut SimulatedServer)| {
                     *other == index
                         || ((self.kind == Kind::Voters || (is_fed && server.log == log))
                             && server.responds())
@@ -260,7 +262,7 @@ impl Servers {
     /// Promotes the most advanced server in each group whose master has lost its volume, and in
     /// each quorum group whose leader is down.
     pub fn elect(&mut self) {
-        let is_gone = |server: &&Server| {
+        let is_gone = |server: &&SimulatedServer| {
             server.is_master
                 && (server.is_blank || (self.kind == Kind::Voters && !server.responds()))
         };
@@ -308,14 +310,14 @@ impl Servers {
             .collect()
     }
 
-    fn may_evict(&self, server: &Server) -> bool {
+    fn may_evict(&self, server: &SimulatedServer) -> bool {
         !server.responds()
             || (self.has_budget
                 && self
                     .all
                     .iter()
                     .filter(|other| other.group == server.group)
-                    .all(Server::responds))
+                    .all(SimulatedServer::responds))
     }
 
     /// Returns a group as the adapters observe it. A server that does not respond reveals nothing about its data.
@@ -331,7 +333,7 @@ impl Servers {
                 .iter()
                 .find(|server| server.name == member.pod)
                 .unwrap();
-            member.uid = (server.pod != Pod::Evicted).then(|| server.pod_uid());
+            member.uid = (server.pod != PodState::Evicted).then(|| server.pod_uid());
             member.claim = Some(Claim {
                 name: server.name.clone(),
                 uid: server.claim(),
@@ -346,10 +348,11 @@ impl Servers {
             };
             // A stranded pod has no `down_since`. Fencing a node replaces its pods, and the new
             // pods do not show when the old ones went down.
-            member.down_since =
-                matches!(server.pod, Pod::Crashing | Pod::Unreachable).then_some(server.stopped);
-            member.is_unschedulable = server.pod == Pod::Stranded;
-            member.unreachable_node = (server.pod == Pod::Unreachable).then(|| "node".to_owned());
+            member.down_since = matches!(server.pod, PodState::Crashing | PodState::Unreachable)
+                .then_some(server.stopped);
+            member.is_unschedulable = server.pod == PodState::Stranded;
+            member.unreachable_node =
+                (server.pod == PodState::Unreachable).then(|| "node".to_owned());
             member.eviction_refusal =
                 (!self.may_evict(server)).then(|| "the budget allows no eviction".to_owned());
             if self.kind == Kind::Voters {
@@ -366,7 +369,7 @@ impl Servers {
                     .collect();
             } else if server.responds() {
                 let master = self.master(server.group);
-                let has_copy = |other: &Server| {
+                let has_copy = |other: &SimulatedServer| {
                     other.group == server.group
                         && other.name != server.name
                         && other.responds()
@@ -451,13 +454,13 @@ impl Servers {
                 let server = self.get(pod).clone();
                 assert_ne!(
                     server.pod,
-                    Pod::Unreachable,
+                    PodState::Unreachable,
                     "{pod} is evicted from a node that is not fenced"
                 );
                 if server.pod_uid() != *uid || !self.may_evict(&server) {
                     return refuse("the budget allows no eviction");
                 }
-                self.get(pod).pod = Pod::Evicted;
+                self.get(pod).pod = PodState::Evicted;
             }
         }
         Ok(())
@@ -465,7 +468,7 @@ impl Servers {
 
     /// Fails if an acknowledged write is on no volume, unless it was only on a pod whose data the user has given up.
     pub fn check_writes(&mut self) {
-        let holders = |is_counted: &dyn Fn(&Server) -> bool| -> BTreeSet<u32> {
+        let holders = |is_counted: &dyn Fn(&SimulatedServer) -> bool| -> BTreeSet<u32> {
             self.all
                 .iter()
                 .filter(|server| is_counted(server))
@@ -509,7 +512,7 @@ impl Servers {
     }
 
     /// The pods that do not respond.
-    pub fn down(&self) -> impl Iterator<Item = &Server> {
+    pub fn down(&self) -> impl Iterator<Item = &SimulatedServer> {
         self.all.iter().filter(|server| !server.responds())
     }
 
@@ -523,20 +526,20 @@ impl Servers {
 
     pub fn stop(&mut self, pod: &str) {
         let (now, server) = (self.now, self.get(pod));
-        if server.pod == Pod::Running {
+        if server.pod == PodState::Running {
             server.stopped = now;
-            (server.pod, server.fence, server.is_preferred) = (Pod::Crashing, None, false);
+            (server.pod, server.fence, server.is_preferred) = (PodState::Crashing, None, false);
         }
     }
 
     pub fn is_stranded(&self, pod: &str) -> bool {
         self.all
             .iter()
-            .any(|server| server.name == pod && server.pod == Pod::Stranded)
+            .any(|server| server.name == pod && server.pod == PodState::Stranded)
     }
 
     pub fn stranded(&self) -> Vec<StrandedPod> {
-        let lost = self.all.iter().filter(|it| it.pod == Pod::Stranded);
+        let lost = self.all.iter().filter(|it| it.pod == PodState::Stranded);
         lost.map(|it| StrandedPod::new(&it.name, &it.claim(), "node", true))
             .collect()
     }
@@ -545,9 +548,9 @@ impl Servers {
         for server in self
             .all
             .iter_mut()
-            .filter(|server| server.pod == Pod::Unreachable)
+            .filter(|server| server.pod == PodState::Unreachable)
         {
-            server.pod = Pod::Stranded;
+            server.pod = PodState::Stranded;
         }
     }
 
@@ -562,20 +565,20 @@ impl Servers {
         for server in self
             .all
             .iter_mut()
-            .filter(|server| server.pod == Pod::Crashing)
+            .filter(|server| server.pod == PodState::Crashing)
         {
-            (server.pod, server.restarted, has_helped) = (Pod::Running, Some(self.now), true);
+            (server.pod, server.restarted, has_helped) = (PodState::Running, Some(self.now), true);
         }
         // Make the Sentinels announce the actual master. They fail over from a server that has
         // reported the replica role for longer than `down-after-milliseconds`.
         if let Some(master) = self.master(0) {
             self.announced = master.name.clone();
         }
-        let differs = |server: &Server| {
+        let differs = |server: &SimulatedServer| {
             server.responds() && self.master(server.group).is_some() && !self.follows(server)
         };
-        let is_broken = |server: &&Server| {
-            matches!(server.pod, Pod::Stranded | Pod::Unreachable)
+        let is_broken = |server: &&SimulatedServer| {
+            matches!(server.pod, PodState::Stranded | PodState::Unreachable)
                 || server.is_claim_deleted
                 || differs(server)
         };

@@ -20,9 +20,9 @@ use midships_operations_rocketmq::restore_masters::vocabulary::{
     Answer, Command, Query, UnreadyMaster,
 };
 
-use super::release::{Accident, Release};
-use super::servers::{Pod, Server, Servers, declined};
-use crate::engine::succession::{JobRank, Trigger, UpgradeStateInLease};
+use super::release::{JobInterruption, SimulatedRelease};
+use super::servers::{PodState, SimulatedServer, SimulatedServers, declined};
+use crate::engine::succession::{JobRank, JobTrigger, UpgradeStateInLease};
 use crate::engine::tenure::LeaseOwnership;
 use crate::kubernetes::lookup::{GUARD_JOURNAL, RESTORE_JOURNAL};
 use crate::output::failure::Failure;
@@ -31,8 +31,8 @@ use crate::output::failure::Failure;
 pub const MAIN: &str = "";
 
 /// One pod of a simulated Job, in which the hook runs.
-pub struct Process {
-    pub release: Rc<Release>,
+pub struct SimulatedJobPod {
+    pub release: Rc<SimulatedRelease>,
     pub job: String,
     pub identity: String,
     pub succession: RefCell<JobRank>,
@@ -44,7 +44,7 @@ pub struct Process {
     pub is_impatient: Cell<bool>,
 }
 
-impl Process {
+impl SimulatedJobPod {
     pub fn marks(&self) -> UpgradeStateInLease {
         let marks = self.release.marks.borrow();
         UpgradeStateInLease::read(|key| marks.get(key).map(String::as_str))
@@ -52,7 +52,7 @@ impl Process {
 
     pub fn is_outranked(&self) -> bool {
         self.release.has_pre_upgrade_job.get()
-            && self.succession.borrow().trigger != Trigger::PreUpgrade
+            && self.succession.borrow().trigger != JobTrigger::PreUpgrade
     }
 
     pub fn write_lease(&self, lease: &LeaseRecord, has_succeeded: bool) -> LeaseRecord {
@@ -94,19 +94,19 @@ impl Process {
         let mut accident = self.release.accident.borrow_mut();
         match accident.take() {
             _ if self.is_killed.get() => return interrupted,
-            Some((0, Accident::Kill)) => {
+            Some((0, JobInterruption::Kill)) => {
                 self.is_killed.set(true);
                 return interrupted;
             }
-            Some((0, Accident::Terminate)) => return interrupted,
-            Some((0, Accident::Start(ask))) => {
+            Some((0, JobInterruption::Terminate)) => return interrupted,
+            Some((0, JobInterruption::Start(ask))) => {
                 drop(accident);
                 self.release.start_at(0, ask);
                 self.release.is_operating.set(true);
                 self.release.reach_stage();
                 self.release.is_operating.set(false);
             }
-            Some((0, Accident::Fail(pod))) => self.release.servers().stop(&pod),
+            Some((0, JobInterruption::Fail(pod))) => self.release.servers().stop(&pod),
             later => *accident = later.map(|(requests, accident)| (requests - 1, accident)),
         }
         Ok(())
@@ -115,25 +115,25 @@ impl Process {
 
 /// Simulates the queries and commands of one kind of step, as an adapter performs them in a real
 /// Job.
-pub trait Vocabulary {
+pub trait StepSimulator {
     type Query;
     type Answer;
     type Command;
     const SECTION: &'static str;
 
-    fn ask(release: &Release, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
-    fn perform(release: &Release, command: &Self::Command) -> Result<(), CommandFault>;
+    fn ask(release: &SimulatedRelease, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
+    fn perform(release: &SimulatedRelease, command: &Self::Command) -> Result<(), CommandFault>;
 }
 
-pub struct Members;
+pub struct MemberSimulator;
 
-impl Vocabulary for Members {
+impl StepSimulator for MemberSimulator {
     type Query = String;
     type Answer = members::Group;
     type Command = members::Command;
     const SECTION: &'static str = ACTION_JOURNAL;
 
-    fn ask(release: &Release, group: &String) -> Result<members::Group, Unanswered> {
+    fn ask(release: &SimulatedRelease, group: &String) -> Result<members::Group, Unanswered> {
         let mut group = release.servers().observe(group);
         if release.checks_admission.get() && release.denies_anything() {
             let objects = release.objects();
@@ -147,38 +147,38 @@ impl Vocabulary for Members {
         Ok(group)
     }
 
-    fn perform(release: &Release, command: &members::Command) -> Result<(), CommandFault> {
+    fn perform(release: &SimulatedRelease, command: &members::Command) -> Result<(), CommandFault> {
         release.servers().perform(command)
     }
 }
 
-pub struct Guards;
+pub struct GuardSimulator;
 
-impl Vocabulary for Guards {
+impl StepSimulator for GuardSimulator {
     type Query = guards::Scope;
     type Answer = Arc<Snapshot>;
     type Command = guards::steps::Command;
     const SECTION: &'static str = GUARD_JOURNAL;
 
-    fn ask(release: &Release, _: &guards::Scope) -> Result<Arc<Snapshot>, Unanswered> {
+    fn ask(release: &SimulatedRelease, _: &guards::Scope) -> Result<Arc<Snapshot>, Unanswered> {
         Ok(Arc::new(release.objects().live.clone()))
     }
 
-    fn perform(release: &Release, command: &Self::Command) -> Result<(), CommandFault> {
+    fn perform(release: &SimulatedRelease, command: &Self::Command) -> Result<(), CommandFault> {
         release.objects().perform(command);
         Ok(())
     }
 }
 
-pub struct Stores;
+pub struct MasterRestoreSimulator;
 
-pub fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
+pub fn server<'a>(servers: &'a mut SimulatedServers, broker: &Broker) -> &'a mut SimulatedServer {
     let group = broker.name.rsplit('-').next().unwrap();
     servers.get(&format!("g{group}-{}", broker.id.unwrap()))
 }
 
 /// The name that the RocketMQ chart gives the pod of a broker.
-pub fn broker_pod(server: &Server) -> String {
+pub fn broker_pod(server: &SimulatedServer) -> String {
     match server.name.rsplit_once('-') {
         Some((_, number)) if !server.is_master => {
             format!("r-broker-{}-replica-{number}-0", server.group)
@@ -187,13 +187,13 @@ pub fn broker_pod(server: &Server) -> String {
     }
 }
 
-impl Vocabulary for Stores {
+impl StepSimulator for MasterRestoreSimulator {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
     const SECTION: &'static str = RESTORE_JOURNAL;
 
-    fn ask(release: &Release, query: &Query) -> Result<Answer, Unanswered> {
+    fn ask(release: &SimulatedRelease, query: &Query) -> Result<Answer, Unanswered> {
         let servers = &mut *release.servers();
         let (Query::LogEnd(broker)
         | Query::IsEmpty(broker)
@@ -212,7 +212,7 @@ impl Vocabulary for Stores {
         };
         let server = server(servers, broker);
         Ok(match query {
-            _ if server.pod != Pod::Running => {
+            _ if server.pod != PodState::Running => {
                 return Err(declined("the container is not running"));
             }
             Query::IsEmpty(_) => Answer::IsEmpty(server.is_blank),
@@ -223,7 +223,7 @@ impl Vocabulary for Stores {
         })
     }
 
-    fn perform(release: &Release, command: &Command) -> Result<(), CommandFault> {
+    fn perform(release: &SimulatedRelease, command: &Command) -> Result<(), CommandFault> {
         let servers = &mut *release.servers();
         match command {
             Command::Copy { .. } => {}
@@ -247,8 +247,8 @@ pub fn result(ended: Result<Outcome, Interrupted>) -> Result<(), Failure> {
     }
 }
 
-pub struct Stage<'a, V> {
-    pub process: &'a Process,
+pub struct SimulatedWorld<'a, V> {
+    pub process: &'a SimulatedJobPod,
     pub section: &'static str,
     /// Whether the stage cleans up after a failure, in which case it does not give up the lease to
     /// a newer Job.
@@ -256,8 +256,8 @@ pub struct Stage<'a, V> {
     vocabulary: std::marker::PhantomData<V>,
 }
 
-impl<'a, V: Vocabulary> Stage<'a, V> {
-    pub fn new(process: &'a Process) -> Self {
+impl<'a, V: StepSimulator> SimulatedWorld<'a, V> {
+    pub fn new(process: &'a SimulatedJobPod) -> Self {
         Self {
             process,
             section: V::SECTION,
@@ -277,7 +277,7 @@ impl<'a, V: Vocabulary> Stage<'a, V> {
     }
 }
 
-impl<V: Vocabulary> World for Stage<'_, V> {
+impl<V: StepSimulator> World for SimulatedWorld<'_, V> {
     type Query = V::Query;
     type Answer = V::Answer;
     type Command = V::Command;

@@ -12,7 +12,7 @@ use midships_client_kubernetes::nodes::data_claim;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 
 use crate::run::environment::Environment;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 const POLL: Duration = Duration::from_millis(500);
 /// The pod age up to which this stage waits for a pod. For older pods, the later operations report
@@ -59,7 +59,7 @@ fn is_blank(pod: &Pod, claims: &[PersistentVolumeClaim]) -> bool {
 
 /// Reports the servers without data to a running server. This only ends the servers' wait for them,
 /// so an API error skips the stage and does not fail it.
-pub fn report(run: &Run<'_, impl Environment>, cluster: &str) {
+pub fn report(run: &JobRun<'_, impl Environment>, cluster: &str) {
     let (env, labels) = (run.env, format!("{CLUSTER_LABEL}={cluster}"));
     while run.release.awaits_all_servers() {
         let servers = format!("{labels},midships/component=server");

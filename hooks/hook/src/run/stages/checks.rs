@@ -11,7 +11,7 @@ use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::{Environment, Kubernetes};
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// Runs the checks that the chart's templates can make only with Helm's `lookup` function, which
 /// finds nothing under Argo CD.
@@ -44,7 +44,7 @@ pub fn rendering(env: &impl Environment, installation: &InstalledRelease) -> Res
 /// If the release returns to earlier values, warns about the changes that this undoes and about
 /// those that stay on the servers. Refuses a rollback after which the servers would still reject
 /// clients.
-pub fn leftovers(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub fn leftovers(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     run.warn(it.describe_return().as_slice());
     let applied = it.rollout.applied.as_ref();
     let Some(applied) = applied.filter(|_| it.is_rollback() || it.is_return) else {
@@ -76,7 +76,7 @@ pub fn unfinished(env: &impl Kubernetes, own: Option<&str>) -> Result<Option<Pro
 }
 
 /// Refuses an action while a plan is unfinished. A retried restart Job may resume its own plan.
-pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
+pub fn no_open_plan(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     let own = (run.requested.action == Some(Action::Restart)).then_some(RESTARTS);
     unfinished(run.env, own)?.map_or(Ok(()), |problem| Err(problem.into()))
 }
@@ -85,7 +85,7 @@ pub fn no_open_plan(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
 /// adds replicas, and an upgrade while a server is down only get a warning, because rebuilding that
 /// pod may depend on them.
 pub fn deleted_claims(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let Some(problem) = it.doomed_volume() else {

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes, replacing_owners};
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 use crate::run::triggers::ConnectionSecretPhase;
 
 /// Everything except the unreserved characters of a URI.
@@ -87,7 +87,7 @@ fn owner(
 }
 
 /// Waits until the servers accept a changed login, because applications may restart as soon as the Secret changes.
-fn await_login(run: &Run<'_, impl Environment>, old: &Secret, new: &BTreeMap<String, String>) {
+fn await_login(run: &JobRun<'_, impl Environment>, old: &Secret, new: &BTreeMap<String, String>) {
     let text = |key: &str| new.get(key).map_or("", String::as_str);
     let is_kept = |key: &str| {
         let stored = old.data.as_ref().and_then(|data| data.get(key));
@@ -113,7 +113,7 @@ fn await_login(run: &Run<'_, impl Environment>, old: &Secret, new: &BTreeMap<Str
 /// Checks, creates or updates the connection Secret. An existing Secret gets new data only in the phase `Applied`, because the
 /// servers may not accept a new password earlier.
 pub fn reconcile(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     rollout: &Rollout,
     stage: ConnectionSecretPhase,
 ) -> Result<(), Failure> {

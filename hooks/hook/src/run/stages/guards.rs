@@ -14,11 +14,11 @@ use crate::kubernetes::lookup::GUARD_JOURNAL;
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes};
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// Runs the operation of a stage. It takes the lease only if an object needs a change, or a killed run has left its plan open.
 pub fn run(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
     stage: Stage,
 ) -> Result<(), Failure> {

@@ -20,7 +20,7 @@ use crate::output::failure::Failure;
 
 use crate::output::log::format_problem;
 use crate::run::environment::{DataInspection, Environment};
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// The lease key that stores the [`InSyncRecord`].
 const IN_SYNC: &str = "inSync";
@@ -30,14 +30,14 @@ const QUICK_COMPARISON: u64 = 4 << 30;
 
 /// Runs switchovers, rebuilds and write stops on the members of one release.
 pub struct SwitchoverAndRebuildRunner<'a, E> {
-    run: &'a Run<'a, E>,
+    run: &'a JobRun<'a, E>,
     pub servers: Rc<dyn ReplicaGroupClient>,
     execution: PhaseExecution<'a>,
 }
 
 /// Makes fenced masters writable again. A failure is only logged: the next stage reports the same
 /// cause more precisely, and may fix it.
-pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
+pub fn reopen(run: &JobRun<'_, impl Environment>, execution: PhaseExecution<'_>) {
     let reopened = SwitchoverAndRebuildRunner::of(run).and_then(|members| {
         SwitchoverAndRebuildRunner {
             execution,
@@ -55,7 +55,7 @@ pub fn reopen(run: &Run<'_, impl Environment>, execution: PhaseExecution<'_>) {
 
 /// Makes fenced masters writable again after a failed stage. It does not yield to a newer Job,
 /// because that Job may fail before it does the same.
-pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
+pub fn reopen_after_failure(run: &JobRun<'_, impl Environment>) {
     if run.env.hold() == Some(LeaseOwnership::Held) {
         reopen(
             run,
@@ -70,7 +70,7 @@ pub fn reopen_after_failure(run: &Run<'_, impl Environment>) {
 
 /// Records the groups that are in sync. A failure does not fail the run, because without the record
 /// a later rebuild only requires consent.
-pub fn record_in_sync(run: &Run<'_, impl Environment>) {
+pub fn record_in_sync(run: &JobRun<'_, impl Environment>) {
     let is_thorough = run.requested.action.is_some();
     if SwitchoverAndRebuildRunner::of(run)
         .and_then(|members| members.record_in_sync(is_thorough))
@@ -83,7 +83,7 @@ pub fn record_in_sync(run: &Run<'_, impl Environment>) {
 
 impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Reads the credentials for the servers.
-    pub fn of(run: &'a Run<'a, E>) -> Result<Self, Failure> {
+    pub fn of(run: &'a JobRun<'a, E>) -> Result<Self, Failure> {
         Ok(Self {
             run,
             servers: run
@@ -161,7 +161,7 @@ impl<'a, E: Environment> SwitchoverAndRebuildRunner<'a, E> {
     /// Carries out a request, after the repairs and comparisons that it depends on.
     pub fn run(&self, request: &Request) -> Result<(), Failure> {
         let (
-            Run {
+            JobRun {
                 env,
                 release,
                 access,

@@ -27,7 +27,7 @@ use midships_operations_members::Request;
 use self::members::SwitchoverAndRebuildRunner;
 use super::environment::Environment;
 use super::installation::InstalledRelease;
-use super::job::Run;
+use super::job::JobRun;
 use super::triggers::Stage;
 use crate::output::failure::Failure;
 use crate::output::log::format_problem;
@@ -35,7 +35,7 @@ use crate::output::log::format_problem;
 /// Runs the stages until one fails. If a stage that fences masters has started by then, every group
 /// is made writable again.
 pub fn perform_all(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     stages: impl IntoIterator<Item = Stage>,
 ) -> Result<(), Failure> {
     let mut may_have_fenced = false;
@@ -65,7 +65,10 @@ pub fn perform_all(
     }
 }
 
-fn perform_without_servers(run: &Run<'_, impl Environment>, stage: Stage) -> Result<(), Failure> {
+fn perform_without_servers(
+    run: &JobRun<'_, impl Environment>,
+    stage: Stage,
+) -> Result<(), Failure> {
     match stage {
         Stage::AwaitSecrets => secrets::wait(run),
         Stage::Operate => operations::operate(run)?,
@@ -75,7 +78,7 @@ fn perform_without_servers(run: &Run<'_, impl Environment>, stage: Stage) -> Res
 }
 
 fn perform(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     installation: &InstalledRelease,
     stage: Stage,
 ) -> Result<(), Failure> {

@@ -7,13 +7,13 @@ use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Rollout, Snapshot, assume_relabeled};
 use midships_questions_releases::memory_limits::LoweredLimit;
 
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::families::registration::{OperationScope, RunContext};
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// The servers' memory limit, if it is below that of the values. Outdated pods are ignored, because
 /// they still have the previous limit.
@@ -30,26 +30,26 @@ fn lowered_limit(rollout: &Rollout, live: &Snapshot) -> Option<LoweredLimit> {
     is_unchanged.then_some(limit)
 }
 
-fn limit_at_start(run: &Run<'_, impl Environment>) -> Option<LoweredLimit> {
+fn limit_at_start(run: &JobRun<'_, impl Environment>) -> Option<LoweredLimit> {
     let it = run.installation.as_ref()?;
     lowered_limit(&it.rollout, &it.live)
 }
 
 /// Connects to the servers, for the operations of a phase.
 pub fn connect(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     phase: Phase,
     scope: OperationScope,
-) -> Result<Box<dyn Session>, Failure> {
+) -> Result<Box<dyn ReleaseSession>, Failure> {
     connect_within(run, phase, scope, limit_at_start(run))
 }
 
 fn connect_within(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     phase: Phase,
     scope: OperationScope,
     memory_limit: Option<LoweredLimit>,
-) -> Result<Box<dyn Session>, Failure> {
+) -> Result<Box<dyn ReleaseSession>, Failure> {
     run.env.release(&run.file)?.connect(&RunContext {
         clock: run.env.execution(phase).clock,
         access: run.access,
@@ -66,7 +66,7 @@ fn connect_within(
 }
 
 /// Runs the operations of the run's phase.
-pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
+pub fn operate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     connect(run, run.phase, scope(run))?.run(&run.execution())?;
     let Some(InstalledRelease { rollout, .. }) =
         run.when(|it| run.phase == Phase::After && it.rollout.rendering.has_guards)
@@ -88,7 +88,7 @@ pub fn operate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
     Ok(())
 }
 
-fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
+fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
     let heals_restarts = |InstalledRelease { rollout, .. }: &InstalledRelease| {
         let desired = &rollout.desired;
         run.is_scheduled()
@@ -109,7 +109,7 @@ fn scope(run: &Run<'_, impl Environment>) -> OperationScope {
 
 /// Makes the servers that this run may restart save their data, so that the check before each
 /// eviction detects a failed save.
-pub fn save_data(run: &Run<'_, impl Environment>, it: &InstalledRelease) {
+pub fn save_data(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) {
     let pods = it.pending_restarts();
     if !pods.is_empty() && (!run.is_scheduled() || scope(run) == OperationScope::HealingRestarts) {
         run.release.save(run.access, Some(&pods));
@@ -117,7 +117,7 @@ pub fn save_data(run: &Run<'_, impl Environment>, it: &InstalledRelease) {
 }
 
 /// Restarts the servers that lack a renewed certificate, if self-healing may restart servers.
-pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> {
+pub fn load_certificate(run: &JobRun<'_, impl Environment>) -> Result<(), Failure> {
     if scope(run) == OperationScope::HealingRestarts {
         run.release.load_certificate(run.access)?;
     }
@@ -127,7 +127,7 @@ pub fn load_certificate(run: &Run<'_, impl Environment>) -> Result<(), Failure> 
 /// Lets clients connect again if an upgrade has turned off an unfinished restore. Such a restore is
 /// recognized by its Job, which still exists.
 pub fn admit_clients(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let restore = it.rollout.object("restore");

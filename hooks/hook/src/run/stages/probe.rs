@@ -24,7 +24,7 @@ use crate::input::late_secrets::MOUNT_SECONDS;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 const POLL: Duration = Duration::from_millis(500);
 /// How long a probe pod may be unschedulable. Autoscalers check for Pending pods about every 10
@@ -44,7 +44,7 @@ pub const NOT_STOPPED: &str = ", so no server was stopped";
 
 /// Checks that the pods which replace the restarted servers can be admitted, scheduled and started.
 pub fn check_replacements(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let Some(trigger) = it.trigger().filter(|_| !it.is_rollback()) else {

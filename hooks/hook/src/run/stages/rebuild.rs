@@ -22,7 +22,7 @@ use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// How long the repairs may take to copy the data to the new volumes.
 const LIMIT: Duration = Duration::from_mins(30);
@@ -118,7 +118,7 @@ fn dispensable(
 
 /// Records the pods whose volumes are discarded, and the sizes that their new PVCs need.
 fn note_rebuilt<E: Environment>(
-    run: &Run<'_, E>,
+    run: &JobRun<'_, E>,
     it: &InstalledRelease,
     members: &SwitchoverAndRebuildRunner<'_, E>,
     pods: Vec<String>,
@@ -129,7 +129,7 @@ fn note_rebuilt<E: Environment>(
 
 /// Discards the PVCs that the user has named by their UIDs. Data that no other member holds is given up only with `--accept-data-loss`.
 pub fn discard_requested(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let (members, pods) = (SwitchoverAndRebuildRunner::of(run)?, &run.requested.pod);
@@ -146,7 +146,7 @@ pub fn discard_requested(
 
 /// Discards the dispensable volumes of a lost node, if the values allow that. It is unattended, so it never accepts a loss.
 pub fn discard_stranded(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let healing = &run.file.rendering.values.self_healing;
@@ -174,7 +174,7 @@ pub fn discard_stranded(
 ///
 /// The family's operations wait for every member. While other members are down, this function
 /// therefore repeats only the family's repairs, which can make partial progress.
-pub fn refill(run: &Run<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
+pub fn refill(run: &JobRun<'_, impl Environment>, pods: &[String]) -> Result<(), Failure> {
     if pods.is_empty() {
         return Ok(());
     }

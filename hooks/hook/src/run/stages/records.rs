@@ -7,23 +7,23 @@ use midships_engine::remedy::Remedy::Reapply;
 use midships_operations_guards::{Snapshot, undrained};
 use midships_questions_releases::long_stop;
 
-use crate::engine::succession::{Trigger, UPGRADE_REFUSED};
+use crate::engine::succession::{JobTrigger, UPGRADE_REFUSED};
 use crate::run::consent;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// Records the consent to data loss as used, so that a `discard…` field that stays on does not
 /// allow a later loss.
-pub fn consent_used(run: &Run<'_, impl Environment>) {
+pub fn consent_used(run: &JobRun<'_, impl Environment>) {
     if let Some(mark) = run.consent.mark_after_use() {
         run.env.set_mark(consent::MARK, mark);
     }
 }
 
 /// Records that this upgrade was refused, so that a Job which has yielded to it can continue.
-pub fn refusal(run: &Run<'_, impl Environment>) {
-    let is_pre_upgrade = |it: &InstalledRelease| it.trigger() == Some(Trigger::PreUpgrade);
+pub fn refusal(run: &JobRun<'_, impl Environment>) {
+    let is_pre_upgrade = |it: &InstalledRelease| it.trigger() == Some(JobTrigger::PreUpgrade);
     if run.when(is_pre_upgrade).is_some()
         && let Some(started) = run.env.mark(UPGRADE_STARTED)
     {
@@ -58,7 +58,7 @@ pub fn success(env: &impl Environment, it: &InstalledRelease) -> Result<(), Erro
 
 /// Records the digest of the reconciled values, and the time of a stop. `doctor` compares the
 /// digest with the applied values to detect skipped hooks, even without alerts.
-pub fn reconciled(run: &Run<'_, impl Environment>) {
+pub fn reconciled(run: &JobRun<'_, impl Environment>) {
     let env = run.env;
     env.set_mark(degradation::RECONCILED, &run.file.digest);
     if !run.file.rendering.is_stopped() {

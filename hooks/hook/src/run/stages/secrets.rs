@@ -6,10 +6,10 @@ use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 /// Waits for the Secrets that the apply creates.
-pub fn wait(run: &Run<'_, impl Environment>) {
+pub fn wait(run: &JobRun<'_, impl Environment>) {
     if run.phase == Phase::After && run.file.rendering.creates_secrets {
         late_secrets::wait_with(
             || run.release.missing_secret(run.access),
@@ -21,7 +21,7 @@ pub fn wait(run: &Run<'_, impl Environment>) {
 
 /// Refuses the changes that cannot be applied until the Job's Secret is created or corrected.
 pub fn check_deferrable(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let obstacle = run.release.missing_secret(run.access).map_or_else(
@@ -35,7 +35,7 @@ pub fn check_deferrable(
 
 /// Checks the credentials Secret, and waits until the servers admit this pod.
 pub fn check_credentials(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     if let Some(mount) = &run.access.credentials {

@@ -19,7 +19,7 @@ use crate::input::late_secrets;
 use crate::output::failure::Failure;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 const CONSENT: &str = "allowDataLossOnStop";
 /// The lease key that is set if the last stop has found that the pods could not start again.
@@ -117,7 +117,7 @@ fn check_tls(change: &Change, it: &InstalledRelease) -> Result<(), Problem> {
 }
 
 /// Refuses the changes that cannot accompany a stop or reach a stopped release.
-pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Problem> {
+pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Problem> {
     let (tls, mut others): (Vec<_>, Vec<_>) = it
         .changes()?
         .into_iter()
@@ -158,7 +158,10 @@ pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(
 
 /// Refuses a stop if the same upgrade makes a change that would keep the pods from starting again.
 /// Only warns if something else would prevent the start.
-pub fn check_start(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub fn check_start(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let obstacle = match probe::check_start(run.env, it)? {
         (Some(own), None) if !it.is_rollback() => return Err(own.into()),
         (own, other) => own.or(other),
@@ -189,7 +192,7 @@ pub fn refusal_of_actions() -> Problem {
 }
 
 /// Warns of the data that the servers drop when they start after a long stop.
-pub fn warn_of_losses(run: &Run<'_, impl Environment>, it: &InstalledRelease) {
+pub fn warn_of_losses(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) {
     if let Some(since) = run.env.mark(long_stop::STOPPED_AT) {
         run.warn(&long_stop::losses(
             &it.rollout.desired,

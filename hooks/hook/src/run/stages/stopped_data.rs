@@ -20,7 +20,7 @@ use crate::output::failure::Failure;
 use crate::output::log::format_problem;
 use crate::run::environment::Environment;
 use crate::run::installation::InstalledRelease;
-use crate::run::job::{Run, applied_file};
+use crate::run::job::{JobRun, applied_file};
 
 /// The lease key with the [`DataCountsAtStop`], from a stop until the next start.
 const COUNTS: &str = "countsAtStop";
@@ -42,7 +42,9 @@ struct DataCountsAtStop {
 
 /// Returns the release with the applied values, and the matching access. The stop may change TLS
 /// settings that the running servers do not have yet.
-fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, SecretMounts), Failure> {
+fn running(
+    run: &JobRun<'_, impl Environment>,
+) -> Result<(Box<dyn Release>, SecretMounts), Failure> {
     let applied = applied_file(run.env, &run.file.desired.full_name)?;
     let (file, mut access) = (applied.as_ref().unwrap_or(&run.file), run.access.clone());
     access.tls.take_if(|_| !file.has_tls());
@@ -54,7 +56,10 @@ fn running(run: &Run<'_, impl Environment>) -> Result<(Box<dyn Release>, SecretM
 ///
 /// This check also precedes a TLS change, after which the Job can no longer query the servers that
 /// it restarts.
-pub fn check_risks(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub fn check_risks(
+    run: &JobRun<'_, impl Environment>,
+    it: &InstalledRelease,
+) -> Result<(), Failure> {
     let changes = it.changes().unwrap_or_default();
     if !run.file.rendering.is_stopped() && !changes.iter().any(|it| it.path.starts_with("tls.")) {
         return Ok(());
@@ -88,7 +93,7 @@ pub fn check_risks(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Re
 /// Records the minimum counts that the next start must find. Servers that do not respond are
 /// skipped.
 pub fn record_counts(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let (env, (release, access)) = (run.env, running(run)?);
@@ -131,7 +136,7 @@ fn has_whole_statistics(earlier: &Pod, now: &[Pod], time: Timestamp) -> bool {
 /// Returns the minimum counts of the last stop. Returns none if that stop never happened, or
 /// clients may have removed data unnoticed.
 fn floors(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<BTreeMap<String, u64>, Failure> {
     let env = run.env;
@@ -154,7 +159,10 @@ fn floors(
 }
 
 /// Describes each count that is too low.
-fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>) -> Vec<String> {
+fn shortfalls(
+    run: &JobRun<'_, impl Environment>,
+    mut floors: BTreeMap<String, u64>,
+) -> Vec<String> {
     let mut found = BTreeMap::new();
     for reading in 0..READINGS {
         if floors.is_empty() {
@@ -183,7 +191,7 @@ fn shortfalls(run: &Run<'_, impl Environment>, mut floors: BTreeMap<String, u64>
 /// Fails a start that finds less data than the stop recorded. Later runs only warn, because they
 /// may be the repair.
 pub fn compare_counts(
-    run: &Run<'_, impl Environment>,
+    run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
 ) -> Result<(), Failure> {
     let env = run.env;

@@ -20,7 +20,7 @@ use crate::families;
 use crate::output::failure::Failure;
 use crate::run::environment::{Environment, Kubernetes};
 use crate::run::installation::InstalledRelease;
-use crate::run::job::Run;
+use crate::run::job::JobRun;
 
 const POLL: Duration = Duration::from_millis(500);
 const POLLS: u32 = 40;
@@ -35,7 +35,7 @@ fn due(
 }
 
 /// Before the apply, checks that every volume can be replaced without losing data.
-pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub fn check(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());
@@ -80,7 +80,7 @@ pub fn check(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(
 
 /// Discards and refills one PVC at a time, and never accepts a loss. The PVCs to replace are marked
 /// in Kubernetes, so a retry finds the remaining ones.
-pub fn replace(run: &Run<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
+pub fn replace(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let moves = due(it)?;
     if moves.is_empty() {
         return Ok(());
@@ -151,7 +151,7 @@ fn check_copies(
 }
 
 /// Refuses a volume for which a pod has too much data. NFS and local volumes can hold more than their nominal size.
-fn check_fit(run: &Run<'_, impl Environment>, one: &VolumeReplacement) -> Result<(), Failure> {
+fn check_fit(run: &JobRun<'_, impl Environment>, one: &VolumeReplacement) -> Result<(), Failure> {
     let (field, pod) = (format!("{}.storage.size", one.section), &one.pod);
     // Find the pod by its label, because the Job's Role allows `list` on pods, but not `get`.
     let selector = format!("statefulset.kubernetes.io/pod-name={pod}");

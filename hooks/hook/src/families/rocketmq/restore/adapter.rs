@@ -16,7 +16,9 @@ use midships_operations_rocketmq::{Broker, Desired};
 use super::activation::{StoreActivation, stage};
 use crate::engine::adapter::Adapter;
 use crate::families::rocketmq::adapter::RocketmqAdapter;
-use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, CopyRunner, fault};
+use crate::families::rocketmq::store::files::{
+    BackgroundCopyRunner, BrokerFiles, CopyResult, fault,
+};
 use crate::families::rocketmq::store::queues::queue_at;
 use crate::output::clock::Clock;
 
@@ -25,7 +27,7 @@ pub struct RestoreAdapter {
     servers: RocketmqAdapter,
     desired: Desired,
     retention: Duration,
-    transfers: CopyRunner<Command>,
+    transfers: BackgroundCopyRunner<Command>,
 }
 
 async fn copy(
@@ -48,7 +50,7 @@ impl RestoreAdapter {
             servers,
             desired,
             retention,
-            transfers: CopyRunner::new(),
+            transfers: BackgroundCopyRunner::new(),
         }
     }
 

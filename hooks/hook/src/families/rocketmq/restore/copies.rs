@@ -22,7 +22,9 @@ use crate::engine::adapter::{Adapter, ServerCallError as _, deleted_files_refusa
 use crate::engine::background::BackgroundRequest;
 use crate::engine::members::SwitchoverAndRebuildAdapter;
 use crate::families::rocketmq::adapter::RocketmqAdapter;
-use crate::families::rocketmq::store::files::{BrokerFiles, CopyResult, CopyRunner, fault};
+use crate::families::rocketmq::store::files::{
+    BackgroundCopyRunner, BrokerFiles, CopyResult, fault,
+};
 use crate::families::rocketmq::store::{queues, volume};
 use crate::output::clock::Clock;
 use crate::output::log;
@@ -43,7 +45,7 @@ pub struct ReplicaRepairAdapter {
     servers: RocketmqAdapter,
     desired: Desired,
     retention: Duration,
-    transfers: CopyRunner<Command>,
+    transfers: BackgroundCopyRunner<Command>,
     /// Cached consumer offsets by pod. Reading them takes two requests per queue, so they are kept
     /// until one is changed.
     positions: RefCell<BTreeMap<String, BackgroundRead<Vec<Position>>>>,
@@ -59,7 +61,7 @@ impl ReplicaRepairAdapter {
             servers,
             desired,
             retention,
-            transfers: CopyRunner::new(),
+            transfers: BackgroundCopyRunner::new(),
             positions: RefCell::default(),
             comparisons: RefCell::default(),
             restarted: RefCell::default(),

@@ -27,10 +27,10 @@ use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 use self::adapter::RestoreAdapter;
 use self::copies::ReplicaRepairAdapter;
 use super::adapter::RocketmqAdapter;
-use super::users::Users;
+use super::users::DeclaredUsers;
 use crate::engine::adapter::{Adapter, PhaseOperations};
 use crate::engine::execution::PhaseExecution;
-use crate::engine::session::Session;
+use crate::engine::session::ReleaseSession;
 use crate::engine::world::RealWorld;
 use crate::families::registration::OperationScope;
 use crate::input::arguments;
@@ -435,7 +435,7 @@ impl StoreOperations {
 /// A session that also runs the store operations, before and after the release's other operations.
 pub struct SessionWithStoreRepairs {
     /// The release's other operations.
-    pub session: Box<dyn Session>,
+    pub session: Box<dyn ReleaseSession>,
     /// The operations that restore masters and fill replicas, before and after the other
     /// operations.
     pub stores: StoreOperations,
@@ -443,10 +443,10 @@ pub struct SessionWithStoreRepairs {
     pub scope: OperationScope,
     /// The users that the values declare. Present only after Helm has applied the manifests, and
     /// only if the brokers store users.
-    pub users: Option<Users>,
+    pub users: Option<DeclaredUsers>,
 }
 
-impl Session for SessionWithStoreRepairs {
+impl ReleaseSession for SessionWithStoreRepairs {
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let stores = &self.stores;
         if self.scope == OperationScope::Reconcile {

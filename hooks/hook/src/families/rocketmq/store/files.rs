@@ -112,9 +112,9 @@ struct CopyTask<C> {
 }
 
 /// The copy that is running, or the last one if it failed.
-pub struct CopyRunner<C>(RefCell<Option<CopyTask<C>>>);
+pub struct BackgroundCopyRunner<C>(RefCell<Option<CopyTask<C>>>);
 
-impl<C: Clone + PartialEq> CopyRunner<C> {
+impl<C: Clone + PartialEq> BackgroundCopyRunner<C> {
     pub fn new() -> Self {
         Self(RefCell::new(None))
     }
