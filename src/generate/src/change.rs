@@ -24,7 +24,7 @@ pub enum ChangeError {
 /// Identifies the old or the new values of an upgrade.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Side {
+pub enum UpgradeSide {
     /// The release's current values.
     Old,
     /// The values to upgrade to.
@@ -62,7 +62,7 @@ pub enum ChangePreview {
     /// Both sets of values are valid, and these are the effects of the upgrade.
     Changes(Changes),
     /// The old or the new values are invalid, so the change was not assessed.
-    Refused(Side, Vec<Finding>),
+    Refused(UpgradeSide, Vec<Finding>),
 }
 
 /// Previews the upgrade of a chart from `old` to `new`. Both are the text of a values file.
@@ -85,7 +85,7 @@ pub(crate) fn between(
     new: &str,
 ) -> Result<ChangePreview, ChangeError> {
     let mut sides = Vec::new();
-    for (side, text) in [(Side::Old, old), (Side::New, new)] {
+    for (side, text) in [(UpgradeSide::Old, old), (UpgradeSide::New, new)] {
         let findings = validate::check(target, text, None).context(ValidateSnafu)?;
         if !findings.is_empty() {
             return Ok(ChangePreview::Refused(side, findings));
@@ -94,7 +94,7 @@ pub(crate) fn between(
     }
     let findings = validate::advisories::introduced(target, &target.complete(&sides[0]), new);
     if !findings.is_empty() {
-        return Ok(ChangePreview::Refused(Side::New, findings));
+        return Ok(ChangePreview::Refused(UpgradeSide::New, findings));
     }
     let (old, new) = (&sides[0], &sides[1]);
     let Assessment { changes, risks } = target.assess(target, old, new);

@@ -20,7 +20,7 @@ use crate::namespace::{self, TemplateNamespace};
 use crate::offering::completion::OfferingOverrides;
 use crate::offering::file::offering_schema;
 use crate::offering::short;
-use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
+use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
 use crate::portal::{PortalForm, PortalFormInputs};
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, ChartEntry};
 use crate::rendered::Chart;
@@ -148,7 +148,7 @@ pub fn charts() -> Result<Vec<Chart>, Error> {
 ///
 /// # Errors
 /// If a template source fails to render, which is a bug.
-pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
+pub fn charts_with(images: &[MidshipsImage]) -> Result<Vec<Chart>, Error> {
     of_model(images, None, None)
 }
 
@@ -157,7 +157,10 @@ pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
 ///
 /// # Errors
 /// If a template source does not render, which is a bug.
-pub fn published_charts(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, Error> {
+pub fn published_charts(
+    images: &[MidshipsImage],
+    docs: Option<&DocsUrl>,
+) -> Result<Vec<Chart>, Error> {
     portal_charts(images, docs, None)
 }
 
@@ -166,7 +169,7 @@ pub fn published_charts(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<V
 /// # Errors
 /// If a template source does not render, which is a bug.
 pub fn portal_charts(
-    images: &[OwnImage],
+    images: &[MidshipsImage],
     docs: Option<&DocsUrl>,
     portal: Option<PortalForm>,
 ) -> Result<Vec<Chart>, Error> {
@@ -180,7 +183,7 @@ pub fn portal_charts(
 }
 
 fn of_model(
-    images: &[OwnImage],
+    images: &[MidshipsImage],
     docs: Option<&DocsUrl>,
     portal: Option<PortalForm>,
 ) -> Result<Vec<Chart>, Error> {
@@ -603,7 +606,7 @@ mod tests {
 
     #[test]
     fn the_console_image_does_not_replace_the_rocketmq_dashboard() {
-        let images = [OwnImage {
+        let images = [MidshipsImage {
             field: CONSOLE_IMAGE,
             repository: "registry.test/console".to_owned(),
             tag: "9".to_owned(),
@@ -622,7 +625,7 @@ mod tests {
 
     #[test]
     fn a_published_hook_image_becomes_the_default() {
-        let hook = OwnImage {
+        let hook = MidshipsImage {
             field: HOOK_IMAGE,
             repository: "registry.test/hook".to_owned(),
             tag: "9".to_owned(),

@@ -13,7 +13,7 @@ use snafu::{OptionExt, ResultExt, Snafu, ensure};
 use crate::chart::{self, outputs_for, outputs_of};
 use crate::portal::PortalForm;
 use crate::registry;
-use inventory::{Inventory, SHARED, digest, is_offering_template, owner_of};
+use inventory::{GeneratedFileList, SHARED, digest, is_offering_template, owner_of};
 use tree::OutputDirectory;
 
 /// Why the files of a checkout could not be compared or written.
@@ -58,7 +58,7 @@ impl From<tree::FileError> for DiskError {
 
 /// A file on disk that differs from the generated output.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Difference {
+pub enum FileDifference {
     /// The generated file does not exist on disk.
     Missing(String),
     /// The file on disk has different content.
@@ -67,7 +67,7 @@ pub enum Difference {
     Stray(String),
 }
 
-impl fmt::Display for Difference {
+impl fmt::Display for FileDifference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Missing(path) => write!(formatter, "{path} is missing"),
@@ -81,7 +81,7 @@ impl fmt::Display for Difference {
 ///
 /// # Errors
 /// When the files cannot be generated or read, or when no chart has that name.
-pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskError> {
+pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
     Ok(OutputPlan::for_charts(root, chart)?.differences())
 }
 
@@ -93,7 +93,7 @@ pub fn check_files(
     root: &Path,
     chart: &str,
     wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<Difference>, DiskError> {
+) -> Result<Vec<FileDifference>, DiskError> {
     Ok(OutputPlan::for_files(root, chart, wanted.clone())?.differences())
 }
 
@@ -105,7 +105,7 @@ pub fn write_files(
     root: &Path,
     chart: &str,
     wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<Difference>, DiskError> {
+) -> Result<Vec<FileDifference>, DiskError> {
     let plan = OutputPlan::for_files(root, chart, wanted.clone())?;
     plan.apply()?;
     Ok(plan.differences())
@@ -116,7 +116,7 @@ pub fn write_files(
 ///
 /// # Errors
 /// As [`check`] and [`write_files`].
-pub fn write(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskError> {
+pub fn write(root: &Path, chart: Option<&str>) -> Result<Vec<FileDifference>, DiskError> {
     let plan = OutputPlan::for_charts(root, chart)?;
     plan.apply()?;
     Ok(plan.differences())
@@ -173,7 +173,9 @@ impl OutputPlan {
         // Collect the built-in charts that earlier runs wrote here, so that the files of a chart
         // that no longer exists are removed too.
         let schemas = tree.entries("schemas")?;
-        let owners = schemas.iter().filter_map(|path| Inventory::owner(path));
+        let owners = schemas
+            .iter()
+            .filter_map(|path| GeneratedFileList::owner(path));
         let mut built_in = BTreeSet::new();
         for owner in owners {
             if recorded(&tree, owner)?
@@ -235,15 +237,15 @@ impl OutputPlan {
 
     /// The drift between the directory and the generated output, sorted.
     #[must_use]
-    pub fn differences(&self) -> Vec<Difference> {
-        let missing = self.created.iter().cloned().map(Difference::Missing);
-        let changed = self.updated.iter().cloned().map(Difference::Changed);
+    pub fn differences(&self) -> Vec<FileDifference> {
+        let missing = self.created.iter().cloned().map(FileDifference::Missing);
+        let changed = self.updated.iter().cloned().map(FileDifference::Changed);
         let stray = self
             .removed
             .iter()
             .chain(&self.kept)
             .cloned()
-            .map(Difference::Stray);
+            .map(FileDifference::Stray);
         let mut differences: Vec<_> = missing.chain(changed).chain(stray).collect();
         differences.sort();
         differences
@@ -276,10 +278,10 @@ impl OutputPlan {
         for owner in &self.owners {
             let files =
                 owned(&self.wanted, owner).map(|(path, content)| (path.clone(), digest(content)));
-            let inventory = Inventory {
+            let inventory = GeneratedFileList {
                 files: files.collect(),
             };
-            let (path, content) = (Inventory::path(owner), inventory.to_bytes());
+            let (path, content) = (GeneratedFileList::path(owner), inventory.to_bytes());
             match (inventory.files.is_empty(), self.tree.read(&path)?) {
                 (true, Some(_)) => self.tree.remove(&path)?,
                 (false, old) if old.as_ref() != Some(&content) => {
@@ -321,7 +323,7 @@ impl OutputPlan {
         Ok(())
     }
 
-    fn is_intact(&self, inventory: &Inventory, path: &str) -> Result<bool, DiskError> {
+    fn is_intact(&self, inventory: &GeneratedFileList, path: &str) -> Result<bool, DiskError> {
         Ok(!self.tree.is_symlink(path)
             && self
                 .tree
@@ -330,7 +332,7 @@ impl OutputPlan {
     }
 
     /// The files that an earlier run wrote for `owner`, which is a chart name or [`SHARED`].
-    fn previous_output(&self, owner: &str) -> Result<Inventory, DiskError> {
+    fn previous_output(&self, owner: &str) -> Result<GeneratedFileList, DiskError> {
         let marker = offering_marker(owner);
         let recorded = recorded(&self.tree, owner)?;
         let was_offering = recorded.as_ref().map_or_else(
@@ -341,12 +343,12 @@ impl OutputPlan {
             // Claim no existing files if an offering would replace a built-in chart of the same
             // name, or the reverse. Overwriting them then counts as a conflict.
             _ if was_offering != self.wanted.contains_key(&marker) => {
-                return Ok(Inventory::default());
+                return Ok(GeneratedFileList::default());
             }
             Some(inventory) if owner == SHARED => return Ok(inventory),
             Some(inventory) => inventory,
             None if was_offering => return self.unrecorded_offering(owner),
-            None => Inventory::first_release(owner),
+            None => GeneratedFileList::first_release(owner),
         };
         let mut intact = BTreeSet::new();
         for path in inventory.files.keys() {
@@ -364,9 +366,9 @@ impl OutputPlan {
 
     /// Reconstructs the list of an offering's generated files. The first midships release did not
     /// record that list.
-    fn unrecorded_offering(&self, owner: &str) -> Result<Inventory, DiskError> {
+    fn unrecorded_offering(&self, owner: &str) -> Result<GeneratedFileList, DiskError> {
         let templates = format!("charts/{owner}/templates");
-        let mut inventory = Inventory::default();
+        let mut inventory = GeneratedFileList::default();
         for path in self
             .tree
             .files(&templates)?
@@ -387,10 +389,10 @@ impl OutputPlan {
     }
 }
 
-fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<Inventory>, DiskError> {
+fn recorded(tree: &OutputDirectory, owner: &str) -> Result<Option<GeneratedFileList>, DiskError> {
     Ok(tree
-        .read(&Inventory::path(owner))?
-        .and_then(|bytes| Inventory::parse(owner, &bytes)))
+        .read(&GeneratedFileList::path(owner))?
+        .and_then(|bytes| GeneratedFileList::parse(owner, &bytes)))
 }
 
 /// The path of the template that marks a chart as generated from an offering file, a platform team's preset of one of our charts.

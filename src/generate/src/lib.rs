@@ -77,9 +77,13 @@ mod yaml;
 
 /// The former name of [`ChangePreview`].
 pub use change::ChangePreview as Answer;
-pub use change::{ChangeError, ChangePreview, Changes, Side, change, shown};
+/// The former name of [`UpgradeSide`].
+pub use change::UpgradeSide as Side;
+pub use change::{ChangeError, ChangePreview, Changes, UpgradeSide, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
-pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
+/// The former name of [`FileDifference`].
+pub use disk::FileDifference as Difference;
+pub use disk::{DiskError, FileDifference, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
 pub use lint::{LintError, lint};
 pub use midships_model::change::{Change, Effect};
@@ -94,12 +98,16 @@ pub use offering::{
     Comparison, Icon, NarrowedField, Offering, OfferingError, OfferingReadResult, ReleaseUpgrade,
     UpgradeOutcome, icon_of, offering_schema,
 };
-pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
+/// The former name of [`MidshipsImage`].
+pub use own_image::MidshipsImage as OwnImage;
+pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
 pub use portal::{Portal, PortalForm};
 pub use registry::models;
 pub use rendered::Chart;
 pub use report::{Report, render, report_schema};
-pub use review::{Review, review};
+/// The former name of [`ValuesReview`].
+pub use review::ValuesReview as Review;
+pub use review::{ValuesReview, review};
 pub use totals::Totals;
 pub use validate::advisories::{end_of_life, rejected_directives};
 pub use validate::{

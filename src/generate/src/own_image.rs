@@ -2,7 +2,7 @@
 
 /// A midships container image that published charts use by default.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct OwnImage {
+pub struct MidshipsImage {
     /// The field whose default this image becomes, in charts that have the field: [`HOOK_IMAGE`] or
     /// [`CONSOLE_IMAGE`].
     pub field: &'static str,

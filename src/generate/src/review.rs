@@ -9,7 +9,7 @@ use crate::validate::{self, ValidateError, ValidationTarget, advisories};
 /// The result of validating the values of an install or upgrade.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Review {
+pub struct ValuesReview {
     /// Errors, then warnings.
     pub findings: Vec<Finding>,
     /// The release's resources; `None` if the values are invalid.
@@ -28,7 +28,7 @@ pub fn review(
     text: &str,
     before: Option<&str>,
     release: Option<&Release>,
-) -> Result<Review, ValidateError> {
+) -> Result<ValuesReview, ValidateError> {
     of(&ValidationTarget::named(chart)?, text, before, release)
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn of(
     text: &str,
     before: Option<&str>,
     release: Option<&Release>,
-) -> Result<Review, ValidateError> {
+) -> Result<ValuesReview, ValidateError> {
     let chart = target.entry.model.chart;
     let values = target.complete(&validate::merged_with_defaults(target.described(), text));
     let mut findings = validate::check(target, text, release)?;
@@ -63,7 +63,7 @@ pub(crate) fn of(
         Some(name) => name.to_owned(),
         None => full_name(name("nameOverride").unwrap_or(chart), &release.name),
     });
-    Ok(Review {
+    Ok(ValuesReview {
         findings,
         totals,
         full_name,

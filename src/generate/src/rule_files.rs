@@ -17,7 +17,7 @@ const SECTION: &str = "SECTION";
 const MAX_INLINE: usize = 8;
 
 /// The generated templates and data that validate the values of one chart.
-pub(crate) struct RuleFiles {
+pub(crate) struct ValidationRuleFiles {
     /// The name, the comment and the text of each rule's template.
     pub templates: Vec<Value>,
     /// The content of `rules.json`.
@@ -31,7 +31,7 @@ pub(crate) fn of(
     entry: &ChartEntry,
     base: &Description,
     settable: &Description,
-) -> Result<RuleFiles, minijinja::Error> {
+) -> Result<ValidationRuleFiles, minijinja::Error> {
     let model = &entry.model;
     let (rules, advisories) = (model.rules(), model.advisories());
     let (mut templates, mut tables) = (Vec::new(), (entry.rule_tables)());
@@ -87,7 +87,7 @@ pub(crate) fn of(
         "containers": { "reserved": names, "allowed": containers::ALLOWED, "hint": containers::HINT },
         "tables": tables,
     });
-    Ok(RuleFiles { templates, data })
+    Ok(ValidationRuleFiles { templates, data })
 }
 
 /// Converts a condition to a JSON object that maps each field's path to the values that satisfy the

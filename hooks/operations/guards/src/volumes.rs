@@ -167,13 +167,16 @@ pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<VolumeReplacement> {
 /// smaller size through `replaceVolumes`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct NewTemplate<'a> {
+pub struct ClaimTemplateChange<'a> {
     /// The top-level key of the values that holds the StatefulSet's `storage` settings.
     pub section: String,
     /// The StorageClass and size in the live volume claim template.
     pub old: VolumeClassAndSize,
     set: &'a StatefulSet,
 }
+
+/// The former name of [`ClaimTemplateChange`].
+pub use self::ClaimTemplateChange as NewTemplate;
 
 /// Refuses a change of the access mode. A StatefulSet that is recreated for a new size or
 /// StorageClass would accept that change too, but its volumes may not support it.
@@ -215,7 +218,7 @@ fn check_access_mode(
 pub fn new_templates<'a>(
     rollout: &Rollout,
     live: &'a Snapshot,
-) -> Result<Vec<NewTemplate<'a>>, Problem> {
+) -> Result<Vec<ClaimTemplateChange<'a>>, Problem> {
     let (Some(applied), mut found) = (&rollout.applied, Vec::new()) else {
         return Ok(Vec::new());
     };
@@ -271,7 +274,7 @@ pub fn new_templates<'a>(
                 ),
             ));
         }
-        found.push(NewTemplate { section, old, set });
+        found.push(ClaimTemplateChange { section, old, set });
     }
     Ok(found)
 }

@@ -17,19 +17,23 @@ use crate::details::component_of;
 use crate::places::PodRoutes;
 
 /// A release with its pods and Secrets.
-pub struct Access {
+pub struct ReleaseConnectionInfo {
     pub(crate) desired: Desired<Value>,
     pods: Vec<Pod>,
     secrets: BTreeMap<String, Secret>,
     places: PodRoutes,
 }
 
-// Implemented by hand, because earlier versions of `Access` were `UnwindSafe` and `RefUnwindSafe`.
-// The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
-impl std::panic::UnwindSafe for Access {}
-impl std::panic::RefUnwindSafe for Access {}
+/// The former name of [`ReleaseConnectionInfo`].
+pub use self::ReleaseConnectionInfo as Access;
 
-impl Access {
+// Implemented by hand, because earlier versions of `ReleaseConnectionInfo` were `UnwindSafe` and
+// `RefUnwindSafe`. The Kubernetes client in `places` only sends requests, so a panic leaves no
+// state half-changed.
+impl std::panic::UnwindSafe for ReleaseConnectionInfo {}
+impl std::panic::RefUnwindSafe for ReleaseConnectionInfo {}
+
+impl ReleaseConnectionInfo {
     pub(crate) async fn read(
         api: &dyn DynApi,
         place: &ReleaseRef,

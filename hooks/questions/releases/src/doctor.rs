@@ -62,7 +62,7 @@ pub use self::catalog::Severity;
 use self::examiner::ServerQueryContext;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
-use self::observation::Observation;
+use self::observation::ReleaseSnapshot;
 use crate::api::{Api, DynApi, ReleaseRef, Result};
 use crate::family::QueryReport;
 use crate::{families, long_stop};
@@ -158,7 +158,7 @@ pub(crate) fn diagnose<'a>(
 ) -> LocalBoxFuture<'a, Result<Diagnosis>> {
     Box::pin(async move {
         let mut found = Diagnosis::default();
-        let mut seen = Box::pin(Observation::read(api, place, &mut found)).await?;
+        let mut seen = Box::pin(ReleaseSnapshot::read(api, place, &mut found)).await?;
         if depth > DiagnosisDepth::Objects && seen.family().is_some() {
             Box::pin(seen.read_rendered(api, place, &mut found)).await;
         }
@@ -186,7 +186,7 @@ pub(crate) fn diagnose<'a>(
     })
 }
 
-fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
+fn examine_objects(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     (found.namespace, found.release) = (seen.desired.namespace.clone(), seen.reference());
     let is_operating = rollout::examine(seen, found);
     mutations::examine_jobs(seen, found);
@@ -238,7 +238,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
 async fn examine_servers(
     api: &dyn DynApi,
     place: &ReleaseRef,
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     depth: DiagnosisDepth,
     found: &mut Diagnosis,
 ) -> Result<()> {

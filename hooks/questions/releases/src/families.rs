@@ -10,7 +10,7 @@ use midships_model::desired::Desired;
 use midships_model::fields::network::ServiceType;
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result};
 use crate::details::component_of;
 use crate::family::Family;
@@ -39,14 +39,17 @@ pub fn is_operation_chart(chart: &str) -> bool {
 ///
 /// # Errors
 /// When the caller may not read the release, its pods or its Secrets, or the chart has no servers.
-pub async fn access(api: &impl Api, place: &ReleaseRef) -> Result<(&'static Family, Access)> {
+pub async fn access(
+    api: &impl Api,
+    place: &ReleaseRef,
+) -> Result<(&'static Family, ReleaseConnectionInfo)> {
     read(api, place).await
 }
 
 pub(crate) fn read<'a>(
     api: &'a dyn DynApi,
     place: &'a ReleaseRef,
-) -> BoxFuture<'a, Result<(&'static Family, Access)>> {
+) -> BoxFuture<'a, Result<(&'static Family, ReleaseConnectionInfo)>> {
     Box::pin(async move {
         let (applied, pods) = futures::join!(place.applied(api), place.objects(api));
         let (applied, pods): (_, Vec<Pod>) = (applied?, pods?);
@@ -69,7 +72,7 @@ pub(crate) async fn reach(
     place: &ReleaseRef,
     desired: Desired<Value>,
     mut pods: Vec<Pod>,
-) -> Result<(&'static Family, Access)> {
+) -> Result<(&'static Family, ReleaseConnectionInfo)> {
     let chart = &desired.chart;
     let family = of_chart(chart)
         .ok_or_else(|| Refusal::absent(format!("chart {chart} has no servers to query")))?;
@@ -94,6 +97,6 @@ pub(crate) async fn reach(
     let secrets = (family.secrets)(&desired);
     Ok((
         family,
-        Access::read(api, place, desired, pods, secrets, places).await?,
+        ReleaseConnectionInfo::read(api, place, desired, pods, secrets, places).await?,
     ))
 }

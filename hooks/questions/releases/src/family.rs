@@ -7,11 +7,11 @@ use midships_model::view::ReleaseValues;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Refusal, ReleaseRef, Result};
 
 /// Queries a release's servers.
-pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<QueryReport>>;
+pub type Query = for<'a> fn(&'a ReleaseConnectionInfo) -> LocalBoxFuture<'a, Result<QueryReport>>;
 
 /// Each component, its number of StatefulSets, and the number of pods in each.
 pub(crate) type WorkloadSizes = Vec<(&'static str, u64, u64)>;

@@ -45,4 +45,6 @@ pub use api::{Api, Refusal, ReleaseRef, Result};
 pub use details::{Details, details};
 pub use operations::Operations;
 pub use releases::{Release, Releases, releases};
-pub use servers::Servers;
+pub use servers::ReleaseServerClient;
+/// The former name of [`ReleaseServerClient`].
+pub use servers::ReleaseServerClient as Servers;

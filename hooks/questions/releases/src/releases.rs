@@ -95,18 +95,18 @@ fn names_and_labels<'de, D: serde::Deserializer<'de>>(input: D) -> Result<Object
 /// The API server's `Table` response, which holds the columns that `kubectl get` prints.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Table {
-    column_definitions: Vec<Column>,
-    rows: Option<Vec<Row>>,
+struct TableResponse {
+    column_definitions: Vec<TableColumn>,
+    rows: Option<Vec<TableRow>>,
 }
 
 #[derive(Deserialize)]
-struct Column {
+struct TableColumn {
     name: String,
 }
 
 #[derive(Deserialize)]
-struct Row {
+struct TableRow {
     cells: Vec<Value>,
     object: MetadataOnlyObject,
 }
@@ -128,10 +128,10 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
             hook_maps(api, namespace),
             resources::<StatefulSet>(api, namespace)
                 .about("StatefulSets")
-                .list_as::<Table>(CLUSTER, AS_TABLE),
+                .list_as::<TableResponse>(CLUSTER, AS_TABLE),
             resources::<Deployment>(api, namespace)
                 .about("Deployments")
-                .list_as::<Table>(CLUSTER, AS_TABLE),
+                .list_as::<TableResponse>(CLUSTER, AS_TABLE),
             resources::<Job>(api, namespace)
                 .about("Jobs")
                 .list(OF_HOOKS),
@@ -257,7 +257,7 @@ async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<Meta
 
 /// Sums the ready and desired pods of each release, from the `READY` column of its workloads, which
 /// has cells such as `2/3`.
-fn ready_counts(tables: impl Iterator<Item = Table>) -> BTreeMap<ReleaseKey, PodCounts> {
+fn ready_counts(tables: impl Iterator<Item = TableResponse>) -> BTreeMap<ReleaseKey, PodCounts> {
     let mut counts: BTreeMap<ReleaseKey, PodCounts> = BTreeMap::new();
     for table in tables {
         let Some(column) = table
@@ -412,8 +412,10 @@ mod tests {
         };
         let table = |rows: Value| {
             let columns = json!([{"name": "Name"}, {"name": "Ready"}, {"name": "Age"}]);
-            serde_json::from_value::<Table>(json!({"columnDefinitions": columns, "rows": rows}))
-                .unwrap()
+            serde_json::from_value::<TableResponse>(
+                json!({"columnDefinitions": columns, "rows": rows}),
+            )
+            .unwrap()
         };
         let tables = [
             table(json!([row("a", "1/1"), row("b", "2/3")])),

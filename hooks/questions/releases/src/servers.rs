@@ -4,31 +4,34 @@ use midships_questions_redis as of_redis;
 use midships_questions_rocketmq as of_rocketmq;
 
 use crate::api::{Api, Refusal, ReleaseRef, Result};
-pub use crate::families::redis::RedisPods;
-pub use crate::families::rocketmq::RocketmqPods;
+pub use crate::families::redis::RedisPodClient;
+pub use crate::families::rocketmq::RocketmqPodClient;
 use crate::families::{self, redis, rocketmq};
 
 /// A client for the servers of a release, with the addresses from which queries discover the
 /// others.
 #[derive(Debug)]
-pub enum Servers {
+pub enum ReleaseServerClient {
     /// A Redis or Valkey release.
-    Redis(RedisPods, of_redis::Scope),
+    Redis(RedisPodClient, of_redis::Scope),
     /// A RocketMQ release.
-    Rocketmq(RocketmqPods, of_rocketmq::Scope),
+    Rocketmq(RocketmqPodClient, of_rocketmq::Scope),
 }
+
+/// The former name of [`ReleaseServerClient`].
+pub use self::ReleaseServerClient as Servers;
 
 /// Creates a client for the servers of a Redis or RocketMQ release.
 ///
 /// # Errors
 /// If the caller may not read the release or its password, or the release has no servers that can
 /// be queried.
-pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<Servers> {
+pub async fn of_release(api: &impl Api, place: &ReleaseRef) -> Result<ReleaseServerClient> {
     let (family, access) = families::access(api, place).await?;
     if family.name == redis::FAMILY.name {
-        redis::connect(&access).map(|(pods, scope)| Servers::Redis(pods, scope))
+        redis::connect(&access).map(|(pods, scope)| ReleaseServerClient::Redis(pods, scope))
     } else if family.name == rocketmq::FAMILY.name {
-        rocketmq::connect(&access).map(|(pods, scope)| Servers::Rocketmq(pods, scope))
+        rocketmq::connect(&access).map(|(pods, scope)| ReleaseServerClient::Rocketmq(pods, scope))
     } else {
         Err(Refusal::absent(format!(
             "this query is not available for {} releases",

@@ -3,7 +3,7 @@
 use midships_model::change::field_words;
 
 use crate::{
-    ChangePreview, RiskKind, Severity, Side, change, forbidden_changes, models, validate,
+    ChangePreview, RiskKind, Severity, UpgradeSide, change, forbidden_changes, models, validate,
     without_effect,
 };
 
@@ -143,7 +143,7 @@ fn an_advisory_warns_an_existing_release_and_refuses_a_new_violation() {
             );
             assert!(matches!(
                 change(chart, "", values).unwrap(),
-                ChangePreview::Refused(Side::New, _)
+                ChangePreview::Refused(UpgradeSide::New, _)
             ));
         }
     }

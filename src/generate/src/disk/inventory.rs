@@ -19,12 +19,12 @@ const FIRST_RELEASE: &str = include_str!("first-release.sha256");
 
 /// The files written for one chart.
 #[derive(Debug, Default, Deserialize, Serialize)]
-pub(super) struct Inventory {
+pub(super) struct GeneratedFileList {
     /// SHA-256 digests by path, relative to the output directory.
     pub(super) files: BTreeMap<String, String>,
 }
 
-impl Inventory {
+impl GeneratedFileList {
     /// The path of the file that lists the generated files of the chart `owner`.
     pub(super) fn path(owner: &str) -> String {
         format!("schemas/.{owner}.generated.json")

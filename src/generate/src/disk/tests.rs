@@ -61,9 +61,9 @@ fn what_is_written_is_found_unchanged_and_every_change_is_found() {
     output.put("charts/rocketmq/templates/extra.yaml", "");
     fs::remove_file(root.join("schemas/rocketmq.model.json")).unwrap();
     let expected = [
-        Difference::Missing("schemas/rocketmq.model.json".to_owned()),
-        Difference::Changed("charts/rocketmq/values.yaml".to_owned()),
-        Difference::Stray("charts/rocketmq/templates/extra.yaml".to_owned()),
+        FileDifference::Missing("schemas/rocketmq.model.json".to_owned()),
+        FileDifference::Changed("charts/rocketmq/values.yaml".to_owned()),
+        FileDifference::Stray("charts/rocketmq/templates/extra.yaml".to_owned()),
     ];
     assert_eq!(check(root, Some("rocketmq")).unwrap(), expected);
     assert_eq!(write(root, Some("rocketmq")).unwrap(), expected);
@@ -152,8 +152,8 @@ fn an_inventory_cannot_claim_files_outside_its_chart() {
         .map(|path| (path.to_owned(), digest(b"mine")))
         .into();
     fs::write(
-        output.root().join(Inventory::path("a")),
-        Inventory { files }.to_bytes(),
+        output.root().join(GeneratedFileList::path("a")),
+        GeneratedFileList { files }.to_bytes(),
     )
     .unwrap();
     output.plan(&[CHART, POD]).apply().unwrap();

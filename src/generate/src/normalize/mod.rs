@@ -1,6 +1,6 @@
 //! Rewrites ordinary Helm spellings into the one form that the model, the rules and the templates read.
 //!
-//! [`ValueShape`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
+//! [`NormalizationSchema`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
 
 pub(crate) mod globals;
 mod scalars;
@@ -10,7 +10,7 @@ mod shape;
 use midships_model::description::Description;
 use serde_json::{Value, json};
 
-pub(crate) use shape::ValueShape;
+pub(crate) use shape::NormalizationSchema;
 
 /// Returns the content of a chart's `fields.json`, which tells the templates how to normalize
 /// values. For an offering, the `settable` fields are a subset of the `base` chart's.
@@ -31,7 +31,7 @@ pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
         })
         .collect();
     json!({
-        "shape": ValueShape::of(settable.schema()),
+        "shape": NormalizationSchema::of(settable.schema()),
         "globals": globals::targets(settable),
         "manifest": manifest,
     })

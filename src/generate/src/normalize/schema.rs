@@ -7,21 +7,25 @@ use midships_model::fields::quantity::{
 use serde_json::{Value, json};
 
 use super::scalars::{self, MAX_EXACT, VersionSpellings};
-use super::shape::{SpellingKind, is_required};
+use super::shape::{NormalizationKind, is_required};
 
 /// Widens a schema in place to accept alternative spellings. Fields keep a single type where
 /// possible, because Kubeapps builds its form from this schema. A field with a default need not
 /// allow null, because Helm removes the null before it validates.
 pub(crate) fn widen(schema: &mut Value) {
-    let kind = SpellingKind::of(schema);
-    let is_group = matches!(kind, Some(SpellingKind::Group | SpellingKind::Resources));
-    let text = scalars::text_member(schema).or((kind == Some(SpellingKind::Text)).then_some(""));
+    let kind = NormalizationKind::of(schema);
+    let is_group = matches!(
+        kind,
+        Some(NormalizationKind::Group | NormalizationKind::Resources)
+    );
+    let text =
+        scalars::text_member(schema).or((kind == Some(NormalizationKind::Text)).then_some(""));
     if let Some(member) = text.and_then(|pointer| schema.pointer_mut(pointer)) {
         allow(member, "number");
         allow(member, "boolean");
         // Forbid negative numbers for labels, because a label value cannot start with a minus sign.
         // A field that an offering adds is exempt: the chart checks it after converting it to text.
-        let is_label = member["pattern"].is_string() && kind != Some(SpellingKind::Text);
+        let is_label = member["pattern"].is_string() && kind != Some(NormalizationKind::Text);
         member["minimum"] = json!(if is_label { 0.0 } else { -MAX_EXACT });
         member["maximum"] = json!(MAX_EXACT);
     }
@@ -51,11 +55,11 @@ pub(crate) fn widen(schema: &mut Value) {
         group.insert("patternProperties".to_owned(), json!({ "^x-": {} }));
     }
     match kind {
-        Some(SpellingKind::Resources) => {
+        Some(NormalizationKind::Resources) => {
             let amount = schema["properties"]["other"]["additionalProperties"].clone();
             schema["patternProperties"][RESOURCE_NAME_PATTERN] = amount;
         }
-        Some(SpellingKind::Bytes) if schema["enum"].is_null() => {
+        Some(NormalizationKind::Bytes) if schema["enum"].is_null() => {
             allow(schema, "integer");
             if schema["pattern"] == BYTES_OR_ZERO_PATTERN {
                 schema["minimum"] = json!(0);
@@ -65,8 +69,8 @@ pub(crate) fn widen(schema: &mut Value) {
                 schema["minimum"] = json!(MIN_PLAIN_BYTES);
             }
         }
-        Some(SpellingKind::Version) => widen_version(schema),
-        Some(SpellingKind::Secrets) => {
+        Some(NormalizationKind::Version) => widen_version(schema),
+        Some(NormalizationKind::Secrets) => {
             let item = &mut schema["items"];
             item["properties"] = json!({ "name": item.clone() });
             item["required"] = json!(["name"]);

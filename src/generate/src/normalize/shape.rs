@@ -15,7 +15,7 @@ use super::scalars::{self, VersionSpellings};
 /// The spellings that a value accepts in addition to its canonical one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum SpellingKind {
+pub(super) enum NormalizationKind {
     /// A group of fields: any may be absent or null, and `x-` keys are ignored.
     Group,
     /// A `requests` or `limits` group. Resources other than CPU and memory are moved under its
@@ -33,7 +33,7 @@ pub(super) enum SpellingKind {
     Version,
 }
 
-impl SpellingKind {
+impl NormalizationKind {
     pub(super) fn of(schema: &Value) -> Option<Self> {
         let is_field = schema["x-group"].is_string() || schema["$schema"].is_string();
         if is_field && schema["properties"].is_object() {
@@ -58,14 +58,14 @@ impl SpellingKind {
 /// How to normalize one value. Kubernetes objects that the chart passes through are not normalized,
 /// and keep their nulls.
 #[derive(Debug, Serialize)]
-pub(crate) struct ValueShape {
+pub(crate) struct NormalizationSchema {
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<SpellingKind>,
+    kind: Option<NormalizationKind>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    fields: BTreeMap<String, ValueShape>,
+    fields: BTreeMap<String, NormalizationSchema>,
     /// The shape of each list item or map value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    each: Option<Box<ValueShape>>,
+    each: Option<Box<NormalizationSchema>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     default: Option<Value>,
     /// The value that `null` stands for, if `null` clears the field instead of restoring its
@@ -82,10 +82,10 @@ pub(crate) struct ValueShape {
     keys: Option<Value>,
 }
 
-impl ValueShape {
+impl NormalizationSchema {
     /// Derives the normalization rules for a value from its JSON Schema.
     pub(crate) fn of(schema: &Value) -> Self {
-        let kind = SpellingKind::of(schema);
+        let kind = NormalizationKind::of(schema);
         let properties = schema["properties"].as_object().into_iter().flatten();
         let fields = properties.map(|(name, property)| {
             let mut field = Self::of(property);
@@ -113,7 +113,7 @@ impl ValueShape {
         if scalars::text_member(schema).is_some()
             && let Some(member) = shape.fields.get_mut("value").or(shape.each.as_deref_mut())
         {
-            member.kind = Some(SpellingKind::Text);
+            member.kind = Some(NormalizationKind::Text);
         }
         shape
     }
@@ -129,10 +129,10 @@ impl ValueShape {
         let VersionSpellings { aliases, ambiguous } = &self.versions;
         let read = value.to_string();
         match self.kind {
-            Some(SpellingKind::Text) => {
+            Some(NormalizationKind::Text) => {
                 scalars::as_text(value).is_some_and(|text| !text.eq_ignore_ascii_case(written))
             }
-            Some(SpellingKind::Version) if value.is_number() => {
+            Some(NormalizationKind::Version) if value.is_number() => {
                 (aliases.contains_key(&read) || ambiguous.contains_key(&read))
                     && written.strip_suffix(".0").unwrap_or(written) != read
             }
@@ -153,7 +153,7 @@ impl ValueShape {
     fn is_group(&self) -> bool {
         matches!(
             self.kind,
-            Some(SpellingKind::Group | SpellingKind::Resources)
+            Some(NormalizationKind::Group | NormalizationKind::Resources)
         )
     }
 
@@ -171,8 +171,10 @@ impl ValueShape {
 
     fn rewrite(&self, value: &mut Value, is_complete: bool) {
         let text = match self.kind {
-            Some(SpellingKind::Text) => scalars::as_text(value),
-            Some(SpellingKind::Version) => self.versions.aliases.get(&value.to_string()).cloned(),
+            Some(NormalizationKind::Text) => scalars::as_text(value),
+            Some(NormalizationKind::Version) => {
+                self.versions.aliases.get(&value.to_string()).cloned()
+            }
             _ => None,
         };
         if let Some(text) = text {
@@ -185,7 +187,7 @@ impl ValueShape {
                     let is_reference = item
                         .as_object()
                         .is_some_and(|item| item.keys().eq(["name"]));
-                    if self.kind == Some(SpellingKind::Secrets) && is_reference {
+                    if self.kind == Some(NormalizationKind::Secrets) && is_reference {
                         *item = item["name"].take();
                     } else if let Some(each) = &self.each {
                         each.rewrite(item, is_complete);
@@ -195,8 +197,8 @@ impl ValueShape {
             Value::Number(number) => {
                 let amount = number.as_f64().unwrap_or_default();
                 let is_size = amount == 0.0 || amount >= f64::from(MIN_PLAIN_BYTES);
-                if self.kind == Some(SpellingKind::Quantity)
-                    || (self.kind == Some(SpellingKind::Bytes) && is_size)
+                if self.kind == Some(NormalizationKind::Quantity)
+                    || (self.kind == Some(NormalizationKind::Bytes) && is_size)
                 {
                     *value = json!(amount.to_string());
                 }
@@ -216,7 +218,7 @@ impl ValueShape {
                 }
             }
         }
-        if self.kind == Some(SpellingKind::Resources) {
+        if self.kind == Some(NormalizationKind::Resources) {
             self.collect_other_resources(members);
         }
         members.retain(|key, member| {

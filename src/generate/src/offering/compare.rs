@@ -88,7 +88,7 @@ impl Offering {
         previous: &Self,
         releases: &[(String, String)],
     ) -> Result<Comparison, ValidateError> {
-        let versions = VersionPair {
+        let versions = OfferingVersionPair {
             old: previous,
             new: self,
         };
@@ -191,12 +191,12 @@ impl ReleaseUpgrade {
     }
 }
 
-struct VersionPair<'a> {
+struct OfferingVersionPair<'a> {
     old: &'a Offering,
     new: &'a Offering,
 }
 
-impl VersionPair<'_> {
+impl OfferingVersionPair<'_> {
     fn have_one_base(&self) -> bool {
         self.old.base() == self.new.base()
     }
@@ -253,7 +253,7 @@ impl VersionPair<'_> {
         // Collect the required fields that have no value, as in an example release. Only the user
         // knows their values, so errors about them are ignored.
         let missing = self.old.description().missing(&current);
-        let mut attempt = UpgradeAttempt {
+        let mut attempt = UpgradeValuesSearch {
             old: self.old,
             new: self.new,
             left_to_user: missing.iter().map(|field| field.path.to_owned()).collect(),
@@ -290,7 +290,7 @@ impl VersionPair<'_> {
 }
 
 /// The search for values with which one release can upgrade.
-struct UpgradeAttempt<'a> {
+struct UpgradeValuesSearch<'a> {
     old: &'a Offering,
     new: &'a Offering,
     /// The release's values in the previous version, with their defaults.
@@ -305,7 +305,7 @@ struct UpgradeAttempt<'a> {
     edits: Vec<String>,
 }
 
-impl UpgradeAttempt<'_> {
+impl UpgradeValuesSearch<'_> {
     /// The errors of `midships check --before` for an upgrade to these values.
     fn refusals(&self, text: &str) -> Result<Vec<Finding>, ValidateError> {
         let mut findings = self.new.errors(text)?;

@@ -8,7 +8,7 @@ use midships_model::description::is_empty;
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
-use super::own_fields::{MapKey, OwnField, Type};
+use super::own_fields::{OwnField, TargetMapKey, Type};
 use super::range::QuantityRange;
 
 /// A field's path and its value.
@@ -25,14 +25,14 @@ pub(super) struct SizeSelector {
 
 /// A field that the offering adds, and the map keys of the base chart that it sets.
 #[derive(Clone, Debug)]
-pub(super) struct OwnFieldTargets {
+pub(super) struct AddedFieldMapping {
     pub name: String,
     pub kind: Type,
-    pub targets: Vec<MapKey>,
+    pub targets: Vec<TargetMapKey>,
     pub schema: Value,
 }
 
-impl OwnFieldTargets {
+impl AddedFieldMapping {
     /// The template lines that check the field's value and set its keys.
     fn template(&self) -> String {
         let Self { name, schema, .. } = self;
@@ -103,7 +103,7 @@ pub(crate) struct OfferingOverrides {
     /// The bounds of quantities.
     pub(super) ranges: Vec<QuantityRange>,
     /// The fields that the offering adds to those of the built-in chart.
-    pub(super) own: Vec<OwnFieldTargets>,
+    pub(super) own: Vec<AddedFieldMapping>,
 }
 
 impl OfferingOverrides {
@@ -144,7 +144,9 @@ impl OfferingOverrides {
     /// The name of the offering-defined field that sets the map key at `path`, or any key of the
     /// map at `path`.
     pub(crate) fn own_field_of(&self, path: &str) -> Option<&str> {
-        let sets = |MapKey { map, key, .. }: &MapKey| path == map || path == format!("{map}.{key}");
+        let sets = |TargetMapKey { map, key, .. }: &TargetMapKey| {
+            path == map || path == format!("{map}.{key}")
+        };
         let field = self
             .own
             .iter()
@@ -161,12 +163,15 @@ impl OfferingOverrides {
             .filter(|field| !is_empty(&values[&field.name]));
         let keys = own.flat_map(|field| {
             let differs = move |value: &Value| word(value) != word(&values[&field.name]);
-            let given = field.targets.iter().filter(move |MapKey { map, key, .. }| {
-                at(values, map)
-                    .and_then(|map| map.get(key))
-                    .is_some_and(differs)
-            });
-            given.map(|MapKey { map, key, .. }| (format!("{map}.{key}"), field.name.as_str()))
+            let given = field
+                .targets
+                .iter()
+                .filter(move |TargetMapKey { map, key, .. }| {
+                    at(values, map)
+                        .and_then(|map| map.get(key))
+                        .is_some_and(differs)
+                });
+            given.map(|TargetMapKey { map, key, .. }| (format!("{map}.{key}"), field.name.as_str()))
         });
         keys.collect()
     }
@@ -200,7 +205,7 @@ impl OfferingOverrides {
             .filter(|field| !is_empty(&values[&field.name]))
         {
             for target in &field.targets {
-                let MapKey { map, key, .. } = target;
+                let TargetMapKey { map, key, .. } = target;
                 let mut members = at(&completed, map)
                     .and_then(Value::as_object)
                     .cloned()
@@ -250,7 +255,7 @@ impl OfferingOverrides {
                 choice.field
             );
         }
-        text.extend(self.own.iter().map(OwnFieldTargets::template));
+        text.extend(self.own.iter().map(AddedFieldMapping::template));
         text.extend(self.ranges.iter().map(|range| range.template(chart)));
         text.push_str("{{- end }}\n");
         text

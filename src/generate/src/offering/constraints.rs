@@ -6,7 +6,7 @@ use midships_model::fields::quantity::thousandths;
 use serde_json::{Value, json};
 
 use super::file::{Exposed, bounds};
-use super::findings::Findings;
+use super::findings::FindingCollector;
 use super::range::is_quantity;
 use crate::schema;
 
@@ -16,7 +16,7 @@ pub(super) fn check(
     entry: &Exposed,
     field: &Field<'_>,
     default: &Value,
-    findings: &mut Findings,
+    findings: &mut FindingCollector,
 ) {
     let mut add = |key: &str, found: String, allowed: String, hint: &str| {
         findings.add(
@@ -115,7 +115,7 @@ fn check_default(
     entry: &Exposed,
     field: &Field<'_>,
     default: &Value,
-    findings: &mut Findings,
+    findings: &mut FindingCollector,
 ) {
     let mut narrowed = field.schema.clone();
     bounds(&mut narrowed, entry);

@@ -239,7 +239,7 @@ pub(super) struct File {
 impl File {
     /// The file with its values in canonical spelling.
     pub(super) fn normalized(mut self, base: &Description) -> Self {
-        let shape = crate::normalize::ValueShape::of(base.schema());
+        let shape = crate::normalize::NormalizationSchema::of(base.schema());
         let sizes = self.sizes.iter_mut().flat_map(|sizes| &mut sizes.choices);
         for excerpt in sizes
             .map(|size| &mut size.values)

@@ -6,9 +6,9 @@ use crate::validate::dotted;
 
 /// Collects findings about an offering file. Their source positions are added later.
 #[derive(Debug, Default)]
-pub(super) struct Findings(pub Vec<Finding>);
+pub(super) struct FindingCollector(pub Vec<Finding>);
 
-impl Findings {
+impl FindingCollector {
     /// Adds a finding about the value at the path segments `steps`.
     pub(super) fn add(
         &mut self,

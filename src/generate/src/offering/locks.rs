@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::constraints::given_bounds;
 use super::file::File;
-use super::findings::Findings;
-use super::states::{FieldState, FieldStates};
+use super::findings::FindingCollector;
+use super::states::{FieldExposure, FieldExposureTable};
 
 /// Each entry has a field, the fields that can bypass a lock on it, and how they do. `*` matches
 /// any path prefix, and `@` stands for the prefix that `*` matched in the first field.
@@ -90,13 +90,13 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
 pub(super) fn check(
     file: &File,
     base: &Description,
-    states: &FieldStates<'_>,
-    findings: &mut Findings,
+    states: &FieldExposureTable<'_>,
+    findings: &mut FindingCollector,
 ) {
     let fields = base.fields();
     let is_open = |path: &str| match states.of(path) {
-        Some(FieldState::Hidden) => true,
-        Some(FieldState::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
+        Some(FieldExposure::Hidden) => true,
+        Some(FieldExposure::Exposed(entry)) => entry.path != path || entry.choices.is_empty(),
         _ => false,
     };
     for field in &fields {
@@ -106,7 +106,7 @@ pub(super) fn check(
         let steps: Vec<&str> = steps.iter().map(String::as_str).collect();
         let is_fixed = matches!(
             states.of(field.path),
-            Some(FieldState::Locked(_) | FieldState::Sized(_))
+            Some(FieldExposure::Locked(_) | FieldExposure::Sized(_))
         );
         if is_fixed && field.schema["x-recovery"] == true {
             findings.add(

@@ -4,10 +4,10 @@ use midships_model::description::{Description, OF_PARENTS, is_within};
 use midships_model::rules::{Finding, Severity};
 
 use super::file::{File, groups};
-use super::findings::{Findings, finding};
+use super::findings::{FindingCollector, finding};
 use super::own_fields::OwnField;
-use super::placement::Placement;
-use super::printed::Printed;
+use super::placement::YamlOutputPosition;
+use super::printed::TrackedUserInput;
 use crate::namespace::ALIASES;
 use crate::rendered::Chart;
 use crate::template::actions::{self, Action, Operand, Pipeline, TemplatePiece};
@@ -44,11 +44,11 @@ struct TemplateMistake {
 }
 
 /// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
-pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
+pub(super) fn check(file: &File, base: &Description, findings: &mut FindingCollector) {
     let mut read = Vec::new();
     let fields = file.fields.iter();
     let own: Vec<_> = fields
-        .map(|field| (field, Printed::of(field, &field.schema(base))))
+        .map(|field| (field, TrackedUserInput::of(field, &field.schema(base))))
         .collect();
     for (steps, excerpt) in file.excerpts() {
         let manifests = excerpt
@@ -60,7 +60,7 @@ pub(super) fn check(file: &File, base: &Description, findings: &mut Findings) {
                 base,
                 own: &own,
                 blocks: Vec::new(),
-                variables: vec![("$".to_owned(), Printed::Nothing)],
+                variables: vec![("$".to_owned(), TrackedUserInput::Nothing)],
                 read: &mut read,
                 mistakes: Vec::new(),
             };
@@ -145,22 +145,22 @@ pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart
 }
 
 /// An `if`, `with`, `range` or `define` block of a template whose `end` has not been reached yet.
-struct OpenBlock {
+struct OpenTemplateBlock {
     keyword: String,
     /// The number of variables that were declared before the block.
     variables: usize,
     /// The user input that `.` can contain inside the block.
-    dot: Printed,
+    dot: TrackedUserInput,
 }
 
 struct TemplateChecker<'a> {
     file: &'a File,
     base: &'a Description,
     /// The fields that the offering adds, each with the user input that it can contain.
-    own: &'a [(&'a OwnField, Printed)],
-    blocks: Vec<OpenBlock>,
+    own: &'a [(&'a OwnField, TrackedUserInput)],
+    blocks: Vec<OpenTemplateBlock>,
     /// The template variables in scope, each with the user input that it can contain.
-    variables: Vec<(String, Printed)>,
+    variables: Vec<(String, TrackedUserInput)>,
     /// The names of the offering's own fields that the manifests read.
     read: &'a mut Vec<String>,
     mistakes: Vec<TemplateMistake>,
@@ -182,9 +182,9 @@ impl TemplateChecker<'_> {
                 continue;
             };
             let printed = self.action(action);
-            if !matches!(printed, Printed::Nothing)
+            if !matches!(printed, TrackedUserInput::Nothing)
                 && let Some((found, hint, severity)) =
-                    printed.problem(Placement::of(&pieces, index).as_ref())
+                    printed.problem(YamlOutputPosition::of(&pieces, index).as_ref())
             {
                 self.mistakes.push(TemplateMistake {
                     found: format!("`{}`, {found}", actions::print(&pieces[index..=index])),
@@ -212,7 +212,7 @@ impl TemplateChecker<'_> {
     }
 
     /// Checks one `{{ }}` action for mistakes, and returns the user input that it can print.
-    fn action(&mut self, action: &Action) -> Printed {
+    fn action(&mut self, action: &Action) -> TrackedUserInput {
         let first = action.pipeline.first().and_then(|command| command.first());
         let is_block = first.is_some_and(|term| term.is("block"));
         let keyword = action
@@ -224,21 +224,21 @@ impl TemplateChecker<'_> {
                 format!("`{keyword}` outside a block"),
                 "remove it, or add its `if`, `with` or `range`",
             );
-            return Printed::Nothing;
+            return TrackedUserInput::Nothing;
         }
         if keyword == "end" {
             let variables = self.blocks.pop().map_or(1, |block| block.variables);
             self.variables.truncate(variables);
-            return Printed::Nothing;
+            return TrackedUserInput::Nothing;
         }
         let is_bare = matches!(&action.head[..], [word] if ["else", "break", "continue"].contains(&word.as_str()));
         let printed = if is_bare {
-            Printed::Nothing
+            TrackedUserInput::Nothing
         } else {
             self.pipeline(&action.pipeline)
         };
         if ["if", "with", "range", "define", "block"].contains(&keyword) {
-            self.blocks.push(OpenBlock {
+            self.blocks.push(OpenTemplateBlock {
                 keyword: keyword.to_owned(),
                 variables: self.variables.len(),
                 dot: if keyword == "if" {
@@ -260,11 +260,11 @@ impl TemplateChecker<'_> {
         if action.head.is_empty() && !is_block {
             printed
         } else {
-            Printed::Nothing
+            TrackedUserInput::Nothing
         }
     }
 
-    fn dot(&self) -> Printed {
+    fn dot(&self) -> TrackedUserInput {
         self.blocks
             .last()
             .map(|block| block.dot.clone())
@@ -273,8 +273,8 @@ impl TemplateChecker<'_> {
 
     /// Checks a template pipeline for mistakes, and returns the user input that its result can
     /// contain.
-    fn pipeline(&mut self, pipeline: &Pipeline) -> Printed {
-        let mut printed = Printed::Nothing;
+    fn pipeline(&mut self, pipeline: &Pipeline) -> TrackedUserInput {
+        let mut printed = TrackedUserInput::Nothing;
         for command in pipeline {
             let Some(function) = command.first() else {
                 self.refuse(
@@ -311,12 +311,12 @@ impl TemplateChecker<'_> {
     }
 
     /// Checks one operand of a template command, and returns the user input that it can contain.
-    fn word(&mut self, word: &str) -> Printed {
+    fn word(&mut self, word: &str) -> TrackedUserInput {
         let start = word.split('.').next().unwrap_or_default();
         let mut printed = if start.is_empty() {
             self.dot()
         } else {
-            Printed::Nothing
+            TrackedUserInput::Nothing
         };
         if start.starts_with('$') {
             match self.variables.iter().rfind(|(name, _)| name == start) {
@@ -351,7 +351,7 @@ impl TemplateChecker<'_> {
             Some(rest) if rest.starts_with('.') => self.value(&rest[1..]),
             // The operand reads a member of a variable that holds `.Values` or a map. Find the
             // offering's fields that could be that member.
-            _ if path.len() > 1 && matches!(printed, Printed::OneOf(_)) => {
+            _ if path.len() > 1 && matches!(printed, TrackedUserInput::OneOf(_)) => {
                 let ends = |field: &OwnField| field.sets.iter().any(|key| key.ends_with(path));
                 self.held(|field| field.name == path[1..] || ends(field))
             }
@@ -360,9 +360,11 @@ impl TemplateChecker<'_> {
     }
 
     /// Returns the riskiest user input among the offering's own fields that `is_selected` accepts.
-    fn held(&self, is_selected: impl Fn(&OwnField) -> bool) -> Printed {
+    fn held(&self, is_selected: impl Fn(&OwnField) -> bool) -> TrackedUserInput {
         let selected = self.own.iter().filter(|(field, _)| is_selected(field));
-        selected.fold(Printed::Nothing, |all, (_, one)| all.or(one.clone()))
+        selected.fold(TrackedUserInput::Nothing, |all, (_, one)| {
+            all.or(one.clone())
+        })
     }
 
     /// Reports a path from the root context that starts with an unknown object. Helm would silently
@@ -400,7 +402,7 @@ impl TemplateChecker<'_> {
     }
 
     /// Checks that a path below `.Values` exists, and returns the user input that it can contain.
-    fn value(&mut self, path: &str) -> Printed {
+    fn value(&mut self, path: &str) -> TrackedUserInput {
         if let Some(field) = self.file.fields.iter().find(|field| field.name == path) {
             self.read.push(field.name.clone());
             return self.held(|field| field.name == path);

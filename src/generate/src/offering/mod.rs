@@ -41,18 +41,18 @@ use crate::change::{ChangeError, ChangePreview};
 use crate::chart::{self, ChartInputs};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
-use crate::own_image::OwnImage;
+use crate::own_image::MidshipsImage;
 use crate::portal::PortalForm;
 use crate::registry::{self, ChartEntry};
 use crate::rendered::Chart;
-use crate::review::Review;
-use crate::validate::{self, CompiledFields, ValidateError, ValidationTarget, dotted};
+use crate::review::ValuesReview;
+use crate::validate::{self, CompiledValuesSchema, ValidateError, ValidationTarget, dotted};
 use crate::yaml;
-use completion::{OfferingOverrides, OwnFieldTargets, SizeSelector};
+use completion::{AddedFieldMapping, OfferingOverrides, SizeSelector};
 use file::File;
-use findings::{Findings, finding};
-use narrowed::{DescriptionAudience, narrowed};
-use states::FieldStates;
+use findings::{FindingCollector, finding};
+use narrowed::{SchemaPurpose, narrowed};
+use states::FieldExposureTable;
 
 pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
@@ -94,7 +94,7 @@ pub struct Offering {
     file: File,
     icon: Option<String>,
     base: Description,
-    fields: Arc<CompiledFields>,
+    fields: Arc<CompiledValuesSchema>,
     forms: Description,
     completion: OfferingOverrides,
     portal: Option<PortalForm>,
@@ -132,7 +132,7 @@ impl Offering {
     pub fn read(
         text: &str,
         icon: Option<&Icon>,
-        images: &[OwnImage],
+        images: &[MidshipsImage],
     ) -> Result<OfferingReadResult, OfferingError> {
         Self::read_with_docs(text, icon, images, None)
     }
@@ -144,7 +144,7 @@ impl Offering {
     pub fn read_with_docs(
         text: &str,
         icon: Option<&Icon>,
-        images: &[OwnImage],
+        images: &[MidshipsImage],
         docs: Option<&DocsUrl>,
     ) -> Result<OfferingReadResult, OfferingError> {
         let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
@@ -209,8 +209,8 @@ impl Offering {
         base: Description,
         root: &yaml::Node,
     ) -> Result<OfferingReadResult, OfferingError> {
-        let mut findings = Findings::default();
-        let states = FieldStates::of_file(&file, &base, &mut findings);
+        let mut findings = FindingCollector::default();
+        let states = FieldExposureTable::of_file(&file, &base, &mut findings);
         if findings.0.is_empty() {
             own_field_checks::check(&file, &base, &states, &mut findings);
             manifests::check(&file, &base, &mut findings);
@@ -227,8 +227,8 @@ impl Offering {
             Description::of_finished(&file.name, schema, defaults).context(DescribeSnafu)
         };
         let (described, forms) = (
-            describe(DescriptionAudience::Values)?,
-            describe(DescriptionAudience::Forms)?,
+            describe(SchemaPurpose::Values)?,
+            describe(SchemaPurpose::Forms)?,
         );
         let completion = OfferingOverrides {
             locked: states.locked(&base),
@@ -244,7 +244,7 @@ impl Offering {
             own: file
                 .fields
                 .iter()
-                .map(|field| OwnFieldTargets {
+                .map(|field| AddedFieldMapping {
                     name: field.name.clone(),
                     kind: field.kind,
                     targets: field.targets(&base),
@@ -257,7 +257,7 @@ impl Offering {
             file,
             icon,
             base,
-            fields: Arc::new(CompiledFields::new(described).context(CheckSnafu)?),
+            fields: Arc::new(CompiledValuesSchema::new(described).context(CheckSnafu)?),
             forms,
             completion,
             portal: None,
@@ -360,7 +360,7 @@ impl Offering {
         text: &str,
         before: Option<&str>,
         release: Option<&Release>,
-    ) -> Result<Review, ValidateError> {
+    ) -> Result<ValuesReview, ValidateError> {
         crate::review::of(&self.target(), text, before, release)
     }
 

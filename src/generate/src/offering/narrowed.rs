@@ -7,12 +7,12 @@ use serde_json::{Map, Value, json};
 
 use super::completion::put;
 use super::file::{Exposed, File, bounds};
-use super::states::{FieldState, FieldStates, simplified};
+use super::states::{FieldExposure, FieldExposureTable, simplified};
 use crate::forms::Language;
 
 /// The consumer of a field description, which decides whether hidden fields are included.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum DescriptionAudience {
+pub(super) enum SchemaPurpose {
     /// Forms, which get only the exposed fields.
     Forms,
     /// Values validation, which gets the hidden fields too.
@@ -23,8 +23,8 @@ pub(super) enum DescriptionAudience {
 pub(super) fn narrowed(
     file: &File,
     base: &Description,
-    states: &FieldStates<'_>,
-    reader: DescriptionAudience,
+    states: &FieldExposureTable<'_>,
+    reader: SchemaPurpose,
 ) -> (Value, Value) {
     let mut defaults = json!({});
     let mut properties = Map::new();
@@ -116,8 +116,8 @@ fn number(properties: &mut Map<String, Value>) {
 struct SchemaNarrower<'a> {
     file: &'a File,
     base: &'a Description,
-    states: &'a FieldStates<'a>,
-    reader: DescriptionAudience,
+    states: &'a FieldExposureTable<'a>,
+    reader: SchemaPurpose,
 }
 
 impl SchemaNarrower<'_> {
@@ -170,10 +170,10 @@ impl SchemaNarrower<'_> {
     fn field(&self, path: &str, schema: &Value, defaults: &mut Value) -> Option<Value> {
         let mut schema = schema.clone();
         match self.states.of(path)? {
-            FieldState::Locked(_) | FieldState::Sized(_) => return None,
-            FieldState::Hidden if self.reader == DescriptionAudience::Forms => return None,
-            FieldState::Hidden => schema["x-hidden"] = json!(true),
-            FieldState::Exposed(entry) => {
+            FieldExposure::Locked(_) | FieldExposure::Sized(_) => return None,
+            FieldExposure::Hidden if self.reader == SchemaPurpose::Forms => return None,
+            FieldExposure::Hidden => schema["x-hidden"] = json!(true),
+            FieldExposure::Exposed(entry) => {
                 if entry.path == path {
                     texts(&mut schema, entry);
                     bounds(&mut schema, entry);
@@ -218,8 +218,8 @@ impl SchemaNarrower<'_> {
     fn simplified(&self, condition: &Condition) -> Option<Condition> {
         let terms = simplified(condition, self.states)?.terms.into_iter();
         let (hidden, terms): (Vec<_>, Vec<_>) = terms.partition(|term| {
-            self.reader == DescriptionAudience::Forms
-                && matches!(self.states.of(&term.path), Some(FieldState::Hidden))
+            self.reader == SchemaPurpose::Forms
+                && matches!(self.states.of(&term.path), Some(FieldExposure::Hidden))
         });
         let holds = |term: &Term| {
             self.states
@@ -270,7 +270,7 @@ fn texts(schema: &mut Value, entry: &Exposed) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::findings::Findings;
+    use super::super::findings::FindingCollector;
     use super::*;
     use crate::registry::models;
     use crate::sample;
@@ -297,14 +297,14 @@ mod tests {
                     "others": others, "exposed": [{"path": path}],
                 });
                 let file: File = serde_json::from_value(file).unwrap();
-                let mut findings = Findings::default();
-                let states = FieldStates::of_file(&file, &base, &mut findings);
+                let mut findings = FindingCollector::default();
+                let states = FieldExposureTable::of_file(&file, &base, &mut findings);
                 if findings.0.is_empty() {
                     // With hidden others, the description for values has the conditions of the base chart.
                     let readers = if others == "Hidden" {
-                        DescriptionAudience::Forms
+                        SchemaPurpose::Forms
                     } else {
-                        DescriptionAudience::Values
+                        SchemaPurpose::Values
                     };
                     let (schema, defaults) = narrowed(&file, &base, &states, readers);
                     let described = Description::of_finished("one", schema, defaults);

@@ -4,10 +4,10 @@ use midships_model::description::{Description, OF_PARENTS, is_empty};
 use serde_json::json;
 
 use super::file::File;
-use super::findings::Findings;
-use super::own_fields::{MapKey, OwnField, maps};
+use super::findings::FindingCollector;
+use super::own_fields::{OwnField, TargetMapKey, maps};
 use super::pattern::translate;
-use super::states::{FieldState, FieldStates, WORDS_OF_YAML, simplified};
+use super::states::{FieldExposure, FieldExposureTable, WORDS_OF_YAML, simplified};
 use crate::validate::nearest;
 
 const RULE: &str = "offering-field";
@@ -16,8 +16,8 @@ const RULE: &str = "offering-field";
 pub(super) fn check(
     file: &File,
     base: &Description,
-    states: &FieldStates<'_>,
-    findings: &mut Findings,
+    states: &FieldExposureTable<'_>,
+    findings: &mut FindingCollector,
 ) {
     let mut taken: Vec<&str> = OF_PARENTS.into_iter().chain(WORDS_OF_YAML).collect();
     taken.extend(file.sizes.iter().map(|sizes| sizes.field.as_str()));
@@ -65,7 +65,7 @@ pub(super) fn check(
             );
         }
         for (place, path) in field.sets.iter().enumerate() {
-            let target = MapKey::of(path, base);
+            let target = TargetMapKey::of(path, base);
             let problem = match &target {
                 None => Some(unknown_map(path, base)),
                 Some(target) if keys.contains(target) => Some((
@@ -101,11 +101,11 @@ fn unknown_map(path: &str, base: &Description) -> (String, String) {
 /// Returns the allowed values and the fix if the field cannot set this map key.
 fn target_problem(
     field: &OwnField,
-    target: &MapKey,
+    target: &TargetMapKey,
     base: &Description,
-    states: &FieldStates<'_>,
+    states: &FieldExposureTable<'_>,
 ) -> Option<(String, String)> {
-    let MapKey { map, key, .. } = target;
+    let TargetMapKey { map, key, .. } = target;
     let schema = base.schema_at(map)?;
     if simplified(base.condition(map), states).is_none() {
         let allowed = format!("a key of {map} only when {}", base.condition(map));
@@ -115,9 +115,11 @@ fn target_problem(
         ));
     }
     let is_fixed = match states.of(map)? {
-        FieldState::Locked(value) => value.get(key).is_some(),
-        FieldState::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
-        FieldState::Exposed(_) | FieldState::Hidden => states.default_of(map)?.get(key).is_some(),
+        FieldExposure::Locked(value) => value.get(key).is_some(),
+        FieldExposure::Sized(values) => values.iter().any(|value| value.get(key).is_some()),
+        FieldExposure::Exposed(_) | FieldExposure::Hidden => {
+            states.default_of(map)?.get(key).is_some()
+        }
     };
     if is_fixed {
         let allowed = "a key that locked, presets and sizes do not set".to_owned();

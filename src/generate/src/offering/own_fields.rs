@@ -112,7 +112,7 @@ pub(super) struct OwnField {
 
 /// One key of a map field of the base chart.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct MapKey {
+pub(super) struct TargetMapKey {
     pub map: String,
     pub key: String,
     /// Whether the map is a server's configuration, whose values are written as they are.
@@ -122,7 +122,7 @@ pub(super) struct MapKey {
     pub keeps_booleans: bool,
 }
 
-impl MapKey {
+impl TargetMapKey {
     /// Splits `path` into a map field of the base chart and a key of that map. The key can contain
     /// dots.
     pub(super) fn of(path: &str, base: &Description) -> Option<Self> {
@@ -171,9 +171,11 @@ pub(super) fn maps(base: &Description) -> Vec<&str> {
 }
 
 impl OwnField {
-    pub(super) fn targets(&self, base: &Description) -> Vec<MapKey> {
+    pub(super) fn targets(&self, base: &Description) -> Vec<TargetMapKey> {
         let paths = self.sets.iter();
-        paths.filter_map(|path| MapKey::of(path, base)).collect()
+        paths
+            .filter_map(|path| TargetMapKey::of(path, base))
+            .collect()
     }
 
     /// Whether users can type any text.
@@ -228,7 +230,7 @@ impl OwnField {
             "default": self.default_value(),
         });
         let targets = self.targets(base);
-        for MapKey { map, key, .. } in &targets {
+        for TargetMapKey { map, key, .. } in &targets {
             let Some(map) = base.schema_at(map) else {
                 continue;
             };
@@ -272,7 +274,7 @@ impl OwnField {
 
     /// Adds the patterns and the maximum length of a free-text field to its schema: the field's
     /// own, and those of the maps that it sets.
-    fn constrain_text(&self, schema: &mut Value, targets: &[MapKey], base: &Description) {
+    fn constrain_text(&self, schema: &mut Value, targets: &[TargetMapKey], base: &Description) {
         // Collect each pattern with its description for error messages. Skip a pattern that cannot
         // be translated to the portable regex syntax, because another check reports it.
         let own = self.pattern.as_ref();

@@ -23,7 +23,7 @@ const TEXT_MAPS: [&str; 5] = [
 ];
 
 /// The position in a manifest's YAML at which one template action prints its output.
-pub(super) struct Placement {
+pub(super) struct YamlOutputPosition {
     /// The YAML around the action, with [`MARKER`] in its place.
     outline: String,
     /// `outline`, parsed as YAML.
@@ -35,7 +35,7 @@ pub(super) struct Placement {
     keys: Vec<String>,
 }
 
-impl Placement {
+impl YamlOutputPosition {
     /// Locates the action `pieces[index]` in the manifest's YAML. Returns `None` if the action is
     /// in a comment, or if its line cannot be parsed as YAML before rendering.
     pub(super) fn of(pieces: &[TemplatePiece], index: usize) -> Option<Self> {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::own_fields::OwnField;
 use super::pattern::may_contain;
-use super::placement::Placement;
+use super::placement::YamlOutputPosition;
 use crate::template::actions::Operand;
 
 /// The functions whose result contains none of their input text.
@@ -26,7 +26,7 @@ const QUOTE_ALL: &str =
 /// The user input, from the fields that an offering adds, that a template expression can contain.
 /// The variants are ordered from the least to the most likely to break the YAML.
 #[derive(Clone, Debug, Default)]
-pub(super) enum Printed {
+pub(super) enum TrackedUserInput {
     /// The expression contains no user input.
     #[default]
     Nothing,
@@ -44,7 +44,7 @@ pub(super) enum Printed {
 /// A problem with a template action: its description, the fix and the severity.
 pub(super) type Problem = (String, &'static str, Severity);
 
-impl Printed {
+impl TrackedUserInput {
     /// Describes the input that users can give for `field`, whose JSON Schema is `schema`.
     pub(super) fn of(field: &OwnField, schema: &Value) -> Self {
         if !field.is_free_text() {
@@ -129,8 +129,8 @@ impl Printed {
 
     /// Returns the problem, if any, with printing this input at `place` in a manifest. `place` is
     /// `None` if the position is unknown.
-    pub(super) fn problem(&self, place: Option<&Placement>) -> Option<Problem> {
-        let is_whole = place.is_none_or(Placement::is_whole);
+    pub(super) fn problem(&self, place: Option<&YamlOutputPosition>) -> Option<Problem> {
+        let is_whole = place.is_none_or(YamlOutputPosition::is_whole);
         let hint = if is_whole { QUOTE } else { QUOTE_ALL };
         match self {
             Self::Nothing => None,
@@ -184,7 +184,7 @@ fn is_in_word(format: &str) -> bool {
 
 /// Returns a problem if YAML would change `value` when it is printed without quotes at `place`. A
 /// number or a boolean is allowed where it can be intended, as in `replicas`.
-fn changed(value: &Value, place: &Placement, hint: &'static str) -> Option<Problem> {
+fn changed(value: &Value, place: &YamlOutputPosition, hint: &'static str) -> Option<Problem> {
     let text = word(value);
     if text.is_empty() || place.keeps(&text) {
         return None;

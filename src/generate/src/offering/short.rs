@@ -8,9 +8,9 @@ use midships_model::rabbitmq;
 use serde_json::{Value, json};
 
 use super::file::File;
-use super::findings::Findings;
-use super::narrowed::{DescriptionAudience, narrowed};
-use super::states::FieldStates;
+use super::findings::FindingCollector;
+use super::narrowed::{SchemaPurpose, narrowed};
+use super::states::FieldExposureTable;
 use crate::yaml;
 
 /// Embeds the offering file of each short form. Each file ends in its `exposed` list, to which the
@@ -47,8 +47,8 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
         .map_err(|source| DescriptionError::Defaults { source })?;
     // Findings are discarded here. Tests validate these built-in files, and doing so on every run
     // would be too slow.
-    let states = FieldStates::of_file(&file, base, &mut Findings::default());
-    let (mut schema, defaults) = narrowed(&file, base, &states, DescriptionAudience::Forms);
+    let states = FieldExposureTable::of_file(&file, base, &mut FindingCollector::default());
+    let (mut schema, defaults) = narrowed(&file, base, &states, SchemaPurpose::Forms);
     for field in base.fields() {
         let pointer = format!("/properties/{}", field.path.replace('.', "/properties/"));
         let Some(own) = schema.pointer_mut(&pointer) else {

@@ -12,12 +12,12 @@ use super::constraints::{self, given_bounds};
 use super::file::{
     Exposed, File, PartialValues, Sizes, UnlistedFieldPolicy, groups, satisfies_bounds,
 };
-use super::findings::Findings;
+use super::findings::FindingCollector;
 use crate::validate::nearest;
 
 /// How an offering treats one field of its base chart.
 #[derive(Clone, Debug)]
-pub(super) enum FieldState<'a> {
+pub(super) enum FieldExposure<'a> {
     /// Forms show the field.
     Exposed(&'a Exposed),
     /// Values can set the field, but forms do not show it.
@@ -30,9 +30,9 @@ pub(super) enum FieldState<'a> {
 
 /// The state and the default of every field of the base chart.
 #[derive(Debug)]
-pub(super) struct FieldStates<'a> {
+pub(super) struct FieldExposureTable<'a> {
     file: &'a File,
-    fields: BTreeMap<String, FieldState<'a>>,
+    fields: BTreeMap<String, FieldExposure<'a>>,
     defaults: BTreeMap<String, Value>,
 }
 
@@ -44,13 +44,13 @@ const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "
 pub(super) const WORDS_OF_YAML: [&str; 9] =
     ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-impl<'a> FieldStates<'a> {
+impl<'a> FieldExposureTable<'a> {
     /// Determines the state of every field, and adds a finding for each contradiction in the file.
     pub(super) fn of_file(
         file: &'a File,
         base: &Description,
-        findings: &mut Findings,
-    ) -> FieldStates<'a> {
+        findings: &mut FindingCollector,
+    ) -> FieldExposureTable<'a> {
         known_paths(file, base, findings);
         empty_groups(file, base, findings);
         let presets = settings(&file.presets, base);
@@ -60,7 +60,7 @@ impl<'a> FieldStates<'a> {
             .map(|field| (field.path.to_owned(), field.default.clone()))
             .collect();
         defaults.extend(presets.iter().cloned());
-        let mut states = FieldStates {
+        let mut states = FieldExposureTable {
             file,
             fields: BTreeMap::new(),
             defaults,
@@ -88,9 +88,9 @@ impl<'a> FieldStates<'a> {
                     .all(|amount| locked.contains_key(amount) || sized.contains_key(amount))
             });
             let state = if let Some(value) = locked.get(path) {
-                FieldState::Locked(value.clone())
+                FieldExposure::Locked(value.clone())
             } else if let Some(values) = sized.get(path) {
-                FieldState::Sized(values.clone())
+                FieldExposure::Sized(values.clone())
             } else if (field.schema["x-privileged"] == true || is_in_fixed_resources)
                 && [exposed, hidden]
                     .iter()
@@ -99,24 +99,24 @@ impl<'a> FieldStates<'a> {
             {
                 // These fields could bypass other locked fields. They stay locked unless listed by
                 // their own path; listing their group or setting `others` is not enough.
-                FieldState::Locked(states.defaults[path].clone())
+                FieldExposure::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
                     (Some((at, length)), hidden)
                         if hidden.is_none_or(|(_, other)| length > other) =>
                     {
-                        FieldState::Exposed(&file.exposed[at])
+                        FieldExposure::Exposed(&file.exposed[at])
                     }
-                    (_, Some(_)) => FieldState::Hidden,
-                    _ if file.others == UnlistedFieldPolicy::Hidden => FieldState::Hidden,
-                    _ if field.schema["x-recovery"] == true => FieldState::Hidden,
+                    (_, Some(_)) => FieldExposure::Hidden,
+                    _ if file.others == UnlistedFieldPolicy::Hidden => FieldExposure::Hidden,
+                    _ if field.schema["x-recovery"] == true => FieldExposure::Hidden,
                     _ if SETTABLE_UNLESS_LOCKED
                         .iter()
                         .any(|place| is_within(path, place)) =>
                     {
-                        FieldState::Hidden
+                        FieldExposure::Hidden
                     }
-                    _ => FieldState::Locked(states.defaults[path].clone()),
+                    _ => FieldExposure::Locked(states.defaults[path].clone()),
                 }
             };
             states.fields.insert(path.to_owned(), state);
@@ -129,7 +129,7 @@ impl<'a> FieldStates<'a> {
     }
 
     /// Returns the state of a field, or `None` if the base chart has no such field.
-    pub(super) fn of(&self, path: &str) -> Option<&FieldState<'a>> {
+    pub(super) fn of(&self, path: &str) -> Option<&FieldExposure<'a>> {
         self.fields.get(path)
     }
 
@@ -167,7 +167,7 @@ impl<'a> FieldStates<'a> {
     fn whole(&self, path: &str, schema: &Value) -> Option<Value> {
         let Some(properties) = schema["properties"].as_object() else {
             return match self.of(path)? {
-                FieldState::Locked(value) => Some(value.clone()),
+                FieldExposure::Locked(value) => Some(value.clone()),
                 _ => None,
             };
         };
@@ -184,7 +184,7 @@ impl<'a> FieldStates<'a> {
         let sizes = self.sizes().map_or(&[][..], |sizes| &sizes.choices);
         let each = sizes.iter().enumerate().map(|(index, size)| {
             let settings = self.fields.iter().filter_map(|(path, state)| match state {
-                FieldState::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
+                FieldExposure::Sized(values) => Some((path.clone(), values.get(index)?.clone())),
                 _ => None,
             });
             (size.name.clone(), settings.collect())
@@ -204,7 +204,7 @@ impl<'a> FieldStates<'a> {
         };
         let mut words: Vec<String> = Vec::new();
         for field in base.fields() {
-            let FieldState::Sized(values) = &self.fields[field.path] else {
+            let FieldExposure::Sized(values) = &self.fields[field.path] else {
                 continue;
             };
             if values.iter().all(|value| *value == values[0])
@@ -237,8 +237,8 @@ impl<'a> FieldStates<'a> {
                 .fields()
                 .into_iter()
                 .filter(|field| match self.of(field.path) {
-                    Some(FieldState::Hidden) => true,
-                    Some(FieldState::Exposed(entry)) => entry.path != field.path,
+                    Some(FieldExposure::Hidden) => true,
+                    Some(FieldExposure::Exposed(entry)) => entry.path != field.path,
                     _ => false,
                 })
                 .filter(|field| simplified(field.visible, self).is_none())
@@ -249,14 +249,14 @@ impl<'a> FieldStates<'a> {
             }
             for path in never {
                 let value = self.defaults[&path].clone();
-                self.fields.insert(path, FieldState::Locked(value));
+                self.fields.insert(path, FieldExposure::Locked(value));
             }
         }
     }
 
     /// Reports exposed fields that depend on a hidden field or never apply, invalid constraints,
     /// and choices that require a field that no form shows.
-    fn check(&self, base: &Description, findings: &mut Findings) {
+    fn check(&self, base: &Description, findings: &mut FindingCollector) {
         for field in base.fields().iter().filter(|field| field.is_required()) {
             self.check_required(field, findings);
         }
@@ -264,7 +264,7 @@ impl<'a> FieldStates<'a> {
             let index = index.to_string();
             let fields = base.fields().into_iter();
             let inside = fields.filter(
-                |field| matches!(self.of(field.path), Some(FieldState::Exposed(own)) if own.path == entry.path),
+                |field| matches!(self.of(field.path), Some(FieldExposure::Exposed(own)) if own.path == entry.path),
             );
             let mut is_shown = false;
             for field in inside {
@@ -303,19 +303,19 @@ impl<'a> FieldStates<'a> {
 
     /// Checks that a required field has a value, or is exposed whenever form input can make it
     /// required.
-    fn check_required(&self, field: &Field<'_>, findings: &mut Findings) {
+    fn check_required(&self, field: &Field<'_>, findings: &mut FindingCollector) {
         let lacks = match &self.fields[field.path] {
-            FieldState::Exposed(_) => return,
-            FieldState::Hidden => is_empty(&self.defaults[field.path]),
-            FieldState::Locked(value) => is_empty(value),
-            FieldState::Sized(values) => values.iter().any(is_empty),
+            FieldExposure::Exposed(_) => return,
+            FieldExposure::Hidden => is_empty(&self.defaults[field.path]),
+            FieldExposure::Locked(value) => is_empty(value),
+            FieldExposure::Sized(values) => values.iter().any(is_empty),
         };
         let Some(condition) = simplified(field.visible, self).filter(|_| lacks) else {
             return;
         };
         let is_of_form = condition.terms.iter().all(|term| {
             let is_size = self.sizes().is_some_and(|sizes| sizes.field == term.path);
-            is_size || matches!(self.of(&term.path), Some(FieldState::Exposed(_)))
+            is_size || matches!(self.of(&term.path), Some(FieldExposure::Exposed(_)))
         });
         if is_of_form {
             let when = if condition.is_always() {
@@ -341,7 +341,7 @@ impl<'a> FieldStates<'a> {
         index: &str,
         field: &Field<'_>,
         base: &Description,
-        findings: &mut Findings,
+        findings: &mut FindingCollector,
     ) {
         let steps = ["exposed", index, "path"];
         for term in &field.visible.terms {
@@ -351,7 +351,7 @@ impl<'a> FieldStates<'a> {
                 .schema_at(&term.path)
                 .is_some_and(|schema| schema["x-recovery"] == true)
                 && self.file.others == UnlistedFieldPolicy::Locked;
-            if matches!(self.of(&term.path), Some(FieldState::Hidden)) && !is_for_recovery {
+            if matches!(self.of(&term.path), Some(FieldExposure::Hidden)) && !is_for_recovery {
                 findings.add(
                     &steps,
                     "offering-condition",
@@ -402,7 +402,7 @@ fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option
 }
 
 /// Reports empty groups in `locked`, `presets` and the sizes, because they would set nothing.
-fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
+fn empty_groups(file: &File, base: &Description, findings: &mut FindingCollector) {
     let groups = groups(base);
     for (steps, excerpt) in file.excerpts() {
         let excerpt = Value::Object(excerpt.clone());
@@ -422,7 +422,7 @@ fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
 }
 
 /// Reports paths in `exposed` and `hidden` that the base chart lacks, or that are listed twice.
-fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
+fn known_paths(file: &File, base: &Description, findings: &mut FindingCollector) {
     let mut known: Vec<&str> = groups(base).into_iter().collect();
     known.extend(base.fields().iter().map(|field| field.path));
     let exposed = file.exposed.iter().enumerate().map(|(index, entry)| {
@@ -468,7 +468,7 @@ fn report_conflict(
     set_by: &[&str],
     exposed: Option<(usize, usize)>,
     hidden: Option<(usize, usize)>,
-    findings: &mut Findings,
+    findings: &mut FindingCollector,
 ) {
     let Some(first) = set_by.first() else {
         return;
@@ -512,7 +512,11 @@ fn report_conflict(
 }
 
 /// Returns each size's value for every field that the sizes set, and reports invalid sizes.
-fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<String, Vec<Value>> {
+fn sized(
+    file: &File,
+    base: &Description,
+    findings: &mut FindingCollector,
+) -> BTreeMap<String, Vec<Value>> {
     let Some(sizes) = &file.sizes else {
         return BTreeMap::new();
     };
@@ -604,13 +608,16 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
 
 /// Simplifies a condition of the base chart given the offering's settings. Returns `None` if it can
 /// never hold.
-pub(super) fn simplified(condition: &Condition, states: &FieldStates<'_>) -> Option<Condition> {
+pub(super) fn simplified(
+    condition: &Condition,
+    states: &FieldExposureTable<'_>,
+) -> Option<Condition> {
     let mut simple = Condition::default();
     for term in &condition.terms {
         let term = match states.of(&term.path) {
-            Some(FieldState::Locked(value)) if term.values.contains(value) => continue,
-            Some(FieldState::Locked(_)) | None => return None,
-            Some(FieldState::Sized(values)) => {
+            Some(FieldExposure::Locked(value)) if term.values.contains(value) => continue,
+            Some(FieldExposure::Locked(_)) | None => return None,
+            Some(FieldExposure::Sized(values)) => {
                 let sizes = states.sizes()?;
                 let names = sizes.choices.iter().map(|size| json!(size.name));
                 let (held, others): (Vec<_>, Vec<_>) = names
@@ -622,7 +629,7 @@ pub(super) fn simplified(condition: &Condition, states: &FieldStates<'_>) -> Opt
                     others: others.into_iter().map(|(name, _)| name).collect(),
                 }
             }
-            Some(FieldState::Exposed(entry)) => {
+            Some(FieldExposure::Exposed(entry)) => {
                 let is_left = |value: &&Value| satisfies_bounds(entry, value);
                 Term {
                     path: term.path.clone(),
@@ -630,7 +637,7 @@ pub(super) fn simplified(condition: &Condition, states: &FieldStates<'_>) -> Opt
                     others: term.others.iter().filter(is_left).cloned().collect(),
                 }
             }
-            Some(FieldState::Hidden) => term.clone(),
+            Some(FieldExposure::Hidden) => term.clone(),
         };
         if term.values.is_empty() {
             return None;

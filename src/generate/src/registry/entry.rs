@@ -5,8 +5,8 @@ use midships_model::model::Model;
 use midships_model::rules::Finding;
 use serde_json::{Value, json};
 
-use super::facts::{ChartKind, TemplateFacts};
-use crate::own_image::OwnImage;
+use super::facts::{ChartKind, ChartTemplateVariables};
+use crate::own_image::MidshipsImage;
 use crate::totals::Workload;
 
 /// Embeds template sources by name, each from the file of that name in a folder of `templates`. A
@@ -41,7 +41,7 @@ pub(crate) struct ChartEntry {
     /// Fields that no template reads, because the hook reads them from `desired.json`.
     pub read_by_the_hook: &'static [&'static str],
     /// Computes the chart's template variables from its complete values.
-    pub facts: fn(&Value) -> Result<TemplateFacts, serde_json::Error>,
+    pub facts: fn(&Value) -> Result<ChartTemplateVariables, serde_json::Error>,
     /// Lists the chart's long-running pods, given its complete values.
     pub workloads: fn(&Value) -> Vec<Workload>,
     /// Returns the tables that the chart's hand-written rules read, by name.
@@ -134,13 +134,16 @@ impl ChartEntry {
     ///
     /// # Errors
     /// If the fields cannot be described, which is a bug.
-    pub(crate) fn description(&self, images: &[OwnImage]) -> Result<Description, DescriptionError> {
+    pub(crate) fn description(
+        &self,
+        images: &[MidshipsImage],
+    ) -> Result<Description, DescriptionError> {
         let description = self.model.description()?;
         let own = images.iter();
         let groups = self.own_image_groups(&description);
         let own = own.filter(|image| groups.contains(&image.field.trim_end_matches(".image")));
         let parts = own.flat_map(|image| {
-            let OwnImage {
+            let MidshipsImage {
                 field: at,
                 repository,
                 tag,

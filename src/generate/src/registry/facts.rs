@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 /// The variables that template sources read, computed from a chart's values.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct TemplateFacts {
+pub(crate) struct ChartTemplateVariables {
     /// The name of the product that the chart installs.
     pub product: &'static str,
     /// The product's version, for `appVersion`.
@@ -36,9 +36,9 @@ pub(crate) struct TemplateFacts {
 #[derive(Debug)]
 pub(crate) enum ChartKind {
     /// Servers that hook Jobs manage.
-    Servers(ServerFacts),
+    Servers(ServerChartFacts),
     /// One Job that acts on another release.
-    Operation(OperationFacts),
+    Operation(OperationChartFacts),
     /// This project's console.
     Console,
     /// A third-party program without hook Jobs.
@@ -50,7 +50,7 @@ pub(crate) enum ChartKind {
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_excessive_bools, reason = "the answers are independent")]
-pub(crate) struct ServerFacts {
+pub(crate) struct ServerChartFacts {
     /// The name suffixes of the Services that a certificate must cover.
     pub services: &'static [&'static str],
     /// The name suffixes of the headless Services, whose pods a certificate must cover.
@@ -98,7 +98,7 @@ pub(crate) struct ServerFacts {
 /// restore.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct OperationFacts {
+pub(crate) struct OperationChartFacts {
     /// The name suffix of the Job.
     pub job: &'static str,
     /// Whether the Job's pods carry the `midships/cluster` label of the release `target`.
@@ -109,7 +109,7 @@ pub(crate) struct OperationFacts {
 
 impl ChartKind {
     /// The template variables `serverFacts` and `operationFacts`.
-    pub(crate) fn answers(&self) -> (Option<&ServerFacts>, Option<&OperationFacts>) {
+    pub(crate) fn answers(&self) -> (Option<&ServerChartFacts>, Option<&OperationChartFacts>) {
         match self {
             Self::Servers(facts) => (Some(facts), None),
             Self::Operation(facts) => (None, Some(facts)),

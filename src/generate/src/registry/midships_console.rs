@@ -5,7 +5,7 @@ use midships_model::model::Model;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{ChartKind, TemplateFacts, reference, requested, version};
+use super::facts::{ChartKind, ChartTemplateVariables, reference, requested, version};
 use crate::totals::count;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
@@ -34,12 +34,12 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let console = &values.console;
     let pods = [(console.replicas, &console.resources)];
     let (requested_cpu, requested_memory) = requested(&pods);
-    Ok(TemplateFacts {
+    Ok(ChartTemplateVariables {
         product: "midships",
         app_version: version(&console.image).to_owned(),
         what_notes_say: "console URL and an example API request",

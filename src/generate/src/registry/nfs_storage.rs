@@ -5,7 +5,7 @@ use midships_model::nfs_storage::Values;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
-use super::facts::{ChartKind, TemplateFacts, reference, requested, version};
+use super::facts::{ChartKind, ChartTemplateVariables, reference, requested, version};
 use crate::totals::count;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
@@ -37,13 +37,13 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
 };
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let provisioner = &values.provisioner;
     let pods = [(provisioner.replicas, &provisioner.resources)];
     let (requested_cpu, requested_memory) = requested(&pods);
     let image = reference(&values.image_registry, &provisioner.image);
-    Ok(TemplateFacts {
+    Ok(ChartTemplateVariables {
         product: "nfs-subdir-external-provisioner",
         app_version: version(&provisioner.image).to_owned(),
         what_notes_say: "how to use the storage class and locate the data",

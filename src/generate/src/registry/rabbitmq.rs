@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
 use super::facts::{
-    ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
+    ChartKind, ChartTemplateVariables, ServerChartFacts, reference, requested, secret_of_tls,
+    version,
 };
 use crate::totals::count;
 
@@ -21,7 +22,7 @@ const USER: u32 = 999;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
-    kind: ChartKind::Servers(ServerFacts {
+    kind: ChartKind::Servers(ServerChartFacts {
         services: &["", "-outside"],
         pod_services: &["-nodes"],
         replaces_charts: "rabbitmq",
@@ -101,7 +102,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     warnings: super::rabbitmq_warnings::warnings,
 };
 
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let image = server_image(&values);
     let (requested_cpu, requested_memory) = requested(&[
@@ -113,7 +114,7 @@ fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
         .into_iter()
         .filter(|version| version.supports_mnesia())
         .collect();
-    Ok(TemplateFacts {
+    Ok(ChartTemplateVariables {
         product: "RabbitMQ",
         app_version: version(&image).to_owned(),
         what_notes_say: "client endpoints and how to get the password",

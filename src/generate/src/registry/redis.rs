@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
 use super::facts::{
-    ChartKind, ServerFacts, TemplateFacts, reference, requested, secret_of_tls, version,
+    ChartKind, ChartTemplateVariables, ServerChartFacts, reference, requested, secret_of_tls,
+    version,
 };
 use crate::totals::{Workload, count_if_enabled};
 
@@ -76,7 +77,7 @@ pub(super) use family_sources;
 
 /// The facts that shared templates need about the standalone `redis` chart. The other Redis charts
 /// override only the fields that differ.
-pub(super) const STANDALONE: ServerFacts = ServerFacts {
+pub(super) const STANDALONE: ServerChartFacts = ServerChartFacts {
     services: &["", "-server", "-outside"],
     pod_services: &["-server"],
     replaces_charts: "redis|valkey",
@@ -149,7 +150,7 @@ pub(super) fn haproxy(values: &Value) -> Workload {
 }
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let family = RedisChartInputs {
         chart: redis::CHART,
@@ -187,7 +188,7 @@ pub(super) struct RedisChartInputs<'a> {
 
 impl RedisChartInputs<'_> {
     /// Computes the shared template variables, and adds the chart's `own`.
-    pub(super) fn facts(&self, own: Value) -> TemplateFacts {
+    pub(super) fn facts(&self, own: Value) -> ChartTemplateVariables {
         let Self { chart, groups, .. } = self;
         let image = server_image(groups);
         let exporters = if groups.metrics.enabled {
@@ -206,7 +207,7 @@ impl RedisChartInputs<'_> {
         if let (Some(constants), Value::Object(own)) = (constants.as_object_mut(), own) {
             constants.extend(own);
         }
-        TemplateFacts {
+        ChartTemplateVariables {
             product: "Redis",
             app_version: version(&image).to_owned(),
             what_notes_say: "client endpoints and how to get the password",

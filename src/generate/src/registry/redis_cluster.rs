@@ -7,13 +7,13 @@ use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
-use super::facts::{ChartKind, ServerFacts, TemplateFacts};
+use super::facts::{ChartKind, ChartTemplateVariables, ServerChartFacts};
 use super::redis::{RedisChartInputs, STANDALONE, family_sources};
 use crate::totals::{Workload, count};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
-    kind: ChartKind::Servers(ServerFacts {
+    kind: ChartKind::Servers(ServerChartFacts {
         services: &[""],
         pod_services: &["-servers"],
         has_deployments_if: "",
@@ -71,7 +71,7 @@ fn workloads(values: &Value) -> Vec<Workload> {
 }
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let family = RedisChartInputs {
         chart: redis_cluster::CHART,

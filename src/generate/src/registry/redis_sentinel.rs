@@ -6,7 +6,7 @@ use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, 
 use serde_json::{Value, json};
 
 use super::entry::ChartEntry;
-use super::facts::{ChartKind, ServerFacts, TemplateFacts};
+use super::facts::{ChartKind, ChartTemplateVariables, ServerChartFacts};
 use super::redis::{RedisChartInputs, STANDALONE, family_sources};
 use crate::totals::{Workload, count};
 
@@ -15,7 +15,7 @@ const REPLICA_PRIORITY: u32 = 100;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
-    kind: ChartKind::Servers(ServerFacts {
+    kind: ChartKind::Servers(ServerChartFacts {
         services: &["", "-server", "-sentinel", "-haproxy"],
         pod_services: &["-server-pods", "-sentinel-pods"],
         has_deployments_if: r#"$.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $)"#,
@@ -84,7 +84,7 @@ fn workloads(values: &Value) -> Vec<Workload> {
 }
 
 /// Computes the chart's template variables from its complete values.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let scraped = values.metrics.enabled && (values.sentinels.metrics || values.alerts.enabled);
     let family = RedisChartInputs {

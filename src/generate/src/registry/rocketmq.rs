@@ -10,14 +10,14 @@ use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
 use super::facts::{
-    ChartKind, ServerFacts, TemplateFacts, administrator_and_accounts, reference, requested,
-    secret_of_tls, version,
+    ChartKind, ChartTemplateVariables, ServerChartFacts, administrator_and_accounts, reference,
+    requested, secret_of_tls, version,
 };
 use crate::totals::{Workload, count, count_if_enabled};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
-    kind: ChartKind::Servers(ServerFacts {
+    kind: ChartKind::Servers(ServerChartFacts {
         services: &["-name-server", "-proxy"],
         pod_services: &["-name-server", "-broker", "-controller"],
         replaces_charts: "rocketmq",
@@ -153,7 +153,7 @@ fn rule_tables() -> Value {
 }
 
 /// Computes the chart's template variables from its complete values and the model's constants.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let server = if values.brokers.enabled {
         &values.brokers.image
@@ -162,7 +162,7 @@ fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
     };
     let (requested_cpu, requested_memory) = requested(&pods(&values));
     let registry = &values.image_registry;
-    Ok(TemplateFacts {
+    Ok(ChartTemplateVariables {
         product: "RocketMQ",
         app_version: version(server).to_owned(),
         what_notes_say: "client addresses and next steps",

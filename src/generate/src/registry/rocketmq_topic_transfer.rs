@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
 use super::facts::{
-    ChartKind, OperationFacts, TemplateFacts, administrator, reference, requested, secret_of_tls,
-    version,
+    ChartKind, ChartTemplateVariables, OperationChartFacts, administrator, reference, requested,
+    secret_of_tls, version,
 };
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
     model: Model::of::<Values>(),
-    kind: ChartKind::Operation(OperationFacts {
+    kind: ChartKind::Operation(OperationChartFacts {
         job: "transfer",
         joins_target: false,
         stops_at_uninstall: true,
@@ -65,11 +65,11 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
 };
 
 /// Computes the chart's template variables from its complete values and the model's constants.
-fn facts(values: &Value) -> Result<TemplateFacts, serde_json::Error> {
+fn facts(values: &Value) -> Result<ChartTemplateVariables, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
     let hook = &values.hook;
     let (requested_cpu, requested_memory) = requested(&[(1, &hook.resources)]);
-    Ok(TemplateFacts {
+    Ok(ChartTemplateVariables {
         product: "RocketMQ",
         app_version: version(&hook.image).to_owned(),
         what_notes_say: "the result and how to roll back",

@@ -9,7 +9,7 @@ use super::merge::merge_into;
 use super::misread;
 use super::places::dotted;
 use super::refusals::SchemaErrorReporter;
-use crate::normalize::ValueShape;
+use crate::normalize::NormalizationSchema;
 use crate::yaml::Node;
 
 /// The result of validating a document against a schema.
@@ -35,7 +35,7 @@ pub(crate) fn validate_document(
     let mut misread = Vec::new();
     // Skip normalization for an offering file, which has no defaults and is not a values file.
     if !midships_model::description::is_empty(defaults) {
-        let shape = ValueShape::of(schema);
+        let shape = NormalizationSchema::of(schema);
         shape.normalize(&mut merged);
         misread = misread::findings(&shape, root, &[]);
     }

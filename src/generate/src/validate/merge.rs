@@ -3,7 +3,7 @@
 use midships_model::description::{Description, OF_PARENTS};
 use serde_json::Value;
 
-use crate::normalize::{ValueShape, globals};
+use crate::normalize::{NormalizationSchema, globals};
 use crate::yaml;
 
 /// The byte order mark that some editors write at the start of a file. Helm ignores it.
@@ -15,7 +15,7 @@ pub(crate) fn merged_with_defaults(description: &Description, text: &str) -> Val
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     if let given @ Value::Object(_) = yaml::compose(text).root.value() {
         merge_into(&mut merged, given);
-        ValueShape::of(description.schema()).normalize(&mut merged);
+        NormalizationSchema::of(description.schema()).normalize(&mut merged);
         globals::apply(description, &mut merged);
     }
     if let Some(values) = merged.as_object_mut() {

@@ -3,12 +3,12 @@
 use midships_model::rules::{Finding, Suggestion};
 
 use super::places::dotted;
-use crate::normalize::ValueShape;
+use crate::normalize::NormalizationSchema;
 use crate::yaml::{Node, NodeContent};
 
 /// Finds the unquoted scalars in `node` that YAML changes, such as `1.10`. `steps` is the node's
 /// path, and `shape` its normalization rules.
-pub(super) fn findings(shape: &ValueShape, node: &Node, steps: &[String]) -> Vec<Finding> {
+pub(super) fn findings(shape: &NormalizationSchema, node: &Node, steps: &[String]) -> Vec<Finding> {
     let descend = |key: String, node: &Node| {
         shape
             .member(&key)

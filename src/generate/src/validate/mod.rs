@@ -37,7 +37,7 @@ pub(crate) use nearest::nearest;
 pub(crate) use places::{dotted, place_of, sorted};
 pub use refusals::CHECKS;
 pub use target::ValidateError;
-pub(crate) use target::{CompiledFields, ValidationTarget, compiled};
+pub(crate) use target::{CompiledValuesSchema, ValidationTarget, compiled};
 
 /// Validates the text of a values file for a built-in chart. Returns the findings sorted by source
 /// position; an empty list means that the values are valid. Rules about names need `release`.

@@ -50,13 +50,13 @@ pub enum ValidateError {
 /// A chart's field descriptions with their compiled schema. It is kept, because compiling takes
 /// longer than validating.
 #[derive(Debug)]
-pub(crate) struct CompiledFields {
+pub(crate) struct CompiledValuesSchema {
     /// The schema and defaults of the fields.
     pub description: Description,
     validator: Validator,
 }
 
-impl CompiledFields {
+impl CompiledValuesSchema {
     /// Compiles the schema of a description.
     ///
     /// # Errors
@@ -101,7 +101,7 @@ pub(crate) struct ValidationTarget<'a> {
     /// The built-in chart whose rules apply.
     pub entry: &'static ChartEntry,
     /// The fields that can be set.
-    pub fields: &'a CompiledFields,
+    pub fields: &'a CompiledValuesSchema,
     /// All fields of the base chart, to which the rules refer.
     pub base: &'a Description,
     /// The overrides that turn the settable values into values of the base chart.
@@ -175,8 +175,8 @@ impl<'a> ValidationTarget<'a> {
 }
 
 /// The fields of a chart, compiled once.
-fn fields(entry: &ChartEntry) -> Result<&'static CompiledFields, ValidateError> {
-    static KNOWN: [OnceLock<CompiledFields>; CHARTS.len()] =
+fn fields(entry: &ChartEntry) -> Result<&'static CompiledValuesSchema, ValidateError> {
+    static KNOWN: [OnceLock<CompiledValuesSchema>; CHARTS.len()] =
         [const { OnceLock::new() }; CHARTS.len()];
     let chart = entry.model.chart;
     let place = CHARTS.iter().position(|known| known.model.chart == chart);
@@ -186,6 +186,6 @@ fn fields(entry: &ChartEntry) -> Result<&'static CompiledFields, ValidateError> 
         return Ok(fields);
     }
     let description = entry.description(&[]).context(DescribeSnafu)?;
-    let fields = CompiledFields::new(description)?;
+    let fields = CompiledValuesSchema::new(description)?;
     Ok(known.get_or_init(|| fields))
 }

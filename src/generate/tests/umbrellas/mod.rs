@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use midships_generate::{Chart, HOOK_IMAGE, OwnImage, charts, charts_with};
+use midships_generate::{Chart, HOOK_IMAGE, MidshipsImage, charts, charts_with};
 use regex::Regex;
 
 use super::{examples, helm_on, sampled_helms, text, with_helms};
@@ -67,7 +67,7 @@ fn members() -> Vec<Member> {
     // A manifest can include a named template by the name that released charts gave it.
     let includes = r#"extraManifests: ['{kind: ConfigMap, apiVersion: v1, metadata: {name: {{ include "redis.fullName" . }}-own},
         data: {a: {{ include "redis.serverTemplate" . | sha256sum | quote }}}}'],"#;
-    let image = OwnImage {
+    let image = MidshipsImage {
         field: HOOK_IMAGE,
         repository: "registry.test/hook".to_owned(),
         tag: "9".to_owned(),

@@ -10,7 +10,7 @@ use midships_client_kubernetes::fields::data_mount;
 use super::catalog::FindingKind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::start_wait::{CONSENT, PeerWait, SCRIPT};
 
 const ADVICE: &str = "Bring the missing pods back with their volumes, and the start continues by itself. If they are gone for good, this \
@@ -18,7 +18,7 @@ const ADVICE: &str = "Bring the missing pods back with their volumes, and the st
 
 /// Adds the finding for a pod that waits for its peers. The command loses data, so it is not marked
 /// as a fix that a tool may run automatically.
-pub(super) fn report(absence: &PeerWait, seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
+pub(super) fn report(absence: &PeerWait, seen: &ReleaseSnapshot, pod: &Pod, found: &mut Diagnosis) {
     let (name, pods) = (
         pod.name_any(),
         absence
@@ -42,7 +42,7 @@ pub(super) fn report(absence: &PeerWait, seen: &Observation, pod: &Pod, found: &
 /// Reports the Redis Cluster shards in which only replicas respond. Such a shard can stay without a
 /// master, because a replica that has restarted never requests a failover.
 pub(super) fn examine_shards(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     masters: &[&str],
     responding: &[&str],
     found: &mut Diagnosis,

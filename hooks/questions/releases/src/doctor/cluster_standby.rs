@@ -8,23 +8,23 @@ use midships_model::redis_cluster;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 
 const ROLE: &str = "replication.role";
 /// The lag above which a standby is reported. The replication lag alert uses the same threshold.
 const MAX_LAG_SECONDS: u64 = 60;
 
-pub(super) fn is_standby(seen: &Observation) -> bool {
+pub(super) fn is_standby(seen: &ReleaseSnapshot) -> bool {
     seen.replication.role == Role::Standby
 }
 
-fn record(seen: &Observation) -> Record {
+fn record(seen: &ReleaseSnapshot) -> Record {
     let data = seen.map(SUFFIX).and_then(|map| map.data.as_ref());
     data.map(Record::read).unwrap_or_default()
 }
 
 /// Returns the replication status that the standby has published, unless it is stale.
-pub(super) fn status(seen: &Observation) -> Option<Status> {
+pub(super) fn status(seen: &ReleaseSnapshot) -> Option<Status> {
     record(seen)
         .status
         .filter(|it| is_standby(seen) && it.is_current(seen.now.as_microsecond()))
@@ -44,7 +44,7 @@ fn format_time(time: Option<i64>) -> String {
 /// Reports the state of the feeder, the process that streams the primary's data to a Redis Cluster
 /// standby. If it is not replicating, the reason is in an annotation, which the `upkeep` module
 /// reports as for any other standby.
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let log = |advice| seen.read_log(advice, &format!("deployment/{}", seen.object(SUFFIX)));
     if let Some(report) = record(seen)
         .promoted
@@ -106,7 +106,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
 
 /// Whether a Redis Cluster server still runs in the mode of its site's previous role (primary or
 /// standby), and so has yet to be promoted or demoted.
-pub(super) fn awaits_role(seen: &Observation, server: &Information) -> bool {
+pub(super) fn awaits_role(seen: &ReleaseSnapshot, server: &Information) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && server.truth("cluster_enabled") == Some(is_standby(seen))
 }
@@ -114,7 +114,7 @@ pub(super) fn awaits_role(seen: &Observation, server: &Information) -> bool {
 /// Reports the servers whose cluster mode does not match the site's role. Returns `true` if the
 /// site is not running as a Redis Cluster, so that the cluster checks must be skipped.
 pub(super) fn examine_roles<'a>(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     servers: impl Iterator<Item = (&'a str, &'a Information)>,
     found: &mut Diagnosis,
 ) -> bool {
@@ -164,7 +164,7 @@ mod tests {
     use crate::doctor::fixtures::{healthy, ids, typed};
 
     /// A standby whose feeder reported some seconds ago that its data had this age.
-    fn standby(silent: i64, age: i64, delay_minutes: u32) -> Observation {
+    fn standby(silent: i64, age: i64, delay_minutes: u32) -> ReleaseSnapshot {
         let mut seen = healthy("redis-cluster", json!({}), &[("shard-0", "server", 1)]);
         (seen.replication.role, seen.replication.delay_minutes) = (Role::Standby, delay_minutes);
         let updated = seen.now.as_microsecond() - silent * 1_000_000;

@@ -13,7 +13,7 @@ use midships_model::model::release_reference;
 
 use super::difference::differences;
 use super::finding::Remedy;
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rendered::RenderedObject;
 
 /// Quotes a word for a POSIX shell if it needs that.
@@ -60,7 +60,7 @@ fn program() -> &'static str {
     }
 }
 
-impl Observation {
+impl ReleaseSnapshot {
     /// Returns the release argument for CLI commands.
     pub fn reference(&self) -> String {
         release_reference(

@@ -8,8 +8,8 @@ use midships_client_kubernetes::fields::data_mount;
 use super::absence;
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
-use super::start_failure::{Cause, SALVAGE};
+use super::observation::ReleaseSnapshot;
+use super::start_failure::{SALVAGE, StartFailureCause};
 use crate::details::{has_condition, running_containers};
 
 /// How long after a container crash `doctor` still reports it.
@@ -20,7 +20,7 @@ const TERMINATED: i32 = 143;
 
 /// Reports start failures and recent crashes. Returns the pods whose unready state these findings
 /// explain.
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> Vec<String> {
     let mut explained = Vec::new();
     for pod in &seen.pods {
         let name = pod.name_any();
@@ -45,7 +45,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
     explained
 }
 
-fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
+fn recent_crashes(seen: &ReleaseSnapshot, pod: &Pod, found: &mut Diagnosis) {
     let name = pod.name_any();
     let statuses = pod
         .status
@@ -85,7 +85,12 @@ fn recent_crashes(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
     }
 }
 
-fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (FindingKind, Remedy) {
+fn repair(
+    seen: &ReleaseSnapshot,
+    pod: &Pod,
+    cause: StartFailureCause,
+    line: &str,
+) -> (FindingKind, Remedy) {
     let name = pod.name_any();
     let remains = data_mount(pod)
         .filter(|_| line.ends_with(SALVAGE))
@@ -103,16 +108,16 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (FindingKi
     let rebuild_or_accept =
         |advice: &str| rebuild().or_else(|| Some(Remedy::fix(advice, remains.clone()?)));
     match cause {
-        Cause::Full => (FindingKind::DiskFull, seen.expand(&name)),
-        Cause::ReadOnly => (
+        StartFailureCause::Full => (FindingKind::DiskFull, seen.expand(&name)),
+        StartFailureCause::ReadOnly => (
             FindingKind::VolumeReadOnly,
             Remedy::fix(
                 "Keep the volume. A file system becomes read-only after I/O errors, so check the storage, then mount it again.",
                 seen.kubectl(&format!("delete pod {name}")),
             ),
         ),
-        Cause::Permissions => (FindingKind::VolumePermissions, permissions(seen, pod)),
-        Cause::Metadata => {
+        StartFailureCause::Permissions => (FindingKind::VolumePermissions, permissions(seen, pod)),
+        StartFailureCause::Metadata => {
             let advice = "The data may be intact, so keep the volume. Restore the file that the log names from a snapshot of the volume. RabbitMQ creates an empty meta.dets again once it is deleted.";
             (
                 FindingKind::MetadataDamaged,
@@ -121,7 +126,7 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (FindingKi
                 ).unwrap_or_else(|| seen.read_log(advice, &name)),
             )
         }
-        Cause::Data => (
+        StartFailureCause::Data => (
             FindingKind::DataDamaged,
             rebuild_or_accept(
                 "No other pod has the data. Restore a backup, or run this to start WITHOUT the writes that only the lost file had.",
@@ -130,7 +135,7 @@ fn repair(seen: &Observation, pod: &Pod, cause: Cause, line: &str) -> (FindingKi
     }
 }
 
-fn permissions(seen: &Observation, pod: &Pod) -> Remedy {
+fn permissions(seen: &ReleaseSnapshot, pod: &Pod) -> Remedy {
     let (name, running) = (pod.name_any(), running_containers(pod));
     let context = pod
         .spec
@@ -155,7 +160,7 @@ fn permissions(seen: &Observation, pod: &Pod) -> Remedy {
 /// Suggests the command that starts a server whose data is damaged and has no copy on another pod.
 /// It discards only the data from the damaged file or position on, because the server cannot start
 /// otherwise.
-fn salvage(seen: &Observation, pod: &str, line: &str) -> Remedy {
+fn salvage(seen: &ReleaseSnapshot, pod: &str, line: &str) -> Remedy {
     // The file name comes from a log and ends up in a shell command, so allow only harmless
     // characters.
     let is_plain = |word: &&str| {

@@ -108,13 +108,13 @@ struct FieldOwner<'a> {
 
 /// A field path in both the rendered and the live object, with the field managers that own it.
 #[derive(Clone)]
-struct FieldCursor<'a> {
+struct ObjectDiffCursor<'a> {
     pointer: String,
     path: String,
     claims: Vec<FieldOwner<'a>>,
 }
 
-impl<'a> FieldCursor<'a> {
+impl<'a> ObjectDiffCursor<'a> {
     fn descend(&self, pointer: &str, path: &str, is_child: impl Fn(&str) -> bool) -> Self {
         let explicit = self.claims.iter().filter_map(|claim| {
             let (_, fields) = claim.fields.iter().find(|(key, _)| is_child(key))?;
@@ -289,7 +289,7 @@ pub(super) fn differences(
             fields: fields.as_object().filter(|fields| !fields.is_empty())?,
         })
     });
-    let root = FieldCursor {
+    let root = ObjectDiffCursor {
         pointer: String::new(),
         path: String::new(),
         claims: claims.collect(),

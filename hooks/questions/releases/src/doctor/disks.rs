@@ -20,7 +20,7 @@ use midships_model::view;
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
 use super::forecast;
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use crate::api::{Refusal, Result};
 use crate::details::running_containers;
 
@@ -49,7 +49,7 @@ pub(super) struct DiskUsage {
 pub(super) type PodDiskUsage = (String, Result<DiskUsage>);
 
 /// Measures the disk usage of the data volume of each running server and Sentinel.
-pub(super) async fn measure(client: Option<Client>, seen: &Observation) -> Vec<PodDiskUsage> {
+pub(super) async fn measure(client: Option<Client>, seen: &ReleaseSnapshot) -> Vec<PodDiskUsage> {
     let Some(client) = client else {
         return Vec::new();
     };
@@ -105,7 +105,7 @@ fn parse(output: &str, path: &str) -> Option<DiskUsage> {
 }
 
 /// The usage in percent above which a broker rejects messages.
-pub(super) fn broker_limit(seen: &Observation) -> u32 {
+pub(super) fn broker_limit(seen: &ReleaseSnapshot) -> u32 {
     let configured = &seen.values().brokers().configuration()["diskSpaceWarningLevelRatio"];
     let text = configured
         .as_str()
@@ -113,7 +113,7 @@ pub(super) fn broker_limit(seen: &Observation) -> u32 {
     text.parse().unwrap_or(BROKER_FULL).min(BROKER_FULL)
 }
 
-pub(super) fn examine(seen: &Observation, usages: Vec<PodDiskUsage>, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, usages: Vec<PodDiskUsage>, found: &mut Diagnosis) {
     let mut failure = None;
     for (pod, usage) in usages {
         match usage {
@@ -132,7 +132,7 @@ pub(super) fn examine(seen: &Observation, usages: Vec<PodDiskUsage>, found: &mut
     found.value_or_record("disk space", failure.map_or(Ok(()), Err));
 }
 
-fn usage_now(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
+fn usage_now(seen: &ReleaseSnapshot, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     let limit = seen.threshold(
         view::Thresholds::volume_percent,
         CommonThresholds::default().volume_percent,
@@ -151,7 +151,7 @@ fn usage_now(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagno
     found.add(kind, evidence, seen.expand(pod));
 }
 
-fn usage_soon(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
+fn usage_soon(seen: &ReleaseSnapshot, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     let capacity = disk.used + disk.available;
     let limit = if seen.section(pod) == "brokers" {
         capacity * u64::from(broker_limit(seen)) / 100
@@ -176,7 +176,7 @@ fn usage_soon(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagn
     }
 }
 
-fn deleted(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
+fn deleted(seen: &ReleaseSnapshot, pod: &str, disk: &DiskUsage, found: &mut Diagnosis) {
     for file in &disk.deleted {
         let remedy = if midships_model::charts::product(&seen.desired.chart)
             .is_some_and(|product| product.is_in_memory)
@@ -206,7 +206,7 @@ fn deleted(seen: &Observation, pod: &str, disk: &DiskUsage, found: &mut Diagnosi
 
 /// Finds the PVCs that are in the wrong StorageClass, because a volume replacement is unfinished or
 /// was rolled back.
-pub(super) fn examine_claims(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine_claims(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for pod in seen.pods.iter().map(ResourceExt::name_any) {
         let Some(claim) = data_claim(&pod, &seen.claims) else {
             continue;

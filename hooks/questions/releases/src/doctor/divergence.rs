@@ -10,11 +10,11 @@ use midships_questions_rocketmq::{Clusters, Servers};
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
-use crate::access::Access;
+use super::observation::ReleaseSnapshot;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::commit_log::{self, CommitLog};
-use crate::families::rocketmq::{RocketmqPods, connect};
+use crate::families::rocketmq::{RocketmqPodClient, connect};
 use crate::long_stop;
 
 const AT_ONCE: usize = 8;
@@ -42,8 +42,8 @@ pub(super) type ReplicaComparison = (String, String, Result<Option<CommitLogDiff
 /// Compares each replica with its master. Without a `client` to run commands in pods, only the
 /// offsets that the brokers report are compared.
 pub(super) async fn query(
-    seen: &Observation,
-    access: &Access,
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
     clusters: &Clusters,
     client: Option<&Client>,
 ) -> Result<Vec<ReplicaComparison>> {
@@ -83,8 +83,8 @@ pub(super) async fn query(
 }
 
 async fn compare(
-    seen: &Observation,
-    pods: &RocketmqPods,
+    seen: &ReleaseSnapshot,
+    pods: &RocketmqPodClient,
     client: Option<&Client>,
     replica: (&str, &BrokerState),
     master: (&str, &BrokerState),
@@ -137,7 +137,11 @@ async fn compare(
     }
 }
 
-pub(super) fn examine(seen: &Observation, pairs: Vec<ReplicaComparison>, found: &mut Diagnosis) {
+pub(super) fn examine(
+    seen: &ReleaseSnapshot,
+    pairs: Vec<ReplicaComparison>,
+    found: &mut Diagnosis,
+) {
     for (replica, master, difference) in pairs {
         let Some(difference) = found.value_or_record("commit logs", difference).flatten() else {
             continue;

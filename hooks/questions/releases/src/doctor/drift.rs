@@ -6,14 +6,14 @@ use super::catalog::FindingKind;
 use super::commands::quote;
 use super::difference::{FieldDifference, differences};
 use super::finding::{Diagnosis, Remedy, UNDO};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rendered::RenderedObject;
 use super::services;
 
 /// The longest JSON patch, in bytes, that is still suggested as a command to paste.
 const MAX_PATCH: usize = 2000;
 
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let (mut changed, is_from_helm) = (Vec::new(), seen.is_from_helm());
     for object in &seen.objects {
         if !object.live.is_null() {
@@ -49,7 +49,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
 /// The differences between a rendered object and the live one, except those that another check
 /// reports.
 fn changes(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     object: &RenderedObject,
     is_from_helm: bool,
 ) -> Vec<FieldDifference> {
@@ -68,7 +68,7 @@ fn changes(
     changes
 }
 
-fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<FieldDifference>)]) -> Remedy {
+fn undo(seen: &ReleaseSnapshot, changed: &[(&RenderedObject, Vec<FieldDifference>)]) -> Remedy {
     let all = || changed.iter().flat_map(|(_, changes)| changes);
     // If a StatefulSet was scaled by hand, the fix must run the Helm hooks, because only they can
     // remove a server safely.
@@ -98,7 +98,7 @@ fn undo(seen: &Observation, changed: &[(&RenderedObject, Vec<FieldDifference>)])
 /// Builds one `kubectl patch` command per object, to undo the changes that `select` accepts.
 /// Objects whose rendered manifest is unknown are skipped.
 fn patches(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     changed: &[(&RenderedObject, Vec<FieldDifference>)],
     select: fn(&FieldDifference) -> bool,
 ) -> impl Iterator<Item = String> {

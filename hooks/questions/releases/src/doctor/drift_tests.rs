@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::catalog::Severity;
 use super::finding::Diagnosis;
 use super::fixtures::{healthy, ids, sentinel, typed};
-use super::observation::{HelmHistory, Observation};
+use super::observation::{HelmHistory, ReleaseSnapshot};
 use super::redis_inspection::{ServerInspection, WriteOutcome};
 use super::rendered::RenderedObject;
 use super::{drift, mounts, rabbitmq_drift, rabbitmq_flow, redis, redis_drift, rollout, secrets};
@@ -19,7 +19,7 @@ fn judged(examine: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
 }
 
 /// A release of Helm 4 whose only Service has this selector, and endpoints if that is the rendered one.
-fn with_service(selector: &Value) -> Observation {
+fn with_service(selector: &Value) -> ReleaseSnapshot {
     let (mut seen, rendered) = (sentinel(), json!({"app": "a"}));
     let managers =
         json!([{"manager": "kubectl-patch", "fieldsV1": {"f:spec": {"f:selector": {}}}}]);
@@ -239,7 +239,7 @@ fn redis_settings_and_refused_writes_have_their_own_commands() {
     assert_eq!(ids(&busy), ["script-busy"]);
 }
 
-fn rabbitmq() -> Observation {
+fn rabbitmq() -> ReleaseSnapshot {
     let mut values = json!(midships_model::rabbitmq::Values::default());
     values["replicas"] = json!(1);
     healthy("rabbitmq", values, &[("server", "server", 1)])
@@ -331,7 +331,7 @@ fn queues_are_judged_by_what_they_are_for() {
         ),
     ] {
         let queue = json!({"vhost": "/", "name": name, "consumers": consumers, "messages_ready": 5, "arguments": arguments, "message_stats": statistics});
-        let flow = rabbitmq_flow::FlowStatistics {
+        let flow = rabbitmq_flow::MessageFlowStatistics {
             queues: vec![source.clone(), queue.clone()],
             ..<_>::default()
         };

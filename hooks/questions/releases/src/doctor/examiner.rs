@@ -5,9 +5,9 @@ use std::time::Duration;
 use futures::future::LocalBoxFuture;
 
 use super::finding::Diagnosis;
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::sites::links::LinkDiscovery;
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{DynApi, Refusal, Result};
 use crate::family::Family;
 
@@ -19,7 +19,7 @@ const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
 pub(super) const SETTINGS: &str = "server settings";
 
 /// The checks of one product family that need to query its servers.
-pub(super) struct FamilyExaminer {
+pub(super) struct ProductChecks {
     pub family: &'static Family,
     /// Queries the servers, and adds the findings about them.
     pub servers:
@@ -32,8 +32,8 @@ pub(super) struct FamilyExaminer {
 #[derive(Clone, Copy)]
 pub(super) struct ServerQueryContext<'a> {
     pub api: &'a dyn DynApi,
-    pub seen: &'a Observation,
-    pub access: &'a Access,
+    pub seen: &'a ReleaseSnapshot,
+    pub access: &'a ReleaseConnectionInfo,
     /// Whether the slow queries run too.
     pub is_thorough: bool,
 }

@@ -5,12 +5,12 @@ mod rabbitmq;
 mod redis;
 mod rocketmq;
 
-use super::examiner::FamilyExaminer;
+use super::examiner::ProductChecks;
 
-const EXAMINERS: &[FamilyExaminer] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
+const EXAMINERS: &[ProductChecks] = &[rocketmq::EXAMINER, redis::EXAMINER, rabbitmq::EXAMINER];
 
 /// Returns the product-specific checks for a chart's servers, or `None` if it installs no Redis, RocketMQ or RabbitMQ servers.
-pub(super) fn of_chart(chart: &str) -> Option<&'static FamilyExaminer> {
+pub(super) fn of_chart(chart: &str) -> Option<&'static ProductChecks> {
     EXAMINERS
         .iter()
         .find(|it| it.family.charts.contains(&chart))

@@ -6,14 +6,14 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::finding::Diagnosis;
-use super::observation::{HelmHistory, Observation};
+use super::observation::{HelmHistory, ReleaseSnapshot};
 
 pub(super) fn typed<T: DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).unwrap()
 }
 
 /// A healthy release at revision 2, with one StatefulSet for each `(suffix, component, replicas)`.
-pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observation {
+pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> ReleaseSnapshot {
     let (mut pods, mut objects) = (Vec::new(), Vec::new());
     for (suffix, component, replicas) in sets {
         let mut labels = json!({"midships/component": component, "controller-revision-hash": "a", "statefulset.kubernetes.io/pod-name": ""});
@@ -34,7 +34,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
         "format": 1, "chart": chart, "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": format!("r-{chart}"), "templates": {}
     });
     desired["values"] = values;
-    Observation {
+    ReleaseSnapshot {
         now: "2030-01-10T00:00:00Z".parse().unwrap(),
         context: None,
         desired: typed(desired),
@@ -72,7 +72,7 @@ pub(super) fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) 
     }
 }
 
-pub(super) fn sentinel() -> Observation {
+pub(super) fn sentinel() -> ReleaseSnapshot {
     let values = json!({
         "version": "Redis 8.8", "servers": {"replicas": 1, "minReplicas": 1}, "sentinels": {"count": 3},
         "server": {"resources": {"limits": {"memory": "512Mi"}}}, "backup": {"schedule": "0 2 * * *"}

@@ -5,7 +5,7 @@ use kube::ResourceExt;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use crate::memory_limits::LoweredLimit;
 
 /// How long the other containers of a Job's pod may keep running after the hook container exits,
@@ -14,7 +14,7 @@ const GRACE_SECONDS: i64 = 15;
 
 /// Returns the sidecars that still run long after the hook container of their pod has exited.
 /// Native sidecars are ignored, because Kubernetes stops them itself.
-fn lingering<'a>(seen: &Observation, pod: &'a Pod) -> Option<Vec<&'a str>> {
+fn lingering<'a>(seen: &ReleaseSnapshot, pod: &'a Pod) -> Option<Vec<&'a str>> {
     let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
     let hook = statuses.iter().find(|it| it.name == "hook")?;
     let ended = hook
@@ -33,7 +33,7 @@ fn lingering<'a>(seen: &Observation, pod: &'a Pod) -> Option<Vec<&'a str>> {
 }
 
 /// Names the injected containers that keep a Job from ending, and so block Helm.
-pub(super) fn examine_jobs(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine_jobs(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for pod in &seen.hook_pods {
         if let Some((job, names)) = pod.labels().get("job-name").zip(lingering(seen, pod)) {
             let advice = "Exclude the hook Jobs from the injection with hook.labels or hook.annotations, or inject a native sidecar. Then delete the Job, and retry.";
@@ -54,7 +54,7 @@ pub(super) fn examine_jobs(seen: &Observation, found: &mut Diagnosis) {
 
 /// Reports pods whose memory limit is below the values. Such a server has less room for data, and
 /// is killed if it started before its memory settings were reduced.
-pub(super) fn examine_limits(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine_limits(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for pod in seen.current_pods() {
         if let Some(limit) = LoweredLimit::of(&seen.desired.values, pod) {
             let (name, real) = (pod.name_any(), format!("{}Mi", limit.real));

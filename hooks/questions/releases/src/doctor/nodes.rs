@@ -8,11 +8,11 @@ use midships_client_kubernetes::pinning;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use crate::details::{component_of, has_condition};
 
 /// Examines the nodes and PVCs. Returns the pods whose state these findings explain.
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> Vec<String> {
     let mut explained = Vec::new();
     for pod in &seen.pods {
         let name = pod.name_any();
@@ -63,7 +63,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> 
     explained
 }
 
-fn fence(seen: &Observation, name: &str) -> Remedy {
+fn fence(seen: &ReleaseSnapshot, name: &str) -> Remedy {
     let node = seen.nodes.iter().find(|node| node.name_any() == name);
     if node.map_or(!seen.nodes.is_empty(), nodes::is_fenced) {
         return Remedy::inspect(
@@ -79,7 +79,7 @@ fn fence(seen: &Observation, name: &str) -> Remedy {
     )
 }
 
-fn rebuild_stranded(seen: &Observation) -> Remedy {
+fn rebuild_stranded(seen: &ReleaseSnapshot) -> Remedy {
     let fenced = seen.stranded.iter().filter(|one| one.is_fenced);
     Remedy::fix(
         "If the node will not return, give these pods new volumes. The rebuild refuses to discard data that no other pod holds.",
@@ -95,7 +95,7 @@ fn rebuild_stranded(seen: &Observation) -> Remedy {
 
 /// Returns the lost node and the suggested fix for a pod whose HostPath data is on that node. There
 /// is no PVC to delete, so the user must accept the data loss by listing the node in `lostNodes`.
-fn give_up_host_path(seen: &Observation, pod: &Pod) -> Option<(String, Remedy)> {
+fn give_up_host_path(seen: &ReleaseSnapshot, pod: &Pod) -> Option<(String, Remedy)> {
     let pinned = nodes::is_unschedulable(pod).then(|| pod.clone().into())?;
     let name = pinning::absent_from(&pinned).filter(|_| !seen.nodes.is_empty())?;
     if !seen

@@ -25,7 +25,7 @@ use super::finding::Diagnosis;
 use super::mounts::{self, SecretMount};
 use super::rendered::{self, RenderedObject};
 use super::unready::{self, UnreadyReasons};
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{DynApi, Refusal, ReleaseRef, Result, labelled, resources};
 use crate::details::{component_of, has_condition};
 use crate::families;
@@ -56,7 +56,7 @@ pub(super) struct HelmHistory {
 
 /// A snapshot of the Kubernetes objects of a release. Parts that could not be read are empty.
 #[derive(Debug)]
-pub(super) struct Observation {
+pub(super) struct ReleaseSnapshot {
     pub now: Timestamp,
     /// The kubeconfig context, if several Kubernetes clusters are queried.
     pub context: Option<String>,
@@ -100,7 +100,7 @@ pub(super) struct Observation {
     pub secrets: BTreeMap<String, Option<Secret>>,
 }
 
-impl Observation {
+impl ReleaseSnapshot {
     /// Reads the objects of a release, and records in `found` the parts that could not be read.
     pub async fn read(api: &dyn DynApi, place: &ReleaseRef, found: &mut Diagnosis) -> Result<Self> {
         let map = async |suffix| {
@@ -417,7 +417,11 @@ impl Observation {
 
     /// Reads the addresses and credentials for querying the servers. Pods on dead nodes are
     /// skipped, because connections to them would only time out.
-    pub async fn reach(&self, api: &dyn DynApi, place: &ReleaseRef) -> Result<Access> {
+    pub async fn reach(
+        &self,
+        api: &dyn DynApi,
+        place: &ReleaseRef,
+    ) -> Result<ReleaseConnectionInfo> {
         let pods = self.pods.iter().filter(|pod| self.dead_node(pod).is_none());
         let reached = families::reach(api, place, self.desired.clone(), pods.cloned().collect());
         Ok(reached.await?.1)

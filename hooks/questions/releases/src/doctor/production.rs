@@ -8,15 +8,15 @@ use midships_questions_rabbitmq::Queues;
 use super::catalog::FindingKind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 
-fn remedy(seen: &Observation, command: &str) -> Remedy {
+fn remedy(seen: &ReleaseSnapshot, command: &str) -> Remedy {
     let advice =
         "If the release is used in production, see \"From defaults to production\" in the manual.";
     Remedy::inspect(advice, seen.cli(command, ""))
 }
 
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let (Some(family), values) = (seen.family(), seen.values()) else {
         return;
     };
@@ -41,7 +41,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn redirects_to_pod_ips(seen: &Observation) -> bool {
+fn redirects_to_pod_ips(seen: &ReleaseSnapshot) -> bool {
     seen.desired.chart == redis_cluster::CHART
         && seen.typed().is_ok_and(|file| {
             let desired = Desired::of(&file, None).redirecting(seen.redirects);
@@ -50,7 +50,7 @@ fn redirects_to_pod_ips(seen: &Observation) -> bool {
 }
 
 /// Reports the durable classic queues of a multi-node cluster, which are not replicated.
-pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
+pub(super) fn examine_queues(seen: &ReleaseSnapshot, queues: &Queues, found: &mut Diagnosis) {
     if seen.values().replicas() < Some(2) {
         return;
     }

@@ -13,17 +13,17 @@ use midships_questions_rabbitmq::{Queues, Status};
 use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
-use crate::access::Access;
+use super::observation::ReleaseSnapshot;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::families::rabbitmq::{MAX_QUEUES, connect};
 
-pub(super) async fn query(access: &Access) -> Result<Status> {
+pub(super) async fn query(access: &ReleaseConnectionInfo) -> Result<Status> {
     let (client, scope) = connect(access)?;
     Ok(Status::ask(&client, &scope).await)
 }
 
-pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, status: &Status, found: &mut Diagnosis) {
     for node in &status.nodes {
         member(seen, node, found);
     }
@@ -87,7 +87,7 @@ pub(super) fn examine(seen: &Observation, status: &Status, found: &mut Diagnosis
     }
 }
 
-fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
+fn member(seen: &ReleaseSnapshot, node: &Member, found: &mut Diagnosis) {
     let pod = pod_of(&node.name);
     let mebibytes = |bytes: Option<u64>| bytes.unwrap_or(0) >> 20;
     let (used, limit) = (
@@ -146,7 +146,7 @@ fn member(seen: &Observation, node: &Member, found: &mut Diagnosis) {
     }
 }
 
-pub(super) async fn query_queues(access: &Access) -> Result<Queues> {
+pub(super) async fn query_queues(access: &ReleaseConnectionInfo) -> Result<Queues> {
     let (client, scope) = connect(access)?;
     let filter = Filter {
         limit: Some(MAX_QUEUES),
@@ -157,8 +157,8 @@ pub(super) async fn query_queues(access: &Access) -> Result<Queues> {
 
 /// Returns a management API client, and the address of each ready RabbitMQ node by pod name.
 pub(super) fn ready_nodes(
-    seen: &Observation,
-    access: &Access,
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
 ) -> Result<(Client, BTreeMap<String, String>)> {
     let (client, scope) = connect(access)?;
     let nodes = scope.endpoints.into_iter().filter_map(|endpoint| {
@@ -174,7 +174,7 @@ pub(super) fn pod_of(node: &str) -> &str {
     node.split(['@', '.']).nth(1).unwrap_or_default()
 }
 
-pub(super) fn examine_queues(seen: &Observation, queues: &Queues, found: &mut Diagnosis) {
+pub(super) fn examine_queues(seen: &ReleaseSnapshot, queues: &Queues, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
     let is_explained = found.has_cause() || found.has(FindingKind::OperationRunning);
     for problem in queues

@@ -13,9 +13,9 @@ use serde_json::Value;
 use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy, UNDO};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rabbitmq::{pod_of, ready_nodes};
-use crate::access::{Access, items, text};
+use crate::access::{ReleaseConnectionInfo, items, text};
 use crate::api::{Refusal, Result};
 use crate::memory_limits::LoweredLimit;
 
@@ -44,7 +44,10 @@ pub(super) struct DefinitionsSnapshot {
     pub topic_permissions: Vec<Value>,
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<DefinitionsSnapshot> {
+pub(super) async fn query(
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
+) -> Result<DefinitionsSnapshot> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -75,7 +78,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Definit
     })
 }
 
-pub(super) fn examine(seen: &Observation, survey: &DefinitionsSnapshot, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, survey: &DefinitionsSnapshot, found: &mut Diagnosis) {
     for (id, wanted) in &survey.declared {
         definition(seen, id, wanted, survey.live.get(id), found);
     }
@@ -170,7 +173,7 @@ fn additions(survey: &DefinitionsSnapshot) -> Vec<(String, String)> {
 }
 
 fn definition(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     id: &Id,
     wanted: &Value,
     live: Option<&Value>,
@@ -221,7 +224,7 @@ fn definition(
 }
 
 /// The password in the Secret of the administrator or of a declared user.
-fn password<'a>(seen: &'a Observation, user: &str) -> Option<&'a str> {
+fn password<'a>(seen: &'a ReleaseSnapshot, user: &str) -> Option<&'a str> {
     let administrator = seen.values().authentication();
     let is_administrator = administrator.username() == Some(user);
     if is_administrator && administrator.source().is(PasswordSource::Generated) {
@@ -236,7 +239,7 @@ fn password<'a>(seen: &'a Observation, user: &str) -> Option<&'a str> {
     seen.secret(secret, key.unwrap_or("password"))
 }
 
-fn limits(seen: &Observation, node: &Value, found: &mut Diagnosis) {
+fn limits(seen: &ReleaseSnapshot, node: &Value, found: &mut Diagnosis) {
     let (pod, settings) = (
         pod_of(text(node, "/name")),
         seen.settings("server", "rabbitmq.conf"),

@@ -11,9 +11,9 @@ use serde_json::Value;
 
 use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rabbitmq::{pod_of, ready_nodes};
-use crate::access::{Access, items, text};
+use crate::access::{ReleaseConnectionInfo, items, text};
 use crate::api::{Refusal, Result};
 use crate::families::rabbitmq::MAX_QUEUES;
 
@@ -36,7 +36,7 @@ type QueueId = (String, String);
 
 /// The queue, rate and shovel statistics from the management API.
 #[derive(Debug, Default)]
-pub(super) struct FlowStatistics {
+pub(super) struct MessageFlowStatistics {
     /// All queues except streams, which keep their messages after delivery.
     pub queues: Vec<Value>,
     /// The queues whose consumers have held messages for a minute and acknowledged none.
@@ -73,7 +73,10 @@ fn setting<'a>(queue: &'a Value, key: &str) -> &'a Value {
         .unwrap_or(&queue["effective_policy_definition"][key])
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<FlowStatistics> {
+pub(super) async fn query(
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
+) -> Result<MessageFlowStatistics> {
     let (client, nodes) = ready_nodes(seen, access)?;
     let address = nodes
         .values()
@@ -114,7 +117,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<FlowSta
         join_all(checks),
         dead_letter_bindings(&client, address, &queues)
     );
-    Ok(FlowStatistics {
+    Ok(MessageFlowStatistics {
         stuck: stuck.into_iter().flatten().collect(),
         behind_dead_letter_exchanges: bound,
         queues,
@@ -174,7 +177,7 @@ fn is_unattended(queue: &Value) -> bool {
     count(queue, "messages_ready") > 0 && queue["consumers"] == 0
 }
 
-pub(super) fn examine(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, found: &mut Diagnosis) {
     let inspect = |advice| Remedy::inspect(advice, seen.cli("rabbitmq queues", ""));
     let limit = seen.threshold(
         view::Thresholds::backlog_messages,
@@ -302,7 +305,7 @@ fn overflow(queue: &Value) -> Option<(Severity, &'static str)> {
     }
 }
 
-fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
+fn unroutable(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, found: &mut Diagnosis) {
     let samples =
         items(&flow.rates["drop_unroutable_details"]["samples"]).map(|it| count(it, "sample"));
     let samples: Vec<_> = samples.collect();
@@ -323,7 +326,7 @@ fn unroutable(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) 
     }
 }
 
-fn shovels(seen: &Observation, flow: &FlowStatistics, found: &mut Diagnosis) {
+fn shovels(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, found: &mut Diagnosis) {
     if flow.shovels.is_null() && !seen.values().topology().shovels().is_empty() {
         let why = "their state needs rabbitmq_shovel_management in plugins";
         found.value_or_record::<()>("shovels", Err(Refusal::absent(why)));

@@ -15,10 +15,10 @@ use midships_questions_redis::{Query, Servers, Topology};
 
 use super::catalog::{FindingKind, Severity};
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::redis_inspection::{self, ServerInspection, WriteOutcome};
 use super::{absence, cluster_standby};
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::families::redis::{connect, sentinels, with_sentinels};
 
@@ -38,8 +38,8 @@ pub(super) struct ServerReports {
 
 /// Queries the servers and the Sentinels. `settings` names the configuration parameters to read.
 pub(super) async fn query(
-    seen: &Observation,
-    access: &Access,
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
     settings: &[String],
 ) -> Result<ServerReports> {
     let ((pods, scope), places) = (connect(access)?, access.places());
@@ -80,11 +80,11 @@ pub(super) async fn query(
     })
 }
 
-pub(super) fn is_standby(seen: &Observation) -> bool {
+pub(super) fn is_standby(seen: &ReleaseSnapshot) -> bool {
     seen.values().replication().role().is(Role::Standby) || cluster_standby::is_standby(seen)
 }
 
-pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosis) {
     for (pod, inspection) in &reports.servers {
         match inspection {
             Ok(ServerInspection { information, .. }) => {
@@ -151,7 +151,7 @@ pub(super) fn examine(seen: &Observation, reports: &ServerReports, found: &mut D
     }
 }
 
-fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagnosis) {
+fn write(seen: &ReleaseSnapshot, pod: &str, write: &WriteOutcome, found: &mut Diagnosis) {
     match write {
         WriteOutcome::Fine => {}
         WriteOutcome::Paused => found.add_fix(
@@ -181,7 +181,12 @@ fn write(seen: &Observation, pod: &str, write: &WriteOutcome, found: &mut Diagno
     }
 }
 
-fn connections(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+fn connections(
+    seen: &ReleaseSnapshot,
+    pod: &str,
+    information: &Information,
+    found: &mut Diagnosis,
+) {
     let limit = information
         .value::<u64>("maxclients")
         .or(seen.values().tuning().max_clients());
@@ -203,7 +208,7 @@ fn connections(seen: &Observation, pod: &str, information: &Information, found: 
     }
 }
 
-fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Diagnosis) {
+fn unresponsive(seen: &ReleaseSnapshot, pod: &str, error: &CallError, found: &mut Diagnosis) {
     if let CallError::Refused { refusal, .. } | CallError::NotLetIn { refusal, .. } = error
         && refusal.code == "BUSY"
     {
@@ -243,7 +248,7 @@ fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Di
     }
 }
 
-fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+fn memory(seen: &ReleaseSnapshot, pod: &str, information: &Information, found: &mut Diagnosis) {
     let number = |name| information.value::<u64>(name).unwrap_or(0);
     let (limit, policy) = (
         number("maxmemory"),
@@ -289,7 +294,7 @@ fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut 
     );
 }
 
-fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+fn writes(seen: &ReleaseSnapshot, pod: &str, information: &Information, found: &mut Diagnosis) {
     let is_master = information.text("role") == Some("master");
     let has_failed = |field| information.text(field) == Some("err");
     let persistence = seen.values().persistence();
@@ -344,7 +349,7 @@ fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut 
     }
 }
 
-fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
+fn replica(seen: &ReleaseSnapshot, server: &Server, found: &mut Diagnosis) {
     let (pod, master) = (
         &server.address,
         server.master.as_deref().unwrap_or("its master"),
@@ -380,7 +385,7 @@ fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
     }
 }
 
-fn masters(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
+fn masters(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosis) {
     let answers = reports
         .servers
         .iter()

@@ -16,7 +16,7 @@ use midships_operations_redis::{Desired, readiness, spelling};
 use super::catalog::FindingKind;
 use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy, UNDO};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::redis::{ServerReports, is_standby};
 use super::redis_inspection::ServerInspection;
 use crate::api::Result;
@@ -37,7 +37,7 @@ pub(super) struct WantedSettings {
 }
 
 impl WantedSettings {
-    pub fn of(seen: &Observation) -> Result<Self> {
+    pub fn of(seen: &ReleaseSnapshot) -> Result<Self> {
         let mut desired = match seen.desired.chart.as_str() {
             redis::CHART => Desired::of_single(&seen.typed()?, None),
             redis_cluster::CHART => Desired::of(&seen.typed()?, None).at_site(&seen.replication),
@@ -88,7 +88,7 @@ impl WantedSettings {
 
 /// Finds the settings that keep a server from being ready.
 fn unready(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     wanted: &WantedSettings,
     reports: &ServerReports,
     found: &mut Diagnosis,
@@ -117,7 +117,7 @@ fn unready(
 }
 
 pub(super) fn examine(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     wanted: &WantedSettings,
     reports: &ServerReports,
     found: &mut Diagnosis,
@@ -157,7 +157,7 @@ pub(super) fn examine(
     quorum(seen, reports, found);
 }
 
-fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
+fn command(seen: &ReleaseSnapshot, pod: &str, words: &[&str]) -> Remedy {
     Remedy::fix(
         UNDO,
         seen.client(pod, "server", &[&["--local"], words].concat()),
@@ -167,7 +167,7 @@ fn command(seen: &Observation, pod: &str, words: &[&str]) -> Remedy {
 /// Reports a server whose writes were blocked so that another release could take over its data.
 /// Returns `true` for such a server.
 fn fence(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     pod: &str,
     inspection: &ServerInspection,
     found: &mut Diagnosis,
@@ -188,7 +188,7 @@ fn fence(
 
 /// Reports a standalone server that was made a replica. Sentinel and Redis Cluster correct a wrong
 /// role themselves.
-fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
+fn role(seen: &ReleaseSnapshot, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     if let Some(master) = inspection.information.text("master_host")
         && seen.desired.chart == redis::CHART
         && !is_standby(seen)
@@ -204,7 +204,7 @@ fn role(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mu
     }
 }
 
-fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
+fn users(seen: &ReleaseSnapshot, pod: &str, inspection: &ServerInspection, found: &mut Diagnosis) {
     let Some(live) = &inspection.users else {
         return;
     };
@@ -256,7 +256,7 @@ fn users(seen: &Observation, pod: &str, inspection: &ServerInspection, found: &m
 }
 
 /// Compares a declared user's password with its Secret. Pods mount that Secret as optional, so they start without it.
-fn password(seen: &Observation, pod: &str, user: User<'_>, live: &str, found: &mut Diagnosis) {
+fn password(seen: &ReleaseSnapshot, pod: &str, user: User<'_>, live: &str, found: &mut Diagnosis) {
     let (name, secret) = (user.name(), user.secret_name());
     let key = user.secret_key().unwrap_or(PASSWORD_KEY);
     let has = |rules: &str, wanted: &str| rules.split_whitespace().any(|rule| rule == wanted);
@@ -317,7 +317,7 @@ fn lost_permissions(declared: &str, live: &str) -> Option<String> {
     }
 }
 
-fn quorum(seen: &Observation, reports: &ServerReports, found: &mut Diagnosis) {
+fn quorum(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosis) {
     let majority = seen.values().sentinels().count().unwrap_or(0) / 2 + 1;
     let wanted = seen
         .values()

@@ -9,7 +9,7 @@ use midships_questions_redis::{Query, Servers};
 use redis::{Pipeline, Value};
 use tokio::time::timeout;
 
-use crate::families::redis::RedisPods;
+use crate::families::redis::RedisPodClient;
 
 /// How long a test write may block before writes count as paused. A switchover pauses writes for
 /// less than this.
@@ -38,7 +38,7 @@ pub(super) enum WriteOutcome {
 }
 
 pub(super) async fn query(
-    pods: &RedisPods,
+    pods: &RedisPodClient,
     address: &str,
     settings: &[String],
 ) -> Result<ServerInspection, CallError> {
@@ -113,7 +113,7 @@ fn own_key(nodes: Option<&Nodes>) -> Option<String> {
 /// detects a pause on a server that also refuses writes: Redis delays it during a pause because it
 /// may be replicated, but does not refuse it as a write.
 async fn try_write(
-    pods: &RedisPods,
+    pods: &RedisPodClient,
     address: &str,
     connection: &Connection,
     key: &str,

@@ -19,8 +19,8 @@ use super::catalog::FindingKind;
 use super::commands::quote;
 use super::disks;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
-use crate::access::Access;
+use super::observation::ReleaseSnapshot;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Result, labelled};
 use crate::families::rocketmq::{cluster_name, connect};
 
@@ -31,13 +31,13 @@ const LAG_BYTES: i64 = 64 << 20;
 const COMMIT_INTERVAL: Duration = Duration::from_secs(6);
 
 /// Queries the release's brokers.
-pub(super) async fn query(access: &Access) -> Result<Clusters> {
+pub(super) async fn query(access: &ReleaseConnectionInfo) -> Result<Clusters> {
     let (pods, scope) = connect(access)?;
     Ok(Clusters::ask(&pods, &scope).await)
 }
 
 /// Replaces the brokers' addresses by pod names, and drops the brokers of other releases.
-pub(super) fn name_pods(mut clusters: Clusters, access: &Access) -> Clusters {
+pub(super) fn name_pods(mut clusters: Clusters, access: &ReleaseConnectionInfo) -> Clusters {
     let places = access.places();
     let name = |address: &mut String| places.pod_of(address).map(|pod| *address = pod).is_some();
     clusters
@@ -49,7 +49,7 @@ pub(super) fn name_pods(mut clusters: Clusters, access: &Access) -> Clusters {
     clusters
 }
 
-pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, clusters: &Clusters, found: &mut Diagnosis) {
     let is_operating = found.has(FindingKind::OperationRunning);
     for problem in clusters
         .problems
@@ -117,7 +117,7 @@ pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagn
     }
 }
 
-fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
+fn disk(seen: &ReleaseSnapshot, broker: &BrokerState, found: &mut Diagnosis) {
     let Some(percent) = broker.disk_used.map(|ratio| 100.0 * ratio) else {
         return;
     };
@@ -140,12 +140,12 @@ fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
 }
 
 /// Adds evidence that a broker group has no master.
-pub(super) fn no_master(seen: &Observation, evidence: &str, found: &mut Diagnosis) {
+pub(super) fn no_master(seen: &ReleaseSnapshot, evidence: &str, found: &mut Diagnosis) {
     let remedy = seen.list_pods("Get its brokers running with their volumes.");
     found.add(FindingKind::NoMaster, evidence, remedy);
 }
 
-fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mut Diagnosis) {
+fn broker_group(seen: &ReleaseSnapshot, clusters: &Clusters, group: &str, found: &mut Diagnosis) {
     let pods = seen
         .pods_of("broker")
         .filter(|pod| labelled(&pod.metadata, "midships/group") == Some(group));
@@ -204,8 +204,8 @@ fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mu
 
 /// The consumer groups, and the queues whose connected consumers do not advance.
 pub(super) async fn query_consumers(
-    seen: &Observation,
-    access: &Access,
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
 ) -> Result<(Vec<Group>, Vec<QueueOffset>)> {
     let (pods, scope) = connect(access)?;
     let scope = Scope {
@@ -266,7 +266,7 @@ pub(super) async fn query_consumers(
 }
 
 pub(super) fn examine_consumers(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     groups: &[Group],
     stuck: &[QueueOffset],
     found: &mut Diagnosis,

@@ -10,7 +10,7 @@ use midships_operations_rocketmq::view::{
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy, UNDO};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rocketmq_survey::ClusterSnapshot;
 use crate::inventory::certificates;
 
@@ -28,7 +28,7 @@ const ASSIGNED: [&str; 5] = [
 /// The time in which the kubelet updates a mounted Secret, and a server reloads it.
 const RELOAD: SignedDuration = SignedDuration::from_mins(5);
 
-pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     for broker in survey
         .desired
         .brokers
@@ -52,7 +52,7 @@ pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut 
 }
 
 fn settings(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     survey: &ClusterSnapshot,
     broker: &Broker,
     live: BrokerSettings<'_>,
@@ -137,7 +137,7 @@ fn is_same(key: &str, wanted: &str, live: &str) -> bool {
     }
 }
 
-fn stale_certificates(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+fn stale_certificates(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let chain = seen
         .tls
         .as_ref()

@@ -3,14 +3,14 @@
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rocketmq::no_master;
 use super::rocketmq_survey::ClusterSnapshot;
 
 /// Suggests the command that registers a broker group with the RocketMQ controllers. If a broker is
 /// not in controller mode yet, that is `reconcile` instead of `recover-controllers`, because only
 /// `reconcile` repairs the replicas before they can be elected.
-fn registration(seen: &Observation, survey: &ClusterSnapshot) -> Remedy {
+fn registration(seen: &ReleaseSnapshot, survey: &ClusterSnapshot) -> Remedy {
     let has_fixed_role = survey.desired.brokers.iter().any(|broker| {
         let settings = survey.view().settings(&broker.address);
         let mode = settings
@@ -27,7 +27,7 @@ fn registration(seen: &Observation, survey: &ClusterSnapshot) -> Remedy {
 
 /// Reports the broker groups of which the controllers have no record. For a group without a master,
 /// names the brokers that the election is waiting for.
-pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let desired = &survey.desired;
     for broker in &desired.brokers {
         let (group, pod) = (&broker.name, &broker.pod);
@@ -73,7 +73,7 @@ mod tests {
     use super::super::fixtures::{healthy, ids};
     use super::*;
 
-    fn release(running: &[(&str, &str, usize)]) -> Observation {
+    fn release(running: &[(&str, &str, usize)]) -> ReleaseSnapshot {
         let mut values = json!(midships_model::rocketmq::Values::default());
         values["controllers"]["enabled"] = json!(true);
         values["brokers"]["groups"] = json!(1);
@@ -83,7 +83,7 @@ mod tests {
 
     /// Examines a release whose controllers all give one reply.
     fn examined(
-        seen: &Observation,
+        seen: &ReleaseSnapshot,
         reply: impl Fn(&Desired) -> Reply,
         mut found: Diagnosis,
     ) -> Diagnosis {

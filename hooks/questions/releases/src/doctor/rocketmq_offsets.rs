@@ -4,8 +4,8 @@ use midships_questions_rocketmq::{Progress, Scope};
 
 use super::catalog::FindingKind;
 use super::finding::Diagnosis;
-use super::observation::Observation;
-use crate::access::Access;
+use super::observation::ReleaseSnapshot;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::families::rocketmq::{cluster_name, connect};
 
@@ -34,7 +34,10 @@ fn overruns(progress: Progress) -> Vec<OffsetOverrun> {
     found
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<OffsetOverrun>> {
+pub(super) async fn query(
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
+) -> Result<Vec<OffsetOverrun>> {
     let (pods, scope) = connect(access)?;
     let scope = Scope {
         cluster: Some(cluster_name(&seen.desired).to_owned()),
@@ -51,7 +54,7 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Vec<Off
     Ok(second)
 }
 
-pub(super) fn examine(seen: &Observation, overruns: &[OffsetOverrun], found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, overruns: &[OffsetOverrun], found: &mut Diagnosis) {
     for ((group, topic, broker, queue), offset, end) in overruns {
         found.add(
             FindingKind::OffsetBeyondEnd,

@@ -6,30 +6,30 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rocketmq_survey::ClusterSnapshot;
 use super::start_failure::SALVAGE;
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
 use crate::families::rocketmq::connect;
-use crate::replicas::{self, BrokerConnection, BrokerLosses};
+use crate::replicas::{self, BrokerConnection, LostTopicsAndQueues};
 
 pub(super) const SUBJECT: &str = "queues and replicas";
 
 /// The result of comparing the master of one broker group with its volume and its replicas.
-pub(super) struct GroupComparison {
+pub(super) struct BrokerGroupComparison {
     master: String,
     address: String,
-    lost: Result<BrokerLosses>,
+    lost: Result<LostTopicsAndQueues>,
     replicas: Vec<(String, Comparison)>,
 }
 
 pub(super) async fn query(
-    access: &Access,
+    access: &ReleaseConnectionInfo,
     client: Option<&Client>,
     survey: &ClusterSnapshot,
     master: &Broker,
-) -> Result<GroupComparison> {
+) -> Result<BrokerGroupComparison> {
     let (pods, _) = connect(access)?;
     let (servers, route) = pods.route(&master.address)?;
     let (original, mut compared) = (
@@ -63,9 +63,9 @@ pub(super) async fn query(
     }
     let lost = match client {
         Some(client) => replicas::losses(client, original).await,
-        None => Ok(BrokerLosses::default()),
+        None => Ok(LostTopicsAndQueues::default()),
     };
-    Ok(GroupComparison {
+    Ok(BrokerGroupComparison {
         master: master.pod.clone(),
         address: master.address.clone(),
         lost,
@@ -74,9 +74,9 @@ pub(super) async fn query(
 }
 
 fn lost_topics(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     (master, address): (&str, &str),
-    lost: &BrokerLosses,
+    lost: &LostTopicsAndQueues,
     found: &mut Diagnosis,
 ) {
     for topic in &lost.topics {
@@ -107,13 +107,13 @@ fn lost_topics(
 /// Reports lost queues and inconsistent replicas. The replicas in `explained` are skipped: their
 /// commit logs differ, which has its own finding and repair.
 pub(super) fn examine(
-    seen: &Observation,
-    GroupComparison {
+    seen: &ReleaseSnapshot,
+    BrokerGroupComparison {
         master,
         address,
         lost,
         replicas,
-    }: GroupComparison,
+    }: BrokerGroupComparison,
     explained: &[String],
     found: &mut Diagnosis,
 ) {

@@ -14,7 +14,7 @@ use midships_operations_rocketmq::metadata::{is_system_group, is_system_topic};
 use super::catalog::{FindingKind, Severity};
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rocketmq_survey::ClusterSnapshot;
 
 const READ: u32 = 4;
@@ -22,7 +22,7 @@ const WRITE: u32 = TopicConfiguration::WRITE;
 /// How long a dead letter counts as recent. The alert `DeadLetters` uses the same window.
 const DEAD_LETTER_MILLISECONDS: i64 = 15 * 60 * 1000;
 
-pub(super) fn examine(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for master in survey.masters() {
         groups.entry(&master.name).or_default().push(&master.pod);
@@ -67,7 +67,7 @@ fn missing_access(bits: u32) -> &'static str {
 }
 
 /// Finds the topics that are not writable on any master, or not readable on some master.
-fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+fn topics(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     let mut copies: BTreeMap<&str, Vec<(&Broker, &TopicConfiguration)>> = BTreeMap::new();
     for master in survey.masters() {
@@ -159,7 +159,7 @@ fn topics(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
 }
 
 fn update(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     master: &Broker,
     topic: &TopicConfiguration,
     permission: u32,
@@ -190,7 +190,7 @@ fn update(
 }
 
 /// Finds the name servers whose routes lack a permission that the master grants.
-fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
+fn routes(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, found: &mut Diagnosis) {
     let view = survey.view();
     for server in &survey.desired.name_servers {
         let pod = server.split('.').next().unwrap_or_default();
@@ -251,7 +251,7 @@ fn routes(seen: &Observation, survey: &ClusterSnapshot, found: &mut Diagnosis) {
 }
 
 fn paused_groups(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     survey: &ClusterSnapshot,
     master: &Broker,
     found: &mut Diagnosis,
@@ -289,7 +289,7 @@ fn paused_groups(
 
 /// Suggests the command that resumes a paused consumer group. It repeats the group's settings,
 /// because `updateSubGroup` resets those that it is not given.
-fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Remedy {
+fn resume(seen: &ReleaseSnapshot, master: &Broker, group: &SubscriptionGroup) -> Remedy {
     let mut words = [
         "updateSubGroup",
         "-b",
@@ -323,7 +323,7 @@ fn resume(seen: &Observation, master: &Broker, group: &SubscriptionGroup) -> Rem
     )
 }
 
-fn store(seen: &Observation, survey: &ClusterSnapshot, master: &Broker, found: &mut Diagnosis) {
+fn store(seen: &ReleaseSnapshot, survey: &ClusterSnapshot, master: &Broker, found: &mut Diagnosis) {
     let (view, pod) = (survey.view(), &master.pod);
     let unflushed = view
         .runtime(&master.address)

@@ -16,10 +16,10 @@ use midships_operations_rocketmq::{Answer, Broker, Desired, Phase, Query};
 use midships_questions_rocketmq::Servers;
 use rustls::pki_types::CertificateDer;
 
-use super::observation::Observation;
-use crate::access::Access;
+use super::observation::ReleaseSnapshot;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::Result;
-use crate::families::rocketmq::{RocketmqPods, connect};
+use crate::families::rocketmq::{RocketmqPodClient, connect};
 
 const AT_ONCE: usize = 16;
 /// The maximum number of topics whose routes are read, and of groups whose dead letters are read.
@@ -96,7 +96,10 @@ impl ClusterSnapshot {
     }
 }
 
-pub(super) async fn query(seen: &Observation, access: &Access) -> Result<ClusterSnapshot> {
+pub(super) async fn query(
+    seen: &ReleaseSnapshot,
+    access: &ReleaseConnectionInfo,
+) -> Result<ClusterSnapshot> {
     let (pods, _) = connect(access)?;
     let mut survey = ClusterSnapshot {
         desired: Desired::named(&seen.typed()?, seen.naming, None),
@@ -140,8 +143,8 @@ pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Cluster
 }
 
 async fn certificates(
-    seen: &Observation,
-    pods: &RocketmqPods,
+    seen: &ReleaseSnapshot,
+    pods: &RocketmqPodClient,
 ) -> BTreeMap<String, CertificateDer<'static>> {
     let servers = [
         ("controller", CONTROLLER_PORT),

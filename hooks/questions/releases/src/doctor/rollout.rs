@@ -8,7 +8,7 @@ use midships_client_kubernetes::degradation;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::{Observation, is_outdated};
+use super::observation::{ReleaseSnapshot, is_outdated};
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, PLAN, state_of};
 use crate::families;
@@ -20,7 +20,7 @@ use crate::releases::job_finding;
 const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
 
 /// Examines the deployment of the release, and returns whether an operation is running.
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> bool {
     let full_name = &seen.desired.full_name;
     let is_operation = |job: &&Job| {
         !job.name_any().ends_with(PLAN) && BackupAction::of_job(full_name, job).is_none()
@@ -100,7 +100,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
 }
 
 /// Whether a Job has had no pod since it started, which normally takes a second.
-fn lacks_pod(seen: &Observation, job: &Job) -> bool {
+fn lacks_pod(seen: &ReleaseSnapshot, job: &Job) -> bool {
     let status = job.status.clone().unwrap_or_default();
     let counts = [
         status.active,
@@ -118,7 +118,7 @@ fn lacks_pod(seen: &Observation, job: &Job) -> bool {
 }
 
 /// Whether the servers should match the values: a Job has applied them, and none is changing the servers.
-pub(super) fn is_settled(seen: &Observation, found: &Diagnosis) -> bool {
+pub(super) fn is_settled(seen: &ReleaseSnapshot, found: &Diagnosis) -> bool {
     // A restore Job temporarily raises the servers' limits, so they differ from the Helm values
     // while it runs.
     let is_restoring = seen.jobs.iter().any(|job| {
@@ -128,7 +128,7 @@ pub(super) fn is_settled(seen: &Observation, found: &Diagnosis) -> bool {
 }
 
 /// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
-fn is_reconciled(seen: &Observation) -> Option<bool> {
+fn is_reconciled(seen: &ReleaseSnapshot) -> Option<bool> {
     if families::of_chart(&seen.desired.chart).is_none() || !seen.desired.has_hook_since(3) {
         return None;
     }
@@ -141,7 +141,7 @@ fn is_reconciled(seen: &Observation) -> Option<bool> {
     }
 }
 
-fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
+fn plan(seen: &ReleaseSnapshot, journal: &Operations, found: &mut Diagnosis) {
     if let Some(why) = &journal.unreadable {
         found.add(
             FindingKind::PlanOpen,
@@ -177,7 +177,7 @@ fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
 
 /// Reports a user-started switchover or rebuild that has not finished. The journal stores these in
 /// a separate section, so that older hook versions ignore their steps.
-fn action(seen: &Observation, found: &mut Diagnosis) {
+fn action(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let mut stored = operations::stored(seen.map("journal").cloned().unwrap_or_default());
     let section = stored
         .data
@@ -207,7 +207,7 @@ fn action(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn helm(seen: &Observation, found: &mut Diagnosis) {
+fn helm(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let Some((number, status)) = seen.helm.revisions.last() else {
         return;
     };
@@ -258,7 +258,7 @@ fn helm(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn restarts(seen: &Observation, found: &mut Diagnosis) {
+fn restarts(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for set in seen.sets.iter().flatten() {
         let template = set
             .spec

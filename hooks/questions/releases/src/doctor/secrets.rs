@@ -10,9 +10,9 @@ use super::catalog::FindingKind;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
 use super::mounts::SecretMount;
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for (name, secret) in &seen.secrets {
         let data = secret.as_ref().and_then(|secret| secret.data.as_ref());
         let mut missing: BTreeMap<&str, &SecretMount> = BTreeMap::new();
@@ -59,7 +59,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
 }
 
 /// Whether the install has not finished, and no pod has run with any Secret.
-fn awaits_first_start(seen: &Observation) -> bool {
+fn awaits_first_start(seen: &ReleaseSnapshot) -> bool {
     let mut phases = seen
         .pods
         .iter()
@@ -69,7 +69,7 @@ fn awaits_first_start(seen: &Observation) -> bool {
         && phases.all(|phase| phase == Some("Pending"))
 }
 
-fn create(seen: &Observation, name: &str) -> Remedy {
+fn create(seen: &ReleaseSnapshot, name: &str) -> Remedy {
     let job = seen.object(INIT_PASSWORD);
     let is_generated = ["password", "cookie", "hook"]
         .iter()
@@ -89,7 +89,7 @@ fn create(seen: &Observation, name: &str) -> Remedy {
 /// Suggests a command that restores a Secret's keys from the files in running pods. A new password
 /// would lock the clients out.
 fn restore(
-    seen: &Observation,
+    seen: &ReleaseSnapshot,
     name: &str,
     exists: bool,
     missing: &BTreeMap<&str, &SecretMount>,

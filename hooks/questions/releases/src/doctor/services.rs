@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::catalog::FindingKind;
 use super::difference::FieldDifference;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use super::rendered::RenderedObject;
 use crate::access::items;
 use crate::api::labelled;
@@ -28,7 +28,7 @@ pub(super) fn is_for_clients(object: &RenderedObject) -> bool {
 
 /// Finds the Services without a ready endpoint. The check is skipped while pods are missing,
 /// because other findings then report the cause.
-pub(super) fn examine(seen: &Observation, undo: Option<&Remedy>, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, undo: Option<&Remedy>, found: &mut Diagnosis) {
     let Some(slices) = seen.endpoints.as_ref().filter(|_| seen.is_complete()) else {
         return;
     };

@@ -3,7 +3,7 @@
 /// Why a server cannot use its volume. A server that cannot write may report its files as damaged,
 /// so earlier variants take precedence over later ones.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub(super) enum Cause {
+pub(super) enum StartFailureCause {
     Full,
     ReadOnly,
     Permissions,
@@ -16,9 +16,9 @@ pub(super) enum Cause {
 pub(super) const SALVAGE: &str = "sh /scripts/salvage.sh";
 
 /// The lowercase log phrases of the start scripts, Redis, Erlang and Java that indicate each cause.
-const PHRASES: [(Cause, &[&str]); 5] = [
+const PHRASES: [(StartFailureCause, &[&str]); 5] = [
     (
-        Cause::Full,
+        StartFailureCause::Full,
         &[
             "no space left on device",
             "disk quota exceeded",
@@ -27,13 +27,16 @@ const PHRASES: [(Cause, &[&str]); 5] = [
             " kib free, but ",
         ],
     ),
-    (Cause::ReadOnly, &["read-only file system", "erofs"]),
     (
-        Cause::Permissions,
+        StartFailureCause::ReadOnly,
+        &["read-only file system", "erofs"],
+    ),
+    (
+        StartFailureCause::Permissions,
         &["permission denied", "accessdeniedexception", "eacces"],
     ),
     (
-        Cause::Metadata,
+        StartFailureCause::Metadata,
         &[
             "corrupted cluster config file",
             "aof.manifest is damaged",
@@ -49,7 +52,7 @@ const PHRASES: [(Cause, &[&str]); 5] = [
         ],
     ),
     (
-        Cause::Data,
+        StartFailureCause::Data,
         &[
             SALVAGE,
             " is corrupt at byte ",
@@ -94,7 +97,7 @@ const STARTED: [&str; 4] = [
 ];
 const WRITABLE: &str = "the data volume is writable";
 
-fn cause_of(line: &str) -> Option<Cause> {
+fn cause_of(line: &str) -> Option<StartFailureCause> {
     let has = |phrases: &[&str]| phrases.iter().any(|phrase| line.contains(phrase));
     let is_elsewhere =
         !has(&DATA_DIRECTORIES) && (has(&OTHER_DIRECTORIES) || has(&["bind", "listen"]));
@@ -104,8 +107,10 @@ fn cause_of(line: &str) -> Option<Cause> {
 
 /// Scans log lines, oldest first, for the reason why the server still cannot use its volume.
 /// Returns it with the last line that shows it.
-pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause, String)> {
-    let mut found: Vec<(Cause, &str)> = Vec::new();
+pub(super) fn of_log<'a>(
+    lines: impl Iterator<Item = &'a str>,
+) -> Option<(StartFailureCause, String)> {
+    let mut found: Vec<(StartFailureCause, &str)> = Vec::new();
     for line in lines {
         let text = line.to_ascii_lowercase();
         if STARTED.iter().any(|phrase| text.contains(phrase)) {
@@ -113,7 +118,7 @@ pub(super) fn of_log<'a>(lines: impl Iterator<Item = &'a str>) -> Option<(Cause,
         } else if text.ends_with(WRITABLE) {
             // The volume is writable again, so discard the earlier write errors, and keep only the
             // reports of damaged files. A script that logs this line also checks the files again.
-            found.retain(|(cause, _)| *cause >= Cause::Metadata);
+            found.retain(|(cause, _)| *cause >= StartFailureCause::Metadata);
         } else {
             found.extend(cause_of(&text).map(|cause| (cause, line)));
         }
@@ -133,30 +138,33 @@ mod tests {
         for (line, expected) in [
             (
                 "cannot write to the data volume: cat: write error: No space left on device",
-                Cause::Full,
+                StartFailureCause::Full,
             ),
-            ("{error,enospc}", Cause::Full),
+            ("{error,enospc}", StartFailureCause::Full),
             (
                 "sh: cannot create /data/midships-starting: Read-only file system",
-                Cause::ReadOnly,
+                StartFailureCause::ReadOnly,
             ),
             (
                 "Can't open the append-only file appendonly.aof.1.incr.aof: Permission denied",
-                Cause::Permissions,
+                StartFailureCause::Permissions,
             ),
             (
                 "java.io.FileNotFoundException: /data/store/config/topics.json (Permission denied)",
-                Cause::Permissions,
+                StartFailureCause::Permissions,
             ),
             (
                 "Unrecoverable error: corrupted cluster config file.",
-                Cause::Metadata,
+                StartFailureCause::Metadata,
             ),
             (
                 "Failed to load private key: /config/tls/tls.key: Permission denied",
-                Cause::Data,
+                StartFailureCause::Data,
             ),
-            ("cannot create /tmp/a: Read-only file system", Cause::Data),
+            (
+                "cannot create /tmp/a: Read-only file system",
+                StartFailureCause::Data,
+            ),
         ] {
             for lines in [[line, corrupt], [corrupt, line]] {
                 assert_eq!(of_log(lines.into_iter()).unwrap().0, expected, "{line}");
@@ -170,9 +178,12 @@ mod tests {
         assert_eq!(cause(&["No space left on device", WRITABLE]), None);
         assert_eq!(
             cause(&[WRITABLE, "No space left on device"]),
-            Some(Cause::Full)
+            Some(StartFailureCause::Full)
         );
-        assert_eq!(cause(&["Wrong RDB checksum", WRITABLE]), Some(Cause::Data));
+        assert_eq!(
+            cause(&["Wrong RDB checksum", WRITABLE]),
+            Some(StartFailureCause::Data)
+        );
         assert_eq!(
             cause(&["Wrong RDB checksum", "Ready to accept connections"]),
             None

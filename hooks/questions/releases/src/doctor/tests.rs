@@ -12,26 +12,26 @@ use serde_json::json;
 
 use super::catalog::FindingKind;
 use super::fixtures::{healthy, ids, sentinel, typed};
-use super::observation::{HelmHistory, Observation};
+use super::observation::{HelmHistory, ReleaseSnapshot};
 use super::redis_inspection::ServerInspection;
-use super::start_failure::Cause;
+use super::start_failure::StartFailureCause;
 use super::unready::UnreadyReasons;
 use super::*;
 use crate::api::Refusal;
 
-fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
+fn judged(seen: &ReleaseSnapshot, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
     let mut found = Diagnosis::default();
     examine_objects(seen, &mut found);
     servers(&mut found);
     found.ranked()
 }
 
-fn set_conditions(seen: &mut Observation, pod: usize, containers: &str) {
+fn set_conditions(seen: &mut ReleaseSnapshot, pod: usize, containers: &str) {
     let conditions = json!([{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": containers}]);
     seen.pods[pod].status = typed(json!({"conditions": conditions}));
 }
 
-fn with_master(seen: &Observation, information: &str) -> Diagnosis {
+fn with_master(seen: &ReleaseSnapshot, information: &str) -> Diagnosis {
     let reports = redis::ServerReports {
         topology: Topology {
             kind: None,
@@ -532,11 +532,11 @@ fn a_crash_remains_a_finding_for_an_hour() {
 
 #[test]
 fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
-    let damaged = |mut seen: Observation, file: &str| {
+    let damaged = |mut seen: ReleaseSnapshot, file: &str| {
         set_conditions(&mut seen, 0, "False");
         let unready = UnreadyReasons {
             failure: Some((
-                Cause::Data,
+                StartFailureCause::Data,
                 format!(
                     "{file} is corrupt at byte 9 of 99, and valid writes follow. The file is unchanged."
                 ),
@@ -558,10 +558,10 @@ fn damaged_data_leads_to_a_rebuild_or_to_the_repair_of_the_only_copy() {
 #[test]
 fn only_damaged_data_leads_to_giving_up_anything_of_the_only_copy() {
     for (cause, id) in [
-        (Cause::Full, "disk-full"),
-        (Cause::ReadOnly, "volume-read-only"),
-        (Cause::Permissions, "volume-permissions"),
-        (Cause::Metadata, "metadata-damaged"),
+        (StartFailureCause::Full, "disk-full"),
+        (StartFailureCause::ReadOnly, "volume-read-only"),
+        (StartFailureCause::Permissions, "volume-permissions"),
+        (StartFailureCause::Metadata, "metadata-damaged"),
     ] {
         let storage = json!({"persistence": {"storage": {"mode": "StorageClass", "size": "1Gi"}}});
         let mut seen = healthy("redis", storage, &[("server", "server", 1)]);
@@ -586,7 +586,10 @@ fn only_damaged_data_leads_to_giving_up_anything_of_the_only_copy() {
             !text.contains("rebuild") && !text.contains("discard"),
             "{text}"
         );
-        assert_eq!(text.contains("storage.size=6gi"), cause == Cause::Full);
+        assert_eq!(
+            text.contains("storage.size=6gi"),
+            cause == StartFailureCause::Full
+        );
     }
 }
 

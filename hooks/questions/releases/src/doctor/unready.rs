@@ -9,7 +9,7 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::fields::data_mount;
 use midships_client_kubernetes::logs::ContainerLog;
 
-use super::start_failure::{self, Cause};
+use super::start_failure::{self, StartFailureCause};
 use super::start_wait::PeerWait;
 use crate::details::{component_of, running_containers};
 
@@ -32,7 +32,7 @@ pub(super) struct UnreadyReasons {
     /// `recover-controllers` command.
     pub is_held: bool,
     /// Why the pod cannot use its volume, and the log line that shows the cause.
-    pub failure: Option<(Cause, String)>,
+    pub failure: Option<(StartFailureCause, String)>,
     /// The peers that the pod's start script waits for.
     pub absence: Option<PeerWait>,
 }
@@ -52,7 +52,10 @@ async fn log_lines(client: &Client, pod: &Pod, container: &str) -> Vec<String> {
 }
 
 /// Why the main container, or the agent of a RabbitMQ node, cannot use the data volume, and which peers it waits for.
-async fn obstacles(client: &Client, pod: &Pod) -> (Option<(Cause, String)>, Option<PeerWait>) {
+async fn obstacles(
+    client: &Client,
+    pod: &Pod,
+) -> (Option<(StartFailureCause, String)>, Option<PeerWait>) {
     let Some((main, _)) = data_mount(pod) else {
         return (None, None);
     };

@@ -12,7 +12,7 @@ use super::catalog::{FindingKind, Severity};
 use super::cluster_standby;
 use super::commands::quote;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::Observation;
+use super::observation::ReleaseSnapshot;
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, state_of};
 use crate::inventory::{self, last_backup, validities};
@@ -26,7 +26,7 @@ const GAP_NOTICE: SignedDuration = SignedDuration::from_hours(24);
 /// attributed to the stop.
 const STOPPING: SignedDuration = SignedDuration::from_mins(15);
 
-pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     if !cluster_standby::is_standby(seen) {
         backups(seen, found);
         recording(seen, found);
@@ -60,7 +60,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn backups(seen: &Observation, found: &mut Diagnosis) {
+fn backups(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let (full_name, name) = (&seen.desired.full_name, seen.object("backup"));
     let Some(cron_job) = seen
         .cron_jobs
@@ -124,7 +124,7 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn recording(observed: &Observation, found: &mut Diagnosis) {
+fn recording(observed: &ReleaseSnapshot, found: &mut Diagnosis) {
     let name = observed.object(recorder::SUFFIX);
     let Some(map) = observed.maps.iter().find(|map| map.name_any() == name) else {
         return;
@@ -177,7 +177,7 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn certificates(seen: &Observation, found: &mut Diagnosis) {
+fn certificates(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let name = seen.values().tls_secret();
     let Some(secret) = &seen.tls else { return };
     let remedy =
@@ -226,7 +226,7 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
 
 /// Finds a CA that will break TLS even if the certificate is renewed in time. A renewed CA reaches
 /// the Secret only with the next certificate renewal.
-fn examine_ca(seen: &Observation, secret: &Secret, found: &mut Diagnosis) {
+fn examine_ca(seen: &ReleaseSnapshot, secret: &Secret, found: &mut Diagnosis) {
     let [(_, Some(own)), (_, Some(authority))] = validities(secret) else {
         return;
     };

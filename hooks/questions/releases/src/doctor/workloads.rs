@@ -10,14 +10,14 @@ use midships_model::zones::Quorum;
 
 use super::catalog::FindingKind;
 use super::finding::{Diagnosis, Remedy};
-use super::observation::{Observation, set_of};
+use super::observation::{ReleaseSnapshot, set_of};
 use super::{crashes, nodes};
 use crate::api::labelled;
 use crate::details::{component_of, has_condition};
 
 /// Examines the pods. With `is_operating`, skips the checks for unready and missing pods, because a
 /// running operation replaces pods and changes their number on purpose.
-pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
+pub(super) fn examine(seen: &ReleaseSnapshot, is_operating: bool, found: &mut Diagnosis) {
     let mut explained = nodes::examine(seen, found);
     explained.extend(crashes::examine(seen, found));
     let is_explained = |blocker: &&diagnosis::Finding| {
@@ -46,7 +46,7 @@ pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagno
     components(seen, found);
 }
 
-fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
+fn unblock(seen: &ReleaseSnapshot, blocker: &diagnosis::Finding) -> Remedy {
     let mut advice = format!("{}.", blocker.remedy());
     advice[..1].make_ascii_uppercase();
     let cordoned = seen.nodes.iter().filter(|node| {
@@ -93,7 +93,7 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
     }
 }
 
-fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
+fn unready(seen: &ReleaseSnapshot, pod: &Pod, found: &mut Diagnosis) {
     let name = pod.name_any();
     match seen.unready.get(&name) {
         Some(unready) if unready.has_lost_volume => {
@@ -127,7 +127,7 @@ fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
 
 /// Returns each component with the number of StatefulSets that the values declare for it, and the
 /// number of pods in each StatefulSet.
-fn wanted(seen: &Observation) -> Vec<(&'static str, u64, u64)> {
+fn wanted(seen: &ReleaseSnapshot) -> Vec<(&'static str, u64, u64)> {
     seen.family()
         .map(|family| (family.workloads)(&seen.desired.chart, seen.values()))
         .unwrap_or_default()
@@ -141,7 +141,7 @@ fn replicas(set: &StatefulSet) -> u64 {
 }
 
 /// Finds the StatefulSets that lack pods for no known reason.
-fn absent_pods(seen: &Observation, found: &mut Diagnosis) {
+fn absent_pods(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     for set in seen.sets.iter().flatten() {
         let (name, count) = (set.name_any(), seen.members(set).count() as u64);
         if count < replicas(set) && !found.has(FindingKind::PodNotStarting) {
@@ -157,7 +157,7 @@ fn absent_pods(seen: &Observation, found: &mut Diagnosis) {
     }
 }
 
-fn sizes(seen: &Observation, found: &mut Diagnosis) {
+fn sizes(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let Some(sets) = &seen.sets else { return };
     for (component, count, pods) in wanted(seen) {
         let own: Vec<_> = sets
@@ -197,7 +197,7 @@ fn sizes(seen: &Observation, found: &mut Diagnosis) {
 }
 
 /// Finds the enabled components that have no ready pod, or no majority.
-fn components(seen: &Observation, found: &mut Diagnosis) {
+fn components(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let voters = Quorum::of(&seen.desired.chart).and_then(|quorum| quorum.component);
     for (component, _, pods) in wanted(seen).into_iter().filter(|(_, count, _)| *count > 0) {
         let ready = seen
@@ -246,7 +246,7 @@ fn components(seen: &Observation, found: &mut Diagnosis) {
 }
 
 /// Finds replicated data whose copies share one node.
-fn placement(seen: &Observation, found: &mut Diagnosis) {
+fn placement(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let mut groups: BTreeMap<String, Vec<Option<&str>>> = BTreeMap::new();
     for pod in seen.pods.iter().filter(|pod| {
         pod.labels()

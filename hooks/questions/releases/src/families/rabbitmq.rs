@@ -11,7 +11,7 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Refusal, Result};
 use crate::family::{Family, QueryEndpoint, QueryReport};
 
@@ -88,7 +88,7 @@ fn secret(desired: &Desired<Value>) -> String {
 ///
 /// # Errors
 /// When the release is not RabbitMQ, its password is unusable, or no server pod has an IP address.
-pub fn connect(access: &Access) -> Result<(Client, Scope)> {
+pub fn connect(access: &ReleaseConnectionInfo) -> Result<(Client, Scope)> {
     let Desired { chart, release, .. } = &access.desired;
     if chart != CHART {
         return Err(Refusal::absent(format!(
@@ -131,12 +131,12 @@ pub fn connect(access: &Access) -> Result<(Client, Scope)> {
     ))
 }
 
-async fn topology(access: &Access) -> Result<QueryReport> {
+async fn topology(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
     QueryReport::of(&Status::ask(&client, &scope).await)
 }
 
-async fn queues(access: &Access) -> Result<QueryReport> {
+async fn queues(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
     let filter = Filter {
         limit: Some(MAX_QUEUES),
@@ -145,7 +145,7 @@ async fn queues(access: &Access) -> Result<QueryReport> {
     QueryReport::of(&Queues::ask(&client, &scope, &filter).await)
 }
 
-async fn list(access: &Access, kind: Kind) -> Result<QueryReport> {
+async fn list(access: &ReleaseConnectionInfo, kind: Kind) -> Result<QueryReport> {
     let (client, scope) = connect(access)?;
     QueryReport::of(&List::ask(&client, &scope, kind, None, MAX_QUEUES).await)
 }

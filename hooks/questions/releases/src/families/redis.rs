@@ -14,7 +14,7 @@ use midships_model::{redis_cluster, redis_restore, redis_sentinel};
 use midships_questions_redis as of_redis;
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Refusal, Result};
 use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
@@ -73,13 +73,16 @@ fn workloads(chart: &str, values: ReleaseValues<'_>) -> WorkloadSizes {
 
 /// A Redis and Valkey client that connects only to the pods of one release.
 #[derive(Debug)]
-pub struct RedisPods {
+pub struct RedisPodClient {
     network: of_redis::Network,
     client: redis::Client,
     places: PodRoutes,
 }
 
-impl RedisPods {
+/// The former name of [`RedisPodClient`].
+pub use self::RedisPodClient as RedisPods;
+
+impl RedisPodClient {
     /// Runs a call on a dedicated connection, because the call may leave a blocked command behind.
     pub(crate) async fn on_connection<T>(
         &self,
@@ -130,7 +133,7 @@ impl RedisPods {
     }
 }
 
-impl of_redis::Servers for RedisPods {
+impl of_redis::Servers for RedisPodClient {
     async fn ask(
         &self,
         address: &str,
@@ -143,7 +146,7 @@ impl of_redis::Servers for RedisPods {
     }
 }
 
-impl of_redis::WritableServers for RedisPods {
+impl of_redis::WritableServers for RedisPodClient {
     async fn change(
         &self,
         address: &str,
@@ -177,7 +180,7 @@ fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
 }
 
 /// Creates a client for the release's servers, with the console's timeouts and response size limit.
-pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
+pub(crate) fn connect(access: &ReleaseConnectionInfo) -> Result<(RedisPodClient, of_redis::Scope)> {
     let client = redis::Client {
         most_bytes: Some(MOST_BYTES),
         timeouts: TIMEOUTS,
@@ -192,9 +195,9 @@ pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
 /// # Errors
 /// When the release has no server pod, or its Secrets are unusable.
 pub fn connect_with(
-    access: &Access,
+    access: &ReleaseConnectionInfo,
     mut client: redis::Client,
-) -> Result<(RedisPods, of_redis::Scope)> {
+) -> Result<(RedisPodClient, of_redis::Scope)> {
     let encryption = access
         .authorities()?
         .map(|authorities| redis::Encryption::trusting(&authorities, None))
@@ -216,7 +219,7 @@ pub fn connect_with(
         None => None,
     };
     (client.credentials, client.encryption) = (credentials, encryption);
-    let pods = RedisPods {
+    let pods = RedisPodClient {
         network: of_redis::Network::new(client.clone(), None),
         client,
         places: access.places(),
@@ -226,7 +229,7 @@ pub fn connect_with(
 
 /// Returns `POD:PORT` for each Sentinel. A standby's Sentinels monitor nothing, so none is
 /// returned.
-pub(crate) fn sentinels(access: &Access) -> Vec<String> {
+pub(crate) fn sentinels(access: &ReleaseConnectionInfo) -> Vec<String> {
     let values = access.desired.view();
     let port = if values.has_tls() {
         redis_sentinel::SENTINEL_TLS_PORT
@@ -242,8 +245,8 @@ pub(crate) fn sentinels(access: &Access) -> Vec<String> {
 /// Queries the topology of the servers and the Sentinels. The Sentinels are added explicitly,
 /// because no server lists them.
 pub(crate) async fn with_sentinels(
-    access: &Access,
-    pods: &RedisPods,
+    access: &ReleaseConnectionInfo,
+    pods: &RedisPodClient,
     mut scope: of_redis::Scope,
 ) -> of_redis::Topology {
     // A standby announces this unreachable address, which Sentinels then list as a replica.
@@ -276,7 +279,7 @@ pub(crate) async fn with_sentinels(
     topology
 }
 
-async fn topology(access: &Access) -> Result<QueryReport> {
+async fn topology(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     let (pods, scope) = connect(access)?;
     let topology = with_sentinels(access, &pods, scope).await;
     let mut report = QueryReport::of(&topology)?;

@@ -13,7 +13,7 @@ use midships_questions_rocketmq::masters::Brokers;
 use rustls::pki_types::CertificateDer;
 use serde_json::Value;
 
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Refusal, ReleaseRef, Result};
 use crate::family::{Family, QueryReport, WorkloadSizes};
 use crate::places::PodRoutes;
@@ -80,13 +80,16 @@ fn end_of_support(values: ReleaseValues<'_>) -> Option<String> {
 
 /// A RocketMQ client that connects only to the pods of one release and to its name servers.
 #[derive(Debug)]
-pub struct RocketmqPods {
+pub struct RocketmqPodClient {
     client: rocketmq::Client,
     places: PodRoutes,
     groups: usize,
 }
 
-impl RocketmqPods {
+/// The former name of [`RocketmqPodClient`].
+pub use self::RocketmqPodClient as RocketmqPods;
+
+impl RocketmqPodClient {
     /// The certificate that a server presents, if it can be reached and is trusted.
     pub(crate) async fn certificate(&self, address: &str) -> Option<CertificateDer<'static>> {
         self.client
@@ -138,7 +141,7 @@ impl RocketmqPods {
 
 type CallResult<T> = std::result::Result<T, rocketmq::CallError>;
 
-impl of_rocketmq::Servers for RocketmqPods {
+impl of_rocketmq::Servers for RocketmqPodClient {
     async fn call(
         &self,
         address: &str,
@@ -151,7 +154,7 @@ impl of_rocketmq::Servers for RocketmqPods {
     }
 }
 
-impl Brokers for RocketmqPods {
+impl Brokers for RocketmqPodClient {
     fn groups(&self) -> usize {
         self.groups
     }
@@ -203,7 +206,7 @@ pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
 ///
 /// # Errors
 /// When its name servers are not pods of a midships release, or its Secrets are unusable.
-pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
+pub fn connect(access: &ReleaseConnectionInfo) -> Result<(RocketmqPodClient, of_rocketmq::Scope)> {
     let name_servers = access
         .addresses("name-server", NAME_SERVER_PORT)
         .map_err(|refusal| {
@@ -241,7 +244,7 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
         .filter(|_| brokers.enabled() != Some(false));
     let groups = groups.and_then(|count| count.try_into().ok()).unwrap_or(1);
     Ok((
-        RocketmqPods {
+        RocketmqPodClient {
             client,
             places,
             groups,
@@ -250,7 +253,7 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
     ))
 }
 
-async fn topology(access: &Access) -> Result<QueryReport> {
+async fn topology(access: &ReleaseConnectionInfo) -> Result<QueryReport> {
     let (pods, scope) = connect(access)?;
     QueryReport::of(&of_rocketmq::Clusters::ask(&pods, &scope).await)
 }

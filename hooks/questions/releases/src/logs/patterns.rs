@@ -15,12 +15,12 @@ macro_rules! credential_name {
 /// A regular expression whose capture group `x` is replaced with `[masked]` in logs.
 pub(super) struct MaskingRule {
     pub(super) regex: Regex,
-    pub(super) scope: RuleScope,
+    pub(super) scope: MaskingScope,
 }
 
 /// The log lines to which a masking rule applies.
 #[derive(Clone, Copy, Eq, PartialEq)]
-pub(super) enum RuleScope {
+pub(super) enum MaskingScope {
     /// Any line.
     Line,
     /// The rule applies to any line. The matched data can contain line breaks, so the following
@@ -31,76 +31,79 @@ pub(super) enum RuleScope {
 }
 
 /// The masking rules. Capture group `x` is masked, and a match of group `keep` is left unchanged.
-const RULES: &[(RuleScope, &str)] = &[
+const RULES: &[(MaskingScope, &str)] = &[
     // Redis crash reports: the current command, its key, and raw memory.
-    (RuleScope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
-    (RuleScope::Record, r"Object raw string content: (?<x>.*)"),
-    (RuleScope::Line, r"\([0-9a-f]{8,16}\) -> (?<x>[0-9a-f]+)"),
+    (MaskingScope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
+    (MaskingScope::Record, r"Object raw string content: (?<x>.*)"),
+    (MaskingScope::Line, r"\([0-9a-f]{8,16}\) -> (?<x>[0-9a-f]+)"),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r"\b[A-Z][A-Z0-9 ]{1,2}:(?<x>[0-9a-f]{16})\b",
     ),
     // Redis protocol and replication errors quote commands. Redis and the hook quote key names.
     (
-        RuleScope::Record,
+        MaskingScope::Record,
         r"(?:during protocol error:|with args beginning with:|Latest backlog is:|is sending an error to its \w+:|empty key:|key found in RDB:) (?<x>.*)",
     ),
-    (RuleScope::Record, r"\b[Kk]ey:? (?<x>'.*)"),
-    (RuleScope::Line, r#"\b[Kk]ey:? (?<x>".*)"#),
+    (MaskingScope::Record, r"\b[Kk]ey:? (?<x>'.*)"),
+    (MaskingScope::Line, r#"\b[Kk]ey:? (?<x>".*)"#),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r"to keep both copies, for example (?<x>.*)",
     ),
     // RocketMQ prints whole requests and messages, as Java objects or as Protocol Buffers text.
     (
-        RuleScope::Record,
+        MaskingScope::Record,
         r"(?<keep>db\d+:keys=)|\b(?:extFields=|properties=|body=|keys=|KEYS=|body is |string2Properties error |, data:)(?<x>.*)",
     ),
-    (RuleScope::Line, r#"\b(?:body|keys|value): (?<x>".*)"#),
+    (MaskingScope::Line, r#"\b(?:body|keys|value): (?<x>".*)"#),
     // Erlang terms hold payloads as binaries or strings. Long byte lists wrap over many lines.
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r#"<<(?<x>(?:"(?:[^"\\]|\\.)*(?:"|\\?$)|[^>"])+)"#,
     ),
-    (RuleScope::Line, r"(?<x>(?:\d{1,3}, ?){7,}\d*|[\d,.]+>>)"),
+    (MaskingScope::Line, r"(?<x>(?:\d{1,3}, ?){7,}\d*|[\d,.]+>>)"),
     (
-        RuleScope::Erlang,
+        MaskingScope::Erlang,
         r#"(?<keep>\{file,"[\w/.-]+\.erl")|(?:[\[{,>]|[=*]) *"(?<x>(?:[^"\\]|\\.)*)"#,
     ),
-    (RuleScope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
+    (MaskingScope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
     // Strings in Erlang terms as RabbitMQ's JSON log formatter writes them, with escaped quotes.
-    (RuleScope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
+    (MaskingScope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
     // Redis configuration directives and ACL rules that contain a password.
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r"\b(?:requirepass|masterauth|primaryauth|auth-pass|sentinel-pass|key-file-pass|rename-command \w+) (?<x>.*)",
     ),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r"(?i:\b(?:set)?user) \S+ (?:\S+ )*?[>#<](?<x>\S.*)",
     ),
     // Credentials in `NAME=VALUE` and similar forms. An unquoted value can contain anything, so the
     // rest of the line is masked.
-    (RuleScope::Line, ASSIGNMENT),
+    (MaskingScope::Line, ASSIGNMENT),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         concat!(r"(?:\{\w*|key: \w*)", credential_name!(), r",(?<x>.*)"),
     ),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         concat!(r"--[\w.-]*", credential_name!(), r" (?<x>.*)"),
     ),
     // URLs: user information, the query, and the paths of chat webhooks.
-    (RuleScope::Line, r"://(?<x>\S*)@"),
-    (RuleScope::Line, r#"://[^\s"'?]*\?(?<x>[^\s"']+)"#),
+    (MaskingScope::Line, r"://(?<x>\S*)@"),
+    (MaskingScope::Line, r#"://[^\s"'?]*\?(?<x>[^\s"']+)"#),
     (
-        RuleScope::Line,
+        MaskingScope::Line,
         r#"://[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/(?<x>[^\s"']+)"#,
     ),
-    (RuleScope::Line, r"\b(?:Bearer|Basic) (?<x>[\w.+/=~-]{12,})"),
-    (RuleScope::Line, r"(?<x>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)"),
     (
-        RuleScope::Record,
+        MaskingScope::Line,
+        r"\b(?:Bearer|Basic) (?<x>[\w.+/=~-]{12,})",
+    ),
+    (MaskingScope::Line, r"(?<x>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)"),
+    (
+        MaskingScope::Record,
         r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?<x>.*)",
     ),
 ];
@@ -117,7 +120,7 @@ const ASSIGNMENT: &str = concat!(
 const RECORD: &str = r#"^(?:\d+:[A-Z] \d\d [A-Z][a-z]{2} |(?:\{"time":")?\d{4}-\d\d-\d\d[ T]\d\d:\d\d|------ [A-Z]|=== [A-Z]|argv\[\d|>>> [A-Z]+: )"#;
 
 /// The compiled patterns.
-pub(super) struct Patterns {
+pub(super) struct MaskingPatterns {
     pub(super) rules: Vec<MaskingRule>,
     /// The timestamp that the API server puts before each line.
     pub(super) timestamp: Regex,
@@ -133,14 +136,14 @@ pub(super) struct Patterns {
 }
 
 /// `None` only if a pattern is invalid, which a test rules out.
-pub(super) static PATTERNS: LazyLock<Option<Patterns>> = LazyLock::new(|| compile().ok());
+pub(super) static PATTERNS: LazyLock<Option<MaskingPatterns>> = LazyLock::new(|| compile().ok());
 
-fn compile() -> Result<Patterns, regex::Error> {
+fn compile() -> Result<MaskingPatterns, regex::Error> {
     let regex = |pattern| RegexBuilder::new(pattern).unicode(false).build();
     let rules = RULES
         .iter()
         .map(|&(scope, pattern)| regex(pattern).map(|regex| MaskingRule { regex, scope }));
-    Ok(Patterns {
+    Ok(MaskingPatterns {
         rules: rules.collect::<Result<_, _>>()?,
         timestamp: regex(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}(?:Z|[+-]\d\d:\d\d) ")?,
         record: regex(RECORD)?,

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use regex::bytes::Regex;
 
-use super::patterns::{PATTERNS, Patterns, RuleScope};
+use super::patterns::{MaskingPatterns, MaskingScope, PATTERNS};
 
 /// The text that replaces a masked value.
 pub(super) const MASK: &str = "[masked]";
@@ -130,12 +130,16 @@ impl Redactor {
     }
 }
 
-fn apply_rules(patterns: &Patterns, mut line: Vec<u8>, position: &mut MaskingState) -> Vec<u8> {
+fn apply_rules(
+    patterns: &MaskingPatterns,
+    mut line: Vec<u8>,
+    position: &mut MaskingState,
+) -> Vec<u8> {
     let is_erlang = patterns.erlang.is_match(&line);
     for rule in &patterns.rules {
-        if (is_erlang || rule.scope != RuleScope::Erlang) && rule.regex.is_match(&line) {
+        if (is_erlang || rule.scope != MaskingScope::Erlang) && rule.regex.is_match(&line) {
             let masked = mask(&rule.regex, &line);
-            if rule.scope == RuleScope::Record && masked != line {
+            if rule.scope == MaskingScope::Record && masked != line {
                 *position = MaskingState::InData;
             }
             line = masked;

@@ -24,7 +24,7 @@ pub(crate) struct LostTopic {
 /// The inconsistencies between a broker's topic table and its volume: topics without their consume
 /// queues, and consume queues without their topic.
 #[derive(Debug, Default)]
-pub(crate) struct BrokerLosses {
+pub(crate) struct LostTopicsAndQueues {
     /// The topics that have lost a consume queue. The broker serves a deleted file until it restarts.
     pub queues: Vec<String>,
     pub topics: Vec<LostTopic>,
@@ -79,7 +79,10 @@ async fn lost_topics(
     Ok(lost)
 }
 
-pub(crate) async fn losses(client: &Client, broker: BrokerConnection<'_>) -> Result<BrokerLosses> {
+pub(crate) async fn losses(
+    client: &Client,
+    broker: BrokerConnection<'_>,
+) -> Result<LostTopicsAndQueues> {
     let tables = BrokerMetadata::read(broker).await?;
     let mut topics: Vec<_> = tables.queues.keys().cloned().collect();
     let queues = queues::read(broker, &topics, &tables).await?;
@@ -91,7 +94,7 @@ pub(crate) async fn losses(client: &Client, broker: BrokerConnection<'_>) -> Res
         !listing.is_database
             && absent.any(|(_, ends)| ends.end > 0 || listing.is_thinned(topic, &tables))
     });
-    Ok(BrokerLosses {
+    Ok(LostTopicsAndQueues {
         queues: topics,
         topics: lost_topics(broker, &tables, &listing).await?,
     })

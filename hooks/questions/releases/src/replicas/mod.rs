@@ -21,11 +21,11 @@ use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
 use tokio::time::sleep;
 
 use self::listing::VolumeListing;
-pub(crate) use self::losses::{BrokerLosses, losses};
+pub(crate) use self::losses::{LostTopicsAndQueues, losses};
 pub use self::peer::BrokerConnection;
 /// The former name of [`BrokerConnection`].
 pub use self::peer::BrokerConnection as Peer;
-use self::queues::{QueueDeviation, QueueEnds, QueuesByTopic};
+use self::queues::{QueueDeviation, QueueOffsetRange, QueuesByTopic};
 pub use self::tables::BrokerMetadata;
 /// The former name of [`BrokerMetadata`].
 pub use self::tables::BrokerMetadata as Tables;
@@ -49,7 +49,7 @@ struct DifferingQueue {
     topic: String,
     id: u32,
     deviation: QueueDeviation,
-    ends: [QueueEnds; 2],
+    ends: [QueueOffsetRange; 2],
 }
 
 /// A replica and its master, with the master's metadata.
@@ -68,7 +68,7 @@ struct QueueComparison {
     horizons: Option<[i64; 2]>,
 }
 
-fn oldest<'a>(queues: impl IntoIterator<Item = &'a QueueEnds>) -> i64 {
+fn oldest<'a>(queues: impl IntoIterator<Item = &'a QueueOffsetRange>) -> i64 {
     queues
         .into_iter()
         .filter_map(|it| it.first)

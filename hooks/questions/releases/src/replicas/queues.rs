@@ -14,7 +14,7 @@ pub(super) const AT_ONCE: usize = 8;
 
 /// The start and end offsets of a queue, with the store times of its first and last message.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(super) struct QueueEnds {
+pub(super) struct QueueOffsetRange {
     pub start: i64,
     pub end: i64,
     /// When the message at `start` was stored, if the broker has it.
@@ -24,13 +24,13 @@ pub(super) struct QueueEnds {
 }
 
 /// The queues of each topic, by ID.
-pub(super) type QueuesByTopic = BTreeMap<String, Vec<QueueEnds>>;
+pub(super) type QueuesByTopic = BTreeMap<String, Vec<QueueOffsetRange>>;
 
 /// The queues that a broker reports for a topic, by ID.
 pub(super) async fn statistics(
     peer: BrokerConnection<'_>,
     topic: &str,
-) -> Result<BTreeMap<u32, QueueEnds>> {
+) -> Result<BTreeMap<u32, QueueOffsetRange>> {
     let request = Request::TopicStatistics {
         topic: topic.to_owned(),
     };
@@ -48,7 +48,7 @@ pub(super) async fn statistics(
         Err(error) => return Err(peer.failure(&error)),
     };
     let queues = reported.into_iter().map(|queue| {
-        let ends = QueueEnds {
+        let ends = QueueOffsetRange {
             start: queue.minimum_offset,
             end: queue.maximum_offset,
             first: None,
@@ -63,13 +63,13 @@ async fn read_topic(
     peer: BrokerConnection<'_>,
     topic: &str,
     master: &BrokerMetadata,
-) -> Result<Vec<QueueEnds>> {
+) -> Result<Vec<QueueOffsetRange>> {
     let reported = statistics(peer, topic).await?;
     // Do not query the individual queues of a static topic, because the broker forwards such
     // requests to other brokers.
     let (is_local, mut queues) = (!master.static_topics.contains_key(topic), Vec::new());
     for queue in 0..master.queues.get(topic).copied().unwrap_or(0) {
-        let mut ends = QueueEnds::default();
+        let mut ends = QueueOffsetRange::default();
         if let Some(it) = reported.get(&queue) {
             ends = *it;
         } else if is_local {
@@ -122,7 +122,7 @@ pub(super) enum QueueDeviation {
 /// `horizons` holds two store times: messages up to the first may have expired only on the master,
 /// and messages up to the second only on the replica.
 pub(super) fn find_deviation(
-    [before, replica, after]: [QueueEnds; 3],
+    [before, replica, after]: [QueueOffsetRange; 3],
     horizons: [i64; 2],
 ) -> Option<QueueDeviation> {
     let firsts = before.first.zip(replica.first);
@@ -136,7 +136,7 @@ pub(super) fn find_deviation(
     // Whether `one` lacks the first message of `other`, and expiry does not explain that. A broker
     // advances a queue's start offset a few seconds after an expiry; until then, only the last
     // message can be read.
-    let lacks_first = |one: QueueEnds, other: QueueEnds, horizon| {
+    let lacks_first = |one: QueueOffsetRange, other: QueueOffsetRange, horizon| {
         other.first.is_some_and(|time| time > horizon)
             && (other.start < one.start
                 || (one.first.or(one.last).is_none() && other.start < one.end))
@@ -164,14 +164,14 @@ mod tests {
     use super::*;
 
     /// The ends of a queue with these store times, of which those up to `expired` are gone.
-    fn ends(times: &[i64], expired: i64) -> QueueEnds {
+    fn ends(times: &[i64], expired: i64) -> QueueOffsetRange {
         let retained: Vec<_> = times
             .iter()
             .copied()
             .filter(|time| *time > expired)
             .collect();
         let end = i64::try_from(times.len()).unwrap();
-        QueueEnds {
+        QueueOffsetRange {
             start: end - i64::try_from(retained.len()).unwrap(),
             end,
             first: retained.first().copied(),

@@ -1,12 +1,12 @@
 //! Examines the nodes and queues of RabbitMQ.
 
 use crate::api::Result;
-use crate::doctor::examiner::{FamilyExaminer, SETTINGS, ServerQueryContext, with_server_timeout};
+use crate::doctor::examiner::{ProductChecks, SETTINGS, ServerQueryContext, with_server_timeout};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::{production, rabbitmq, rabbitmq_drift, rabbitmq_flow, rollout, sites};
 use crate::families;
 
-pub(super) const EXAMINER: FamilyExaminer = FamilyExaminer {
+pub(super) const EXAMINER: ProductChecks = ProductChecks {
     family: &families::rabbitmq::FAMILY,
     servers: |servers, found| Box::pin(examine(servers, found)),
     links: sites::rabbitmq::LINKS,

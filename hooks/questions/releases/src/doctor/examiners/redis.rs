@@ -1,12 +1,12 @@
 //! Examines the servers and Sentinels of Redis and Valkey.
 
 use crate::api::Result;
-use crate::doctor::examiner::{FamilyExaminer, SETTINGS, ServerQueryContext, with_server_timeout};
+use crate::doctor::examiner::{ProductChecks, SETTINGS, ServerQueryContext, with_server_timeout};
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::{redis, redis_drift, rollout, sites};
 use crate::families;
 
-pub(super) const EXAMINER: FamilyExaminer = FamilyExaminer {
+pub(super) const EXAMINER: ProductChecks = ProductChecks {
     family: &families::redis::FAMILY,
     servers: |servers, found| Box::pin(examine(servers, found)),
     links: sites::redis::LINKS,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::api::{Refusal, Result};
 use crate::doctor::catalog::FindingKind;
 use crate::doctor::examiner::{
-    FamilyExaminer, SETTINGS, ServerQueryContext, with_server_timeout, with_timeout,
+    ProductChecks, SETTINGS, ServerQueryContext, with_server_timeout, with_timeout,
 };
 use crate::doctor::finding::Diagnosis;
 use crate::doctor::{
@@ -18,7 +18,7 @@ use crate::families;
 /// sends a request for each queue.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
 
-pub(super) const EXAMINER: FamilyExaminer = FamilyExaminer {
+pub(super) const EXAMINER: ProductChecks = ProductChecks {
     family: &families::rocketmq::FAMILY,
     servers: |servers, found| Box::pin(examine(servers, found)),
     links: sites::rocketmq::LINKS,

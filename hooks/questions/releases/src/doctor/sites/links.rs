@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::site::Site;
 use crate::api::{DynApi, ReleaseRef, Result};
 use crate::doctor::finding::Diagnosis;
-use crate::doctor::observation::Observation;
+use crate::doctor::observation::ReleaseSnapshot;
 
 /// A Service name and port name through which a standby connects.
 pub(super) type StandbyServicePort = (String, &'static str);
@@ -31,7 +31,7 @@ pub(in crate::doctor) struct LinkDiscovery {
 pub(super) struct LinkedRelease<'a> {
     pub api: &'a dyn DynApi,
     pub place: ReleaseRef,
-    pub observed: Observation,
+    pub observed: ReleaseSnapshot,
     /// The diagnosis so far, which lists the objects that could not be read.
     pub found: Diagnosis,
 }

@@ -18,7 +18,7 @@ use crate::api::{Api, DynApi, Refusal, ReleaseRef, Result, resources};
 use crate::details::CLUSTER;
 use crate::doctor::examiners;
 use crate::doctor::finding::Diagnosis;
-use crate::doctor::observation::Observation;
+use crate::doctor::observation::ReleaseSnapshot;
 use crate::inventory::{AT_ONCE, objects_of, own, with_values};
 use crate::partial::{UnreadablePart, value_or_record};
 use crate::releases::Release;
@@ -150,7 +150,7 @@ async fn query(
         full_name: site.full_name.clone(),
     };
     let mut found = Diagnosis::default();
-    let observed = Box::pin(Observation::read(api, &place, &mut found)).await?;
+    let observed = Box::pin(ReleaseSnapshot::read(api, &place, &mut found)).await?;
     // Put the IPs of the nodes that run the release's pods first, because those nodes are known to
     // be up.
     let hosts = observed

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::site::{LinkKind, Recordings, RemoteAddress, Role, Site};
 use crate::access::text;
 use crate::doctor::cluster_standby;
-use crate::doctor::observation::Observation;
+use crate::doctor::observation::ReleaseSnapshot;
 
 /// The fields of a backup location that address the storage. [`LOGIN`] has the credential fields.
 const PLACE: [&str; 7] = [
@@ -118,7 +118,7 @@ pub(super) fn describe(desired: &Desired<Value>, site: &mut Site) {
 /// Fills in a standby's replication state from the status of its feeder, the process that reads the
 /// primary's writes from the bucket. The servers' own state shows only their connection to that
 /// process.
-pub(super) fn add_status(seen: &Observation, site: &mut Site) {
+pub(super) fn add_status(seen: &ReleaseSnapshot, site: &mut Site) {
     let (Some(recordings), Some(replication)) = (&mut site.recordings, &mut site.replication)
     else {
         return;

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::addresses::peer;
 use super::links::{LinkDiscovery, LinkedRelease, is_exposed};
 use super::site::{LinkKind, RemoteConsumer, Site};
-use crate::access::Access;
+use crate::access::ReleaseConnectionInfo;
 use crate::api::{Refusal, Result};
 use crate::families;
 
@@ -55,7 +55,7 @@ async fn query(linked: LinkedRelease<'_>, site: &mut Site) -> Result<()> {
 }
 
 /// The broker name prefixes that every one of a release's name servers lists.
-async fn registered_brokers(access: &Access) -> Result<Vec<RemoteConsumer>> {
+async fn registered_brokers(access: &ReleaseConnectionInfo) -> Result<Vec<RemoteConsumer>> {
     let (pods, scope) = families::rocketmq::connect(access)?;
     let mut counts = BTreeMap::<String, usize>::new();
     for address in &scope.name_servers {
