@@ -510,3 +510,39 @@ impl Server {
         self.pod.rsplit_once('-').map_or("", |(set, _)| set)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A stored plan is resumed only if its digest matches, so these names must not change.
+    #[test]
+    fn the_debug_output_in_digests_is_that_of_the_released_versions() {
+        let server = Server {
+            pod: "p".to_owned(),
+            address: "a".to_owned(),
+        };
+        let watch = Watch {
+            master_name: "m".to_owned(),
+            sentinels: Vec::new(),
+            stateful_set: "s".to_owned(),
+        };
+        let shard = Shard {
+            number: 0,
+            servers: vec![server],
+        };
+        assert_eq!(
+            format!("{:?} {shard:?}", TopologyKind::Watched(watch)),
+            r#"Watched(Watch { master_name: "m", sentinels: [], stateful_set: "s" }) Shard { number: 0, servers: [Server { pod: "p", address: "a" }] }"#
+        );
+        let replication = ClusterReplication::default();
+        let text = format!("{:?} {replication:?}", replication.common());
+        for part in [
+            "Replication { role: None",
+            " ClusterReplication { role: None, source: Location { ",
+            "s3: S3 { ",
+        ] {
+            assert!(text.contains(part), "{text}");
+        }
+    }
+}

@@ -35,6 +35,17 @@ pub struct RestoreTime {
 }
 
 impl RestoreTime {
+    /// Identifies the time in the name of a staging directory. It must not change, or a restore that
+    /// an older version began would leave its directory behind.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn staging_key(self) -> String {
+        format!(
+            "Point {{ time: {}, last_frame: {:?} }}",
+            self.time, self.last_frame
+        )
+    }
+
     /// Returns the time in RFC 3339 format.
     #[must_use]
     pub fn time(self) -> String {

@@ -91,7 +91,10 @@ impl StoreWriter<'_> {
     /// in it.
     pub fn stage(&self) -> String {
         let logs: Vec<_> = self.plan.groups.iter().map(|group| &group.log).collect();
-        format!("restore/{}", hash(&format!("{:?}{logs:?}", self.point)))
+        format!(
+            "restore/{}",
+            hash(&format!("{}{logs:?}", self.point.staging_key()))
+        )
     }
 
     /// Stages all stores. Returns a summary and, for each group, the counts of restored, deleted
