@@ -9,7 +9,9 @@ use midships_questions_releases::access::Access;
 use midships_questions_releases::doctor;
 use midships_questions_releases::families;
 use midships_questions_releases::family::{Family, Query, QueryEndpoint};
-use midships_questions_releases::servers::{RedisPods, RocketmqPods, Servers, of_release};
+use midships_questions_releases::servers::{
+    RedisPodClient, RocketmqPodClient, Servers, of_release,
+};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -42,7 +44,7 @@ pub(crate) async fn brokers(
     shared: &SharedState,
     caller: &Caller,
     which: &ReleasePath,
-) -> Result<(RocketmqPods, of_rocketmq::QueryScope)> {
+) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
     match servers(shared, caller, which).await? {
         Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
         Servers::Redis(..) => Err(Problem::absent(
@@ -54,7 +56,7 @@ pub(crate) async fn brokers(
 /// Runs a query on RocketMQ servers. Fails for a Redis or Valkey release.
 async fn rocketmq<T, F>(
     servers: Servers,
-    question: impl FnOnce(RocketmqPods, of_rocketmq::QueryScope) -> F + Send + 'static,
+    question: impl FnOnce(RocketmqPodClient, of_rocketmq::QueryScope) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
     T: Serialize,
@@ -71,7 +73,7 @@ where
 /// Runs a query on Redis or Valkey servers. Fails for a RocketMQ release.
 async fn redis<T, F>(
     servers: Servers,
-    question: impl FnOnce(RedisPods, of_redis::TargetServers) -> F + Send + 'static,
+    question: impl FnOnce(RedisPodClient, of_redis::TargetServers) -> F + Send + 'static,
 ) -> Result<Json<Value>>
 where
     T: Serialize,

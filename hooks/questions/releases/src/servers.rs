@@ -18,8 +18,12 @@ pub enum ReleaseServerClient {
     Rocketmq(RocketmqPodClient, of_rocketmq::Scope),
 }
 
+/// The former name of [`RedisPodClient`].
+pub use self::RedisPodClient as RedisPods;
 /// The former name of [`ReleaseServerClient`].
 pub use self::ReleaseServerClient as Servers;
+/// The former name of [`RocketmqPodClient`].
+pub use self::RocketmqPodClient as RocketmqPods;
 
 /// Creates a client for the servers of a Redis or RocketMQ release.
 ///

@@ -77,10 +77,10 @@ impl EvaluationContext<'_> {
                 results.push(vec![Violation::new(self.path(path), found)]);
             }
             CheckAction::Group(checks) => {
-                results.extend(checks.iter().filter_map(|one| self.run(one)))
+                results.extend(checks.iter().filter_map(|one| self.run(one)));
             }
             CheckAction::FirstOf(checks) => {
-                results.extend(checks.iter().find_map(|one| self.run(one)))
+                results.extend(checks.iter().find_map(|one| self.run(one)));
             }
             CheckAction::Each(list, key, check) => {
                 let mut seen = BTreeMap::new();

@@ -274,7 +274,7 @@ impl SimulatedRelease {
             InitialState::ReplicaDown => servers.stop(replica?),
             InitialState::ReplicaStranded => servers.get(replica?).pod = PodState::Stranded,
             InitialState::NodeUnreachable => {
-                servers.get(replica.unwrap_or("g0-0")).pod = PodState::Unreachable
+                servers.get(replica.unwrap_or("g0-0")).pod = PodState::Unreachable;
             }
             InitialState::MasterDown | InitialState::MasterStranded => {
                 // Give the master an acknowledged write that no replica has, except with a quorum

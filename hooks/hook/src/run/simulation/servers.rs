@@ -219,7 +219,7 @@ impl SimulatedServers {
                 (PodState::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => {
                     server
                         .log
-                        .extend(log.get(server.log.len()..).unwrap_or_default())
+                        .extend(log.get(server.log.len()..).unwrap_or_default());
                 }
                 (PodState::Running, None) if !server.is_master && kind == Kind::Fixed => {
                     server.is_blank = false;
