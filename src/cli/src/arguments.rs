@@ -10,6 +10,8 @@ use midships_generate::{
 use midships_import::Source;
 use midships_publish::Timestamp;
 
+use crate::set_values::ValueSyntax;
+
 /// Install, generate, validate, package and publish Helm charts for middleware.
 #[derive(Debug, Parser)]
 #[command(name = "midships", version, max_term_width = 100)]
@@ -24,6 +26,8 @@ pub struct Arguments {
 pub enum Command {
     /// Install a chart: publish or load the hook image, then run Helm
     Install(InstallOptions),
+    /// Preview a change of a release, then make it with Helm
+    Upgrade(UpgradeOptions),
     /// Generate the Helm charts and form schemas
     Generate(GenerateOptions),
     /// Validate values files against a chart, without Helm or a cluster
@@ -80,9 +84,9 @@ pub struct InstallOptions {
     /// The version of the chart. An offering has its own.
     #[arg(skip = env!("CARGO_PKG_VERSION"))]
     pub chart_version: String,
-    /// Release namespace [default: from the kubeconfig context]
-    #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
-    pub namespace: Option<String>,
+    /// The cluster and namespace.
+    #[command(flatten)]
+    pub cluster: ClusterOptions,
     /// Create the namespace if it does not exist
     #[arg(long)]
     pub create_namespace: bool,
@@ -101,17 +105,6 @@ pub struct InstallOptions {
     /// How long Helm waits for each hook Job
     #[arg(long, value_name = "DURATION", default_value = "15m")]
     pub timeout: String,
-    /// Kubeconfig context to use [default: the current context]
-    #[arg(
-        long,
-        visible_alias = "context",
-        env = "HELM_KUBECONTEXT",
-        value_name = "NAME"
-    )]
-    pub kube_context: Option<String>,
-    /// Kubeconfig file to use
-    #[arg(long, value_name = "FILE")]
-    pub kubeconfig: Option<PathBuf>,
     /// Install from `oci://HOST[:PORT][/PATH]`, and first publish what is missing there
     #[arg(long, value_name = "URL", help_heading = IMAGE)]
     pub registry: Option<String>,
@@ -134,6 +127,109 @@ pub struct InstallOptions {
 
 const IMAGE: &str = "How the hook image reaches the nodes";
 
+/// Options of `midships upgrade`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Needs helm and kubectl on PATH. Values that you do not set are kept.
+
+Examples:
+  midships upgrade orders --set shards.count=4
+  midships upgrade orders -f change.yaml --dry-run -o json
+  midships upgrade orders --version 0.7.0 --registry oci://registry.example.org/midships
+
+Exit codes: 0 upgraded or accepted by --dry-run, 1 refused or failed, 2 usage error, 3 only previewed, because Argo CD, Flux or a parent \
+chart has the values, 130 interrupted"
+)]
+#[command(group = ArgGroup::new("source").args(["chart", "registry"]))]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "independent command-line flags"
+)]
+pub struct UpgradeOptions {
+    /// Helm release name
+    pub release: String,
+    /// Values file, as in Helm (repeatable)
+    #[arg(short = 'f', long, value_name = "FILE", value_delimiter = ',')]
+    pub values: Vec<PathBuf>,
+    /// Values from flags.
+    #[command(flatten)]
+    pub flags: SetFlags,
+    /// Do not ask. Without a terminal, the command never asks
+    #[arg(short, long)]
+    pub yes: bool,
+    /// Stop after the preview
+    #[arg(long)]
+    pub dry_run: bool,
+    /// With --dry-run: the output format
+    #[arg(
+        short,
+        long,
+        visible_alias = "format",
+        value_enum,
+        default_value = "text",
+        requires = "dry_run"
+    )]
+    pub output: Format,
+    /// Refuse a change that can lose data
+    #[arg(long)]
+    pub fail_on_data_loss: bool,
+    /// Do not plan the pre-upgrade Job, and continue if a refusal is predicted. The Job still makes its own checks
+    #[arg(long)]
+    pub skip_plan: bool,
+    /// How long Helm waits for each hook Job [default: as long as the Job may run]
+    #[arg(long, value_name = "DURATION")]
+    pub timeout: Option<String>,
+    /// The cluster and namespace.
+    #[command(flatten)]
+    pub cluster: ClusterOptions,
+    /// Move to this chart: a directory, an archive or a Helm chart reference [default: the chart stored with the release]
+    #[arg(long, value_name = "REFERENCE", help_heading = OTHER_CHART)]
+    pub chart: Option<String>,
+    /// Move to the release's chart in `oci://HOST[:PORT][/PATH]`
+    #[arg(long, value_name = "URL", requires = "version", help_heading = OTHER_CHART)]
+    pub registry: Option<String>,
+    /// Chart version, with --registry or --chart
+    #[arg(long, value_name = "VERSION", requires = "source", help_heading = OTHER_CHART)]
+    pub version: Option<String>,
+    /// Connect to the registry over HTTP instead of HTTPS
+    #[arg(long, requires = "source", help_heading = OTHER_CHART)]
+    pub plain_http: bool,
+    /// CA bundle (PEM) of the registry
+    #[arg(long, value_name = "FILE", requires = "source", conflicts_with = "plain_http", help_heading = OTHER_CHART)]
+    pub ca_file: Option<PathBuf>,
+    /// Post-renderer, as in Helm
+    #[arg(long, value_name = "PROGRAM", help_heading = POST_RENDERER)]
+    pub post_renderer: Option<String>,
+    /// Argument of the post-renderer, as in Helm (repeatable)
+    #[arg(long, value_name = "ARGUMENT", requires = "post_renderer", allow_hyphen_values = true, help_heading = POST_RENDERER)]
+    pub post_renderer_args: Vec<String>,
+    /// Upgrade without a post-renderer, although the release seems to have used one
+    #[arg(long, conflicts_with = "post_renderer", help_heading = POST_RENDERER)]
+    pub no_post_renderer: bool,
+}
+
+const OTHER_CHART: &str = "Another chart version";
+const POST_RENDERER: &str = "Post-renderer";
+
+/// The options that select a cluster and a namespace.
+#[derive(Clone, Debug, Args)]
+pub struct ClusterOptions {
+    /// Release namespace [default: from the kubeconfig context]
+    #[arg(short, long, env = "HELM_NAMESPACE", value_name = "NAME")]
+    pub namespace: Option<String>,
+    /// Kubeconfig context to use [default: the current context]
+    #[arg(
+        long,
+        visible_alias = "context",
+        env = "HELM_KUBECONTEXT",
+        value_name = "NAME"
+    )]
+    pub kube_context: Option<String>,
+    /// Kubeconfig file to use
+    #[arg(long, value_name = "FILE")]
+    pub kubeconfig: Option<PathBuf>,
+}
+
 /// Helm's flags that set values.
 #[derive(Clone, Debug, Args)]
 pub struct SetFlags {
@@ -146,6 +242,25 @@ pub struct SetFlags {
     /// Set a JSON value, as in Helm (repeatable)
     #[arg(long, value_name = "KEY=JSON")]
     pub set_json: Vec<String>,
+    /// Set a value to the content of a file, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=FILE")]
+    pub set_file: Vec<String>,
+    /// Set a string value without escapes, as in Helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set_literal: Vec<String>,
+}
+
+impl SetFlags {
+    /// Each flag with its arguments and their syntax, in the order in which Helm applies them.
+    pub fn in_order(&self) -> [(&'static str, &[String], ValueSyntax); 5] {
+        [
+            ("--set-json", &self.set_json, ValueSyntax::Json),
+            ("--set", &self.set, ValueSyntax::Typed),
+            ("--set-string", &self.set_string, ValueSyntax::Text),
+            ("--set-file", &self.set_file, ValueSyntax::File),
+            ("--set-literal", &self.set_literal, ValueSyntax::Literal),
+        ]
+    }
 }
 
 /// Options of `midships completions`.
@@ -351,7 +466,7 @@ pub enum Format {
 Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
 pub struct CheckOptions {
     /// Values files, merged in order as Helm does; `-` reads standard input
-    #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json"])]
+    #[arg(required_unless_present_any = ["values_flags", "set", "set_string", "set_json", "set_file", "set_literal"])]
     pub values: Vec<PathBuf>,
     /// Values file, as in Helm (repeatable); an alternative to the positional arguments
     #[arg(
@@ -400,7 +515,7 @@ pub struct ChangeOptions {
     /// Current values, such as the output of `helm get values`; `-` reads standard input
     pub old: PathBuf,
     /// New values [default: the current values, with the --set flags applied]
-    #[arg(required_unless_present_any = ["set", "set_string", "set_json"])]
+    #[arg(required_unless_present_any = ["set", "set_string", "set_json", "set_file", "set_literal"])]
     pub new: Option<PathBuf>,
     /// Values from flags, which apply to the new values.
     #[command(flatten)]

@@ -26,7 +26,6 @@ fn the_same_thing_has_the_same_flag() {
             ("kube-context", "context"),
             ("set", "set-string"),
             ("set", "set-json"),
-            ("set", "offering"),
         ] {
             assert!(
                 !has(command, flag) || has(command, companion),
@@ -34,6 +33,13 @@ fn the_same_thing_has_the_same_flag() {
                 command.get_name()
             );
         }
+        // `upgrade` reads the chart, of an offering too, from the release.
+        let names_chart = has(command, "set") && command.get_name() != "upgrade";
+        assert!(
+            !names_chart || has(command, "offering"),
+            "{}",
+            command.get_name()
+        );
     }
 }
 

@@ -1,7 +1,7 @@
 //! The `midships` command-line tool, which installs, generates, validates, packages and publishes the charts.
 //!
 //! Most commands are thin wrappers around the `midships_generate`, `midships_publish`, `midships_import` and `midships_post_render` crates.
-//! `install` also runs Helm and kubectl.
+//! `install` and `upgrade` also run Helm and kubectl.
 //!
 //! Start with `arguments::Command`, which declares the subcommands and their help, and then read the subcommand's module in `commands`. Its
 //! `run` function writes through a `Printer`, and returns a `CommandOutcome` or a `commands::Error`. `main` maps those to exit codes:
@@ -9,6 +9,8 @@
 //! - 0: success
 //! - 1: refused input, differences found, or another failure such as a failed push
 //! - 2: a usage error, or values that could not be checked
+//! - 3: `upgrade` has only previewed a change, which must be made elsewhere
+//! - 130: interrupted
 
 mod arguments;
 mod commands;
@@ -26,7 +28,7 @@ use clap::Parser;
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
     CommandOutcome, change, check, completions, form, generate, image, import, index, install,
-    offering, package, post_render, publish,
+    offering, package, post_render, publish, upgrade,
 };
 use crate::printer::Printer;
 
@@ -40,6 +42,7 @@ fn main() -> ExitCode {
     let mut printer = Printer::new(&mut output, &mut notes);
     let result = match &arguments.command {
         Command::Install(options) => install::run(options, &mut printer),
+        Command::Upgrade(options) => upgrade::run(options, &mut printer),
         Command::Generate(options) => generate::run(options, &mut printer),
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),
@@ -59,6 +62,11 @@ fn main() -> ExitCode {
     match result {
         Ok(CommandOutcome::Done) => ExitCode::SUCCESS,
         Ok(CommandOutcome::Refused) => ExitCode::FAILURE,
+        Ok(CommandOutcome::OnlyPreviewed) => ExitCode::from(3),
+        Err(error @ commands::Error::Interrupted { .. }) => {
+            printer.note(error);
+            ExitCode::from(130)
+        }
         Err(error) => {
             printer.note(format_args!("error: {error}"));
             match arguments.command {

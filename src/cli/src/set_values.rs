@@ -1,4 +1,4 @@
-//! Helm's `--set`, `--set-string` and `--set-json`.
+//! Helm's `--set` and its variants.
 
 use serde_json::{Deserializer, Map, Value, json};
 
@@ -15,6 +15,10 @@ pub enum ValueSyntax {
     Text,
     /// `--set-json`: the value is parsed as JSON.
     Json,
+    /// `--set-file`: the value names a file, whose content is the string.
+    File,
+    /// `--set-literal`: the rest of the argument is the string.
+    Literal,
 }
 
 #[derive(Debug)]
@@ -23,11 +27,12 @@ enum PathSegment {
     Index(usize),
 }
 
-/// One `KEY=VALUE` pair from a `--set`, `--set-string` or `--set-json` flag.
+/// One `KEY=VALUE` pair from `--set` or one of its variants.
 #[derive(Debug)]
 pub struct SetFlagAssignment {
     path: Vec<PathSegment>,
-    value: Value,
+    /// For `--set-file`, the name of the file.
+    pub value: Value,
 }
 
 /// Parses the argument of one flag.
@@ -44,6 +49,15 @@ pub fn parse(mut text: &str, syntax: ValueSyntax) -> Result<Vec<SetFlagAssignmen
             value,
         };
         return Ok(object.into_iter().map(setting).collect());
+    }
+    if syntax == ValueSyntax::Literal {
+        let (key, value) = text
+            .split_once('=')
+            .ok_or("a key has no value; write KEY=VALUE")?;
+        // A backslash or a comma is an ordinary character in this flag's key too.
+        let key = format!("{}=", key.replace('\\', r"\\").replace(',', r"\,"));
+        let (path, value) = (path(&mut key.as_str())?, json!(value));
+        return Ok(vec![SetFlagAssignment { path, value }]);
     }
     while !text.is_empty() {
         let path = path(&mut text)?;
@@ -128,7 +142,7 @@ fn value(text: &mut &str, syntax: ValueSyntax) -> Result<Value, String> {
 
 fn scalar(text: String, syntax: ValueSyntax) -> Value {
     match (syntax, text.to_lowercase().as_str()) {
-        (ValueSyntax::Text, _) => Value::String(text),
+        (ValueSyntax::Text | ValueSyntax::File, _) => Value::String(text),
         (ValueSyntax::Json, _) | (_, "null") => Value::Null,
         (_, "true") => json!(true),
         (_, "false") => json!(false),

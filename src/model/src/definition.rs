@@ -53,6 +53,8 @@ pub(crate) struct ServerDefinition {
 pub struct ProductFacts {
     /// The `midships-hook` subcommand that `helm test` runs.
     pub test_command: &'static str,
+    /// What clients notice of a rolling restart.
+    pub restart_pause: &'static str,
     /// The time ranges for forecasting volume usage.
     pub forecast: Forecast,
     /// The minor versions (4 for 0.4) in which the startup probe of the server pods changed.

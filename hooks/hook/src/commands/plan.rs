@@ -23,6 +23,15 @@ fn preview(
     let file = DesiredFile::read(desired)?;
     let release = families::release(&file)?;
     admission::wait(&release.addresses());
+    if phase == Some(Phase::Before) {
+        // These checks precede the operations in the Job. One that cannot run must not hide the plans.
+        let checked = release
+            .preflight(file.values(), access)
+            .and_then(|()| release.check_scale_in(access));
+        if let Err(refusal @ Failure::Refused(_)) = checked {
+            return Err(refusal);
+        }
+    }
     let session = release.connect(&RunContext {
         clock,
         access,

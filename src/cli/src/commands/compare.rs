@@ -6,7 +6,7 @@ use midships_generate::{Comparison, NarrowedField, ReleaseUpgrade, RiskKind, Upg
 use snafu::ResultExt;
 
 use super::change::describe;
-use super::install::version_numbers;
+use super::helm::tools::version_numbers;
 use super::offering::{of_options, read_valid_offering};
 use super::{CommandOutcome, Error, JsonSnafu, OutputSnafu, ValidateSnafu, counted, read_text};
 use crate::arguments::{self, Format};

@@ -6,6 +6,7 @@ pub mod compare;
 pub mod completions;
 pub mod form;
 pub mod generate;
+mod helm;
 pub mod image;
 pub mod import;
 pub mod index;
@@ -17,6 +18,7 @@ pub mod package;
 pub mod post_render;
 pub mod publish;
 mod set_flags;
+pub mod upgrade;
 
 use std::fs;
 use std::io;
@@ -34,6 +36,8 @@ pub enum CommandOutcome {
     Done,
     /// The command found differences or refused its input, and has already reported them.
     Refused,
+    /// The command has previewed a change that another tool must make.
+    OnlyPreviewed,
 }
 
 /// An error that prevented a command from completing.
@@ -213,9 +217,15 @@ pub enum Error {
         /// `hook` or `console`.
         program: &'static str,
     },
-    /// `midships install` rejected the request, or a program that it runs has failed.
+    /// The user has interrupted the command.
+    #[snafu(display("Interrupted. {state}"))]
+    Interrupted {
+        /// What was changed, and what keeps running.
+        state: String,
+    },
+    /// `midships install` or `midships upgrade` rejected the request, or a program that it runs has failed.
     #[snafu(display("{problem}"))]
-    Install {
+    Release {
         /// A description of the problem and its remedy.
         problem: String,
     },

@@ -1,25 +1,26 @@
-//! The values of `--set`, `--set-string` and `--set-json` as one more values file.
+//! The values of `--set` and its variants as one more values file.
 
 use midships_generate::{ValuesFiles, read_yaml, write_yaml};
 
-use super::Error;
+use super::{Error, read_text};
 use crate::arguments::SetFlags;
 use crate::set_values::{self, SetFlagAssignment, ValueSyntax};
 
 /// Parses the `--set` flags and their variants, in the order in which Helm applies them.
 ///
 /// # Errors
-/// When an argument is malformed.
+/// When an argument is malformed, or its file cannot be read.
 pub(super) fn settings(flags: &SetFlags) -> Result<Vec<SetFlagAssignment>, Error> {
     let mut settings = Vec::new();
-    for (flag, arguments, syntax) in [
-        ("--set-json", &flags.set_json, ValueSyntax::Json),
-        ("--set", &flags.set, ValueSyntax::Typed),
-        ("--set-string", &flags.set_string, ValueSyntax::Text),
-    ] {
+    for (flag, arguments, syntax) in flags.in_order() {
         for argument in arguments {
             let parsed = set_values::parse(argument, syntax);
-            settings.extend(parsed.map_err(|problem| Error::Set { flag, problem })?);
+            for mut setting in parsed.map_err(|problem| Error::Set { flag, problem })? {
+                if let (ValueSyntax::File, Some(path)) = (syntax, setting.value.as_str()) {
+                    setting.value = read_text(path.as_ref())?.into();
+                }
+                settings.push(setting);
+            }
         }
     }
     Ok(settings)

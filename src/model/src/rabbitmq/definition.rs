@@ -60,6 +60,8 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 const PRODUCT: ProductFacts = ProductFacts {
     test_command: "rabbitmq-check",
+    restart_pause: "the clients of each node reconnect to another one, which takes them 1 to 8 seconds. A single node is down until it \
+        has started.",
     forecast: Forecast {
         window_hours: 1,
         horizon_hours: 24,

@@ -55,6 +55,8 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 pub(crate) const PRODUCT: ProductFacts = ProductFacts {
     test_command: "redis-check",
+    restart_pause: "a master with a replica switches over first, which pauses its writes for about a second. A master without one is \
+        down until it has loaded its data. Some clients need 10 seconds more to reconnect.",
     forecast: Forecast {
         window_hours: 3,
         horizon_hours: 24,

@@ -96,6 +96,8 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 const PRODUCT: ProductFacts = ProductFacts {
     test_command: "check",
+    restart_pause: "producers send to the other broker groups within a second. Ordered messages, and a release with one group, wait \
+        until that group has a master again.",
     forecast: Forecast {
         window_hours: 25,
         horizon_hours: 96,

@@ -13,10 +13,11 @@ use midships_publish::{
 };
 use snafu::ResultExt;
 
-use super::loader::{ImageLoader, LOADED_PREFIX};
+use super::loader::ImageLoader;
 use super::nodes::ClusterNodes;
-use super::tools::{ClusterCommandBuilder, problem, try_output};
 use crate::arguments::InstallOptions;
+use crate::commands::helm::progress::LOADED_PREFIX;
+use crate::commands::helm::tools::{ClusterCommandBuilder, problem, registry_flags, try_output};
 use crate::commands::offering::read_valid_offering;
 use crate::commands::output::shell_word;
 use crate::commands::{
@@ -76,16 +77,14 @@ impl ChartDelivery {
         let version = options.chart_version.as_str();
         let mut delivery = Self {
             charts: address.trim_end_matches('/').to_owned(),
-            flags: vec!["--version".into(), version.into()],
+            flags: registry_flags(
+                Some(version),
+                options.plain_http,
+                options.ca_file.as_deref(),
+            ),
             generated: Vec::new(),
             work: DeliveryAction::None,
         };
-        delivery
-            .flags
-            .extend(options.plain_http.then(|| "--plain-http".into()));
-        if let Some(path) = &options.ca_file {
-            delivery.flags.extend(["--ca-file".into(), path.into()]);
-        }
         // Query through Helm, so that a pull-only registry account can install a published chart.
         let chart = delivery.chart(options);
         match try_output(

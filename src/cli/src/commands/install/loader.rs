@@ -7,12 +7,10 @@ use std::process::Command;
 
 use snafu::ResultExt;
 
-use super::tools::{not_started, problem, shell_command_line, try_output};
+use crate::commands::helm::tools::{not_started, problem, shell_command_line, try_output};
 use crate::commands::{Error, ReadSnafu};
 use crate::printer::Printer;
 
-/// The name prefix of every image that is loaded into the nodes.
-pub const LOADED_PREFIX: &str = "localhost/midships/";
 const CTR_IMPORT: [&str; 5] = ["ctr", "--namespace", "k8s.io", "images", "import"];
 
 /// How an image archive gets into the nodes.

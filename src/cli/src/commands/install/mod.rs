@@ -6,10 +6,8 @@
 mod delivery;
 mod loader;
 mod nodes;
-mod progress;
 mod release;
 mod storage;
-mod tools;
 
 use std::path::Path;
 use std::process::Command;
@@ -22,10 +20,12 @@ use snafu::ResultExt;
 
 use self::delivery::ChartDelivery;
 use self::release::ReleaseState;
-pub(super) use self::tools::version_numbers;
-use self::tools::{
-    ClusterCommandBuilder, output, parse_json_output, problem, shell_command_line, try_output,
+use super::helm::revision::Revision;
+use super::helm::tools::{
+    ClusterCommandBuilder, add_values, output, parse_json_output, problem, shell_command_line,
+    try_output,
 };
+use super::helm::{history, interrupt, progress};
 use super::offering::read_valid_offering;
 use super::output::shell_word;
 use super::{CommandOutcome, Error, OutputSnafu, ReadSnafu, WriteSnafu, package, write};
@@ -39,13 +39,9 @@ use crate::printer::Printer;
 pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<CommandOutcome, Error> {
     let options = &with_chart(options, printer)?;
     check_arguments(options)?;
-    let tools = ClusterCommandBuilder::select(options)?;
+    let tools = ClusterCommandBuilder::select(&options.cluster)?;
     let name = options.release.as_str();
-    printer.note(format_args!(
-        "Release {name}, namespace {}, context {}",
-        tools.namespace,
-        tools.context.as_deref().unwrap_or("of this pod")
-    ));
+    printer.note(tools.heading(name));
     let existing = ReleaseState::read(&tools, options)?;
     require_namespace(&tools, options)?;
     let delivery = ChartDelivery::prepare(&tools, options, printer)?;
@@ -78,7 +74,11 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Comman
     drop(scratch);
     if is_needed {
         printer.note(format_args!("Running {}", shell_command_line(&helm)));
-        if !progress::follow(&mut helm, &tools, name, printer)? {
+        interrupt::catch()?;
+        let jobs = Revision::new(planned)?.hook_jobs();
+        if !progress::HelmRun::follow(&mut helm, &tools, (name, &jobs), &|| Ok(()), printer)?
+            .has_succeeded
+        {
             return Err(problem(format!(
                 "Helm failed; see its error above, and `{}`. Fix the cause and run this command again",
                 tools.plugin_command("doctor", name)
@@ -156,16 +156,7 @@ impl InstallPlan<'_> {
             }
             ReleaseState::FailedInstall | ReleaseState::Deployed(_) => self.upgrade(chart),
         };
-        for path in &options.values {
-            helm.arg("--values").arg(path);
-        }
-        for (flag, values) in [
-            ("--set-json", &options.flags.set_json),
-            ("--set", &options.flags.set),
-            ("--set-string", &options.flags.set_string),
-        ] {
-            helm.args(values.iter().flat_map(|value| [flag, value]));
-        }
+        add_values(&mut helm, &options.values, &options.flags);
         helm.args(["--timeout", &options.timeout]);
         helm
     }
@@ -213,12 +204,13 @@ impl InstallPlan<'_> {
             }
             ReleaseState::Deployed(deployed) => deployed,
         };
-        let named = release::paths_set_by_flags(self.options);
-        let reverted = deployed.reverted(planned, &named).join(", ");
-        if !reverted.is_empty() {
-            return Err(problem(format!(
-                "the last upgrade of {name} has failed, and this one would take back its change of {reverted}; set each of them to the value that you want"
-            )));
+        if let Some(failed) = &deployed.failed {
+            let named = history::paths_set_by(&self.options.values, &self.options.flags);
+            history::require_no_revert(
+                name,
+                [&deployed.supplied, failed, &planned["config"]],
+                &named,
+            )?;
         }
         let changes = deployed.changes(planned).join(", ");
         if changes.is_empty() {
@@ -245,13 +237,15 @@ impl InstallPlan<'_> {
             .args(["--timeout", &options.timeout]);
         let upgrade =
             shell_command_line(&upgrade).replace(CHART, &format!("\"$CHARTS/{}\"", options.chart));
-        let cluster = if options.kubeconfig.is_some() || options.kube_context.is_some() {
+        let cluster = if options.cluster.kubeconfig.is_some()
+            || options.cluster.kube_context.is_some()
+        {
             "\nThe commands above use your current context. Add the context and kubeconfig flags of the command below."
         } else {
             ""
         };
         format!(
-            "{cluster}\nThis is a plain Helm release. To change it, add --set or --values to:\n  export CHARTS={}\n  {upgrade}",
+            "{cluster}\nThis is a plain Helm release. To change it, run `midships upgrade`, or add --set or --values to:\n  export CHARTS={}\n  {upgrade}",
             shell_word(&self.delivery.charts)
         )
     }

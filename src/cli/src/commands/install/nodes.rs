@@ -6,8 +6,8 @@ use std::fs;
 use serde_json::Value;
 
 use super::loader::ImageLoader;
-use super::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::Error;
+use crate::commands::helm::tools::{ClusterCommandBuilder, problem, text};
 
 /// The Linux nodes, as the API server describes them.
 pub struct ClusterNodes(Vec<Value>);

@@ -1,21 +1,14 @@
 //! Reads the existing release, and decides whether it may be changed.
 
-use std::collections::BTreeSet;
-use std::fs;
-
-use midships_generate::read_yaml;
 use serde_json::Value;
 
-use super::tools::{
-    ClusterCommandBuilder, items, json, output, parse_json_output, problem, text, try_output,
-    version_numbers,
-};
 use crate::arguments::InstallOptions;
 use crate::commands::Error;
-use crate::set_values::{self, ValueSyntax};
-
-/// JSON pointers to the hook image and the console image in a chart's values.
-const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
+use crate::commands::helm::history::{History, differing_paths};
+use crate::commands::helm::revision::OWN_IMAGES;
+use crate::commands::helm::tools::{
+    ClusterCommandBuilder, json, output, problem, text, version_numbers,
+};
 
 /// The state of the release, according to Helm's history.
 pub enum ReleaseState {
@@ -33,11 +26,11 @@ pub struct DeployedRevision {
     /// The chart version that is to be installed.
     wanted_version: String,
     /// The values that the user has supplied.
-    supplied: Value,
+    pub supplied: Value,
     /// The supplied values merged with the chart's defaults.
     computed: Value,
     /// The user-supplied values of the newest Helm revision, if that revision has failed.
-    failed: Option<Value>,
+    pub failed: Option<Value>,
 }
 
 impl ReleaseState {
@@ -45,35 +38,12 @@ impl ReleaseState {
     /// `midships install` to change it.
     pub fn read(tools: &ClusterCommandBuilder, options: &InstallOptions) -> Result<Self, Error> {
         let name = options.release.as_str();
-        let history = match try_output(&mut tools.helm(&["history", name, "--output=json"]))? {
-            Ok(history) => items(parse_json_output(&history)?),
-            Err(why) if why.ends_with("release: not found") => Vec::new(),
-            Err(why) => {
-                let hint = tools.kubeconfig_hint(&why);
-                return Err(problem(format!(
-                    "unable to read release {name}: {why}{hint}"
-                )));
-            }
-        };
-        // Revisions before an uninstall belong to an earlier release of the same name.
-        let current = history
-            .rsplit(|entry| entry["status"] == "uninstalled")
-            .next();
-        let current = current.unwrap_or_default();
-        let Some(newest) = current.last() else {
-            let has_history = !history.is_empty();
+        let history = History::read(tools, name)?;
+        let Some(newest) = history.revisions.last() else {
+            let has_history = history.has_uninstalled;
             return Ok(Self::None { has_history });
         };
-        let status = text(newest, "/status");
-        if !["deployed", "failed", "superseded"].contains(&status) {
-            let way_out = match status {
-                "uninstalling" => format!("helm uninstall {name} -n {}", tools.namespace),
-                _ => tools.plugin_command("unlock", name),
-            };
-            return Err(problem(format!(
-                "release {name} is {status}; wait for that Helm command, or if it was interrupted, run `{way_out}`"
-            )));
-        }
+        history.require_idle(tools, name)?;
         let values = |entry: &Value, flags: &[&str]| {
             let revision = format!("--revision={}", entry["revision"]);
             json(
@@ -82,8 +52,7 @@ impl ReleaseState {
                     .args(flags),
             )
         };
-        let with_status = |status: &str| current.iter().rfind(|entry| entry["status"] == status);
-        let successful = with_status("deployed").or_else(|| with_status("superseded"));
+        let successful = history.successful();
         let base = successful.unwrap_or(newest);
         let computed = values(base, &["--all"])?;
         let is_ours = is_generated(tools, &computed, options)?;
@@ -97,7 +66,7 @@ impl ReleaseState {
             wanted_version: options.chart_version.clone(),
             supplied: values(base, &[])?,
             computed,
-            failed: (status != "deployed")
+            failed: (newest["status"] != "deployed")
                 .then(|| values(newest, &[]))
                 .transpose()?,
         })))
@@ -168,69 +137,6 @@ impl DeployedRevision {
         }
         changes
     }
-
-    /// The paths of the values that a failed upgrade changed and this upgrade would silently
-    /// revert. This matters because a failed upgrade may have been applied anyway, as after a
-    /// timeout.
-    pub fn reverted(&self, planned: &Value, named: &[String]) -> Vec<String> {
-        let Some(failed) = &self.failed else {
-            return Vec::new();
-        };
-        let changed = differing_paths(&self.supplied, &planned["config"]);
-        let mut reverted = differing_paths(&self.supplied, failed);
-        reverted.retain(|path| !changed.contains(path) && !named.contains(path));
-        reverted
-    }
-}
-
-/// The dotted paths of the values that the command line sets. Helm has already accepted them.
-pub fn paths_set_by_flags(options: &InstallOptions) -> Vec<String> {
-    let settings = options.flags.set.iter().chain(&options.flags.set_string);
-    let json_settings = options
-        .flags
-        .set_json
-        .iter()
-        .filter_map(|text| set_values::parse(text, ValueSyntax::Json).ok());
-    let json_layers = json_settings.map(|settings| set_values::layer(&settings, &Value::Null));
-    let files = options
-        .values
-        .iter()
-        .filter_map(|path| read_yaml(&fs::read_to_string(path).ok()?).ok())
-        .flat_map(|(documents, _)| documents);
-    settings
-        .flat_map(|text| set_values::parse(text, ValueSyntax::Text).unwrap_or_default())
-        .map(|setting| setting.field())
-        .chain(
-            files
-                .chain(json_layers)
-                .flat_map(|values| differing_paths(&Value::Null, &values)),
-        )
-        .collect()
-}
-
-/// The dotted paths of the values that differ. An absent table equals an empty one.
-fn differing_paths(old: &Value, new: &Value) -> Vec<String> {
-    fn walk(path: &str, old: Option<&Value>, new: Option<&Value>, found: &mut Vec<String>) {
-        let is_table = |side: Option<&Value>| side.is_none_or(Value::is_object);
-        if path.is_empty() || (is_table(old) && is_table(new)) {
-            let tables = [old, new]
-                .into_iter()
-                .flatten()
-                .filter_map(Value::as_object);
-            for key in tables
-                .flat_map(|table| table.keys())
-                .collect::<BTreeSet<_>>()
-            {
-                let [old, new] = [old, new].map(|side| side?.get(key));
-                walk(&format!("{path}.{key}"), old, new, found);
-            }
-        } else if old != new {
-            found.push(path[1..].to_owned());
-        }
-    }
-    let mut found = Vec::new();
-    walk("", Some(old), Some(new), &mut found);
-    found
 }
 
 #[cfg(test)]
@@ -275,28 +181,5 @@ mod tests {
         let values = json!({"hook": {"image": {"tag": "1"}}});
         let release = deployed(values.clone(), None);
         assert!(release.changes(&planned(&values, "2")).is_empty());
-    }
-
-    #[test]
-    fn values_of_a_failed_upgrade_must_be_repeated_or_replaced() {
-        let shards = |count: u8| json!({"shards": {"count": count}});
-        let release = deployed(shards(3), Some(shards(4)));
-        assert_eq!(
-            release.reverted(&planned(&shards(3), "1"), &[]),
-            ["shards.count"]
-        );
-        let named: Vec<_> = set_values::parse(
-            r"users[0].name=a,shards.count=3,labels.a\.b={x,y}",
-            ValueSyntax::Text,
-        )
-        .unwrap()
-        .iter()
-        .map(set_values::SetFlagAssignment::field)
-        .collect();
-        assert_eq!(named, ["users", "shards.count", "labels.a.b"]);
-        for (count, named) in [(4, &[][..]), (5, &[]), (3, &named)] {
-            let planned = planned(&shards(count), "1");
-            assert!(release.reverted(&planned, named).is_empty());
-        }
     }
 }

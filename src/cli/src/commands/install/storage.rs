@@ -4,8 +4,8 @@ use midships_generate::read_yaml;
 use serde_json::Value;
 
 use super::nodes::ClusterNodes;
-use super::tools::{ClusterCommandBuilder, problem, text};
 use crate::commands::Error;
+use crate::commands::helm::tools::{ClusterCommandBuilder, problem, text};
 
 /// The default provisioner of minikube. It creates a directory only on the first node, and sets no node affinity on the volume.
 const MINIKUBE_PROVISIONER: &str = "k8s.io/minikube-hostpath";

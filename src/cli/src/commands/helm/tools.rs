@@ -1,13 +1,14 @@
 //! Runs Helm and kubectl, both on the same context and namespace.
 
 use std::env;
+use std::ffi::OsString;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::arguments::InstallOptions;
+use crate::arguments::{ClusterOptions, SetFlags};
 use crate::commands::Error;
 use crate::commands::output::shell_word;
 
@@ -15,7 +16,7 @@ use crate::commands::output::shell_word;
 const OLDEST_HELM: [u64; 3] = [3, 14, 0];
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
-/// Builds Helm and kubectl commands for the cluster and namespace of an install.
+/// Builds Helm and kubectl commands for the cluster and namespace of a release.
 pub struct ClusterCommandBuilder {
     kubeconfig: Option<PathBuf>,
     /// The kubeconfig context. `None` when running in a pod with its service account token.
@@ -26,7 +27,7 @@ pub struct ClusterCommandBuilder {
 impl ClusterCommandBuilder {
     /// Checks Helm and kubectl, and resolves the kubeconfig context once, so that a concurrent
     /// `kubectl config use-context` cannot redirect later commands to another cluster.
-    pub fn select(options: &InstallOptions) -> Result<Self, Error> {
+    pub fn select(options: &ClusterOptions) -> Result<Self, Error> {
         let version = output(Command::new("helm").args(["version", "--short"]))?;
         if version_numbers(&version) < OLDEST_HELM {
             return Err(problem(format!(
@@ -97,6 +98,15 @@ impl ClusterCommandBuilder {
         kubectl
     }
 
+    /// Names a release with its namespace and context.
+    pub fn heading(&self, release: &str) -> String {
+        let context = self.context.as_deref().unwrap_or("of this pod");
+        format!(
+            "Release {release}, namespace {}, context {context}",
+            self.namespace
+        )
+    }
+
     /// The items that `kubectl get` lists.
     pub fn list(&self, arguments: &[&str]) -> Result<Vec<Value>, Error> {
         let mut get = self.kubectl();
@@ -124,9 +134,9 @@ impl ClusterCommandBuilder {
     }
 }
 
-/// Creates an install error. The message must state the problem and its fix.
+/// Creates an error about a release. The message must state the problem and its fix.
 pub fn problem(problem: impl Into<String>) -> Error {
-    Error::Install {
+    Error::Release {
         problem: problem.into(),
     }
 }
@@ -183,6 +193,33 @@ pub fn items(array: Value) -> Vec<Value> {
 pub fn text<'a>(document: &'a Value, pointer: &str) -> &'a str {
     let found = document.pointer(pointer).and_then(Value::as_str);
     found.unwrap_or_default()
+}
+
+/// Adds the flags that set values to a Helm command.
+pub fn add_values(helm: &mut Command, files: &[PathBuf], flags: &SetFlags) {
+    for path in files {
+        helm.arg("--values").arg(path);
+    }
+    for (flag, values, _) in flags.in_order() {
+        helm.args(values.iter().flat_map(|value| [flag, value]));
+    }
+}
+
+/// The flags with which Helm reads a chart from a registry.
+pub fn registry_flags(
+    version: Option<&str>,
+    plain_http: bool,
+    ca_file: Option<&Path>,
+) -> Vec<OsString> {
+    let mut flags = Vec::new();
+    if let Some(version) = version {
+        flags.extend(["--version".into(), version.into()]);
+    }
+    flags.extend(plain_http.then(|| "--plain-http".into()));
+    if let Some(path) = ca_file {
+        flags.extend(["--ca-file".into(), path.into()]);
+    }
+    flags
 }
 
 /// A command as it is typed in a shell.

@@ -1,0 +1,123 @@
+//! A Helm revision, as Helm has stored it or as a dry run has planned it.
+
+use std::env;
+use std::io::Read;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use flate2::read::GzDecoder;
+use midships_generate::read_yaml;
+use midships_model::input::Input;
+use serde_json::Value;
+
+use super::tools::{ClusterCommandBuilder, json, problem, text};
+use crate::commands::Error;
+
+/// JSON pointers to the hook image and the console image in a chart's values.
+pub const OWN_IMAGES: [&str; 2] = ["/hook/image", "/console/image"];
+
+/// Helm's record of one revision, with its manifests parsed.
+pub struct Revision {
+    /// The chart, the supplied values in `config`, and the manifests as text.
+    pub record: Value,
+    /// The objects that Helm applies.
+    pub objects: Vec<Value>,
+    /// The objects of all Helm hooks.
+    pub hooks: Vec<Value>,
+}
+
+impl Revision {
+    /// Parses the manifests of a record.
+    pub fn new(record: Value) -> Result<Self, Error> {
+        let parse = |owner: &Value| match read_yaml(text(owner, "/manifest")) {
+            Ok((objects, _)) => Ok(objects
+                .into_iter()
+                .filter(Value::is_object)
+                .collect::<Vec<_>>()),
+            Err(finding) => Err(problem(format!(
+                "unable to parse the release's manifests: {finding}; use Helm itself"
+            ))),
+        };
+        let mut hooks = Vec::new();
+        for hook in record["hooks"].as_array().into_iter().flatten() {
+            hooks.extend(parse(hook)?);
+        }
+        Ok(Self {
+            objects: parse(&record)?,
+            hooks,
+            record,
+        })
+    }
+
+    /// Reads a revision from Helm's Secret or ConfigMap. No Helm command prints the stored chart.
+    pub fn stored(
+        tools: &ClusterCommandBuilder,
+        name: &str,
+        number: &Value,
+    ) -> Result<Self, Error> {
+        let (kind, encodings) = match env::var("HELM_DRIVER").unwrap_or_default().as_str() {
+            "" | "secret" | "secrets" => ("secret", 2),
+            "configmap" | "configmaps" => ("configmap", 1),
+            other => {
+                return Err(problem(format!(
+                    "HELM_DRIVER: cannot read releases from {other}; use `helm upgrade`"
+                )));
+            }
+        };
+        let object = format!("{kind}/sh.helm.release.v1.{name}.v{number}");
+        let stored = json(tools.kubectl().args(["get", &object, "--output=json"]))?;
+        let decode = || {
+            let mut bytes = text(&stored, "/data/release").as_bytes().to_vec();
+            for _ in 0..encodings {
+                bytes = BASE64_STANDARD.decode(bytes).ok()?;
+            }
+            let mut record = Vec::new();
+            GzDecoder::new(bytes.as_slice())
+                .read_to_end(&mut record)
+                .ok()?;
+            serde_json::from_slice(&record).ok()
+        };
+        Self::new(decode().ok_or_else(|| {
+            problem(format!(
+                "{object} is not a Helm release; use `helm upgrade`"
+            ))
+        })?)
+    }
+
+    /// The values that the user has supplied.
+    pub fn supplied(&self) -> &Value {
+        &self.record["config"]
+    }
+
+    /// The chart's name.
+    pub fn chart(&self) -> &str {
+        text(&self.record, "/chart/metadata/name")
+    }
+
+    /// The chart's version.
+    pub fn version(&self) -> &str {
+        text(&self.record, "/chart/metadata/version")
+    }
+
+    /// The input of the hook Jobs, unless the chart has none or is too new for this program.
+    pub fn input(&self) -> Option<Input> {
+        self.objects.iter().chain(&self.hooks).find_map(hook_input)
+    }
+
+    /// The Jobs among the hooks.
+    pub fn jobs(&self) -> impl Iterator<Item = &Value> {
+        self.hooks.iter().filter(|hook| hook["kind"] == "Job")
+    }
+
+    /// The names of the hook Jobs.
+    pub fn hook_jobs(&self) -> Vec<String> {
+        self.jobs()
+            .map(|job| text(job, "/metadata/name").to_owned())
+            .collect()
+    }
+}
+
+/// Reads the input of the hook Jobs from an object, if it is their ConfigMap.
+pub fn hook_input(object: &Value) -> Option<Input> {
+    Input::read(&|key| object["data"][key].as_str().map(str::to_owned)).ok()
+}

@@ -1,0 +1,95 @@
+//! Puts the chart of an upgrade on disk, so that the preview and the upgrade use the same bytes.
+
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+use std::process::Command;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::Value;
+use snafu::ResultExt;
+
+use crate::arguments::UpgradeOptions;
+use crate::commands::helm::revision::Revision;
+use crate::commands::helm::tools::{output, problem, registry_flags, text};
+use crate::commands::{Error, ReadSnafu, write};
+
+/// Writes the chart that Helm has stored with a revision into a directory.
+pub fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> {
+    let chart = &revision.record["chart"];
+    let damaged = |name: &str| {
+        problem(format!(
+            "file {name} of the stored chart is damaged; use `helm upgrade`"
+        ))
+    };
+    let decode = |name: &str, data: &Value| {
+        (BASE64_STANDARD.decode(data.as_str().unwrap_or_default())).map_err(|_| damaged(name))
+    };
+    let files = ["templates", "files"]
+        .iter()
+        .filter_map(|key| chart[key].as_array());
+    for file in files.flatten() {
+        let name = text(file, "/name");
+        if !Path::new(name)
+            .components()
+            .all(|part| matches!(part, Component::Normal(_)))
+        {
+            return Err(damaged(name));
+        }
+        // Helm has applied this file already, and would apply it again to a directory.
+        if name != ".helmignore" {
+            write(&directory.join(name), &decode(name, &file["data"])?)?;
+        }
+    }
+    if chart["schema"].is_string() {
+        let name = "values.schema.json";
+        write(&directory.join(name), &decode(name, &chart["schema"])?)?;
+    }
+    write(
+        &directory.join("Chart.yaml"),
+        chart["metadata"].to_string().as_bytes(),
+    )?;
+    write(
+        &directory.join("values.yaml"),
+        chart["values"].to_string().as_bytes(),
+    )
+}
+
+/// The chart that `--chart` or `--registry` selects, given the name of the release's chart.
+pub fn reference(options: &UpgradeOptions, name: &str) -> Option<String> {
+    let in_registry = |address: &String| format!("{}/{name}", address.trim_end_matches('/'));
+    (options.chart.clone()).or_else(|| options.registry.as_ref().map(in_registry))
+}
+
+/// Downloads a chart into a directory, unless it is a local one. Returns its path.
+pub fn fetch(
+    reference: &str,
+    options: &UpgradeOptions,
+    directory: &Path,
+) -> Result<PathBuf, Error> {
+    if Path::new(reference).exists() {
+        return Ok(reference.into());
+    }
+    let path = directory;
+    fs::create_dir(path).context(ReadSnafu { path })?;
+    let flags = registry_flags(
+        options.version.as_deref(),
+        options.plain_http,
+        options.ca_file.as_deref(),
+    );
+    output(
+        Command::new("helm")
+            .args(["pull", reference, "--destination"])
+            .arg(path)
+            .args(flags),
+    )?;
+    let archive = fs::read_dir(path)
+        .context(ReadSnafu { path })?
+        .flatten()
+        .next();
+    (archive.map(|entry| entry.path())).ok_or_else(|| {
+        problem(format!(
+            "Helm has downloaded nothing from {reference}; check --chart"
+        ))
+    })
+}

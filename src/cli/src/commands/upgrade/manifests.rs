@@ -1,0 +1,198 @@
+//! Compares the manifests of two revisions: which pods change, and whether a post-renderer has edited one of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_model::input::DESIRED;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::commands::helm::history::differing_paths;
+use crate::commands::helm::tools::text;
+
+/// The label that names the template revision of a StatefulSet's pod.
+const POD_REVISION: &str = "/metadata/labels/controller-revision-hash";
+
+/// The pods that an upgrade affects. The pods of a Deployment have no fixed names, so they count as `deployment/NAME`.
+#[derive(Debug, Default, PartialEq, Serialize)]
+pub struct PodChanges {
+    pub restart: Vec<String>,
+    pub add: Vec<String>,
+    pub remove: Vec<String>,
+}
+
+impl PodChanges {
+    /// Compares two lists of objects. `outdated` names the pods whose restart is due already, and `kept` a component that no Job restarts.
+    pub fn between(
+        old: &[Value],
+        new: &[Value],
+        outdated: &BTreeSet<String>,
+        kept: Option<&str>,
+    ) -> Self {
+        let (old, new) = (pods(old), pods(new));
+        let only_in = |own: &BTreeMap<String, &Value>, other: &BTreeMap<String, &Value>| {
+            own.keys()
+                .filter(|name| !other.contains_key(*name))
+                .cloned()
+                .collect()
+        };
+        let restarts = new.iter().filter(|(name, template)| {
+            let is_kept = template["metadata"]["labels"]["midships/component"]
+                .as_str()
+                .is_some_and(|it| Some(it) == kept);
+            !is_kept
+                && old
+                    .get(*name)
+                    .is_some_and(|old| old != *template || outdated.contains(*name))
+        });
+        Self {
+            restart: restarts.map(|(name, _)| name.clone()).collect(),
+            add: only_in(&new, &old),
+            remove: only_in(&old, &new),
+        }
+    }
+}
+
+/// The template of each long-running pod, by its name.
+fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
+    let mut pods = BTreeMap::new();
+    for object in objects {
+        let (name, template) = (text(object, "/metadata/name"), &object["spec"]["template"]);
+        let count = object["spec"]["replicas"].as_u64().unwrap_or(1);
+        match text(object, "/kind") {
+            "StatefulSet" => {
+                pods.extend((0..count).map(|ordinal| (format!("{name}-{ordinal}"), template)));
+            }
+            "Deployment" if count > 0 => pods.extend([(format!("deployment/{name}"), template)]),
+            _ => {}
+        }
+    }
+    pods
+}
+
+/// The pods that do not run their StatefulSet's current template, given the live StatefulSets and pods.
+pub fn outdated(live: &[Value]) -> BTreeSet<String> {
+    let current: BTreeMap<&str, &str> = (live.iter())
+        .filter_map(|set| {
+            Some((
+                text(set, "/metadata/uid"),
+                set["status"]["updateRevision"].as_str()?,
+            ))
+        })
+        .collect();
+    let pods = live.iter().filter(|pod| {
+        let wanted = current.get(text(pod, "/metadata/ownerReferences/0/uid"));
+        wanted.is_some_and(|wanted| *wanted != text(pod, POD_REVISION))
+    });
+    pods.map(|pod| text(pod, "/metadata/name").to_owned())
+        .collect()
+}
+
+/// Describes how a revision's stored objects differ from those that its chart renders for the same values.
+pub fn edits(stored: &[Value], rendered: &[Value]) -> Vec<String> {
+    let (stored, rendered) = (comparable(stored), comparable(rendered));
+    let names: BTreeSet<&String> = stored.keys().chain(rendered.keys()).collect();
+    let edits = names
+        .into_iter()
+        .filter_map(|name| match (stored.get(name), rendered.get(name)) {
+            (Some(stored), Some(rendered)) => {
+                let paths = differing_paths(stored, rendered);
+                Some(format!("{name} differs in {}", paths.first()?))
+            }
+            (Some(_), None) => Some(format!("{name} was added")),
+            _ => Some(format!("{name} is missing")),
+        });
+    edits.collect()
+}
+
+/// The objects by kind and name, without the parts that a chart renders differently in each revision or only in an install.
+fn comparable(objects: &[Value]) -> BTreeMap<String, Value> {
+    let lasting = objects
+        .iter()
+        .filter(|object| object["metadata"]["annotations"]["midships/temporary"] != "true");
+    let named = lasting.map(|object| {
+        let mut object = object.clone();
+        if object["data"][DESIRED].is_string() {
+            object["data"].take();
+        }
+        if object["kind"] == "Role" && object["metadata"]["labels"]["midships/component"] == "hook"
+        {
+            object["rules"].take();
+        }
+        (
+            format!(
+                "{} {}",
+                text(&object, "/kind"),
+                text(&object, "/metadata/name")
+            ),
+            object,
+        )
+    });
+    named.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn set(name: &str, replicas: u8, image: &str) -> Value {
+        let template = json!({"metadata": {"labels": {"midships/component": name}}, "spec": {"containers": [{"image": image}]}});
+        json!({"kind": "StatefulSet", "metadata": {"name": name}, "spec": {"replicas": replicas, "template": template}})
+    }
+
+    #[test]
+    fn only_pods_that_stay_restart() {
+        let old = [
+            set("a", 2, "1"),
+            set("b", 2, "1"),
+            set("c", 1, "1"),
+            set("d", 1, "1"),
+        ];
+        let new = [set("a", 1, "2"), set("b", 3, "1"), set("d", 1, "2")];
+        let pods = PodChanges::between(
+            &old,
+            &new,
+            &["b-1".to_owned(), "c-0".to_owned()].into(),
+            Some("d"),
+        );
+        assert_eq!(
+            json!(pods),
+            json!({"restart": ["a-0", "b-1"], "add": ["b-2"], "remove": ["a-1", "c-0"]})
+        );
+    }
+
+    #[test]
+    fn a_pod_is_outdated_only_against_its_own_stateful_set() {
+        let pod = |name: &str, owner: &str, hash: &str| json!({"metadata": {"name": name, "ownerReferences": [{"uid": owner}], "labels": {"controller-revision-hash": hash}}});
+        let set = json!({"metadata": {"uid": "s"}, "status": {"updateRevision": "new"}});
+        let live = [
+            set,
+            pod("old", "s", "old"),
+            pod("new", "s", "new"),
+            pod("job", "j", ""),
+        ];
+        assert_eq!(outdated(&live), ["old".to_owned()].into());
+    }
+
+    #[test]
+    fn edited_added_and_deleted_objects_are_found() {
+        let input = |revision: &str| json!({"kind": "ConfigMap", "data": {"desired.json": "{}", "revision": revision}});
+        let temporary =
+            json!({"kind": "Job", "metadata": {"annotations": {"midships/temporary": "true"}}});
+        let stored = [
+            set("a", 1, "mirror/1"),
+            set("b", 1, "1"),
+            input("1"),
+            temporary,
+        ];
+        assert_eq!(
+            edits(&stored, &[set("a", 1, "1"), set("c", 1, "1"), input("2")]),
+            [
+                "StatefulSet a differs in spec.template.spec.containers",
+                "StatefulSet b was added",
+                "StatefulSet c is missing"
+            ]
+        );
+    }
+}

@@ -1,0 +1,212 @@
+//! Runs `midships-hook plan` for the pre-upgrade Job, in a short-lived pod.
+//!
+//! The pod has that Job's image, mounts and network access, so it works with every chart version and from a machine that reaches only the
+//! API server. It changes nothing. The Job's own ConfigMap and service account do not exist before the upgrade, so the pod gets its
+//! input from annotations, and runs as the post-upgrade Job.
+
+use std::path::Path;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use k8s_openapi::api::core::v1::{
+    ConfigMap, DownwardAPIVolumeFile, DownwardAPIVolumeSource, ObjectFieldSelector, Pod,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::commands::helm::interrupt;
+use crate::commands::helm::progress::without_time;
+use crate::commands::helm::revision::Revision;
+use crate::commands::helm::tools::{ClusterCommandBuilder, json, output, problem, text};
+use crate::commands::{Error, write};
+
+/// How long the pod may take to start and finish.
+const LIMIT_SECONDS: u8 = 90;
+const POLL: Duration = Duration::from_millis(300);
+/// The exit code of `plan` if the Job would refuse the upgrade.
+const REFUSED: i64 = 10;
+
+/// What the pre-upgrade Job would do.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct JobPlan {
+    /// The operations that have work, with their steps.
+    pub lines: Vec<String>,
+    /// Why the Job would refuse the upgrade.
+    #[serde(skip)]
+    pub refusals: Vec<String>,
+    /// Whether the Job would first finish or roll back an earlier plan, which can change its decision.
+    pub has_unfinished_plan: bool,
+}
+
+impl JobPlan {
+    fn parse(log: &str, exit_code: i64) -> Result<Self, Error> {
+        let lines = log
+            .lines()
+            .map(without_time)
+            .filter(|line| !line.contains("): nothing to do: "));
+        let (refusals, lines): (Vec<&str>, Vec<&str>) = lines.partition(|line| {
+            exit_code == REFUSED
+                && (line.contains("): would be refused: ") || line.starts_with("Refused: "))
+        });
+        if exit_code != 0 && refusals.is_empty() {
+            return Err(problem(format!(
+                "exit code {exit_code}: {}",
+                lines.last().unwrap_or(&"no log")
+            )));
+        }
+        let reason = |line: &&str| {
+            let rest = line
+                .split_once("): would be refused: ")
+                .map(|(_, rest)| rest);
+            rest.or(line.strip_prefix("Refused: "))
+                .unwrap_or(line)
+                .to_owned()
+        };
+        Ok(Self {
+            has_unfinished_plan: log.contains("this unfinished plan"),
+            refusals: refusals.iter().map(reason).collect(),
+            lines: lines.into_iter().map(str::to_owned).collect(),
+        })
+    }
+}
+
+/// Plans the pre-upgrade Job of a revision, if it has one. `applied` is the live ConfigMap of the post-upgrade Job.
+pub fn run(
+    tools: &ClusterCommandBuilder,
+    planned: &Revision,
+    applied: &Value,
+    scratch: &Path,
+) -> Result<Option<JobPlan>, Error> {
+    let Some(pod) = pod(planned, applied) else {
+        return Ok(None);
+    };
+    let file = scratch.join("plan.json");
+    write(&file, json!(pod).to_string().as_bytes())?;
+    let pod = output(
+        tools
+            .kubectl()
+            .args(["create", "--output=name", "--filename"])
+            .arg(file),
+    )?;
+    let plan = wait(tools, &pod);
+    output(
+        tools
+            .kubectl()
+            .args(["delete", &pod, "--wait=false", "--grace-period=1"]),
+    )?;
+    plan.map(Some)
+}
+
+fn pod(planned: &Revision, applied: &Value) -> Option<Pod> {
+    let job = planned
+        .jobs()
+        .find(|job| text(job, "/metadata/name").ends_with("-before"))?;
+    let full_name = text(job, "/metadata/name").strip_suffix("-before")?;
+    let mut pod = Pod::deserialize(&job["spec"]["template"]).ok()?;
+    pod.metadata.generate_name = Some(format!("{full_name}-plan-"));
+    // If this process is killed, garbage collection deletes the pod together with the release.
+    pod.metadata.owner_references = Some(vec![OwnerReference {
+        api_version: "v1".to_owned(),
+        kind: "ConfigMap".to_owned(),
+        name: text(applied, "/metadata/name").to_owned(),
+        uid: text(applied, "/metadata/uid").to_owned(),
+        ..OwnerReference::default()
+    }]);
+    let spec = pod.spec.as_mut()?;
+    spec.service_account_name = Some(format!("{full_name}-after"));
+    spec.active_deadline_seconds = Some(LIMIT_SECONDS.into());
+    spec.containers.retain(|container| container.name == "hook");
+    let hook = spec.containers.first_mut()?;
+    // Never start the pod with the Job's own command.
+    "plan".clone_into(
+        hook.args
+            .as_mut()?
+            .first_mut()
+            .filter(|verb| *verb == "run")?,
+    );
+    hook.env
+        .get_or_insert_default()
+        .retain(|variable| variable.name != "MIDSHIPS_JOB");
+    let maps = planned
+        .hooks
+        .iter()
+        .filter_map(|hook| ConfigMap::deserialize(hook).ok());
+    let maps: Vec<_> = maps
+        .filter_map(|map| map.metadata.name.zip(map.data))
+        .collect();
+    let annotations = pod.metadata.annotations.get_or_insert_default();
+    for volume in spec.volumes.iter_mut().flatten() {
+        let mounted = volume.config_map.as_ref().map(|source| &source.name);
+        let Some((_, data)) = maps.iter().find(|(name, _)| Some(name) == mounted) else {
+            continue;
+        };
+        let items = data.iter().map(|(key, content)| {
+            let annotation = format!("midships/input-{}", annotations.len());
+            let field_path = format!("metadata.annotations['{annotation}']");
+            annotations.insert(annotation, content.clone());
+            DownwardAPIVolumeFile {
+                path: key.clone(),
+                field_ref: Some(ObjectFieldSelector {
+                    api_version: None,
+                    field_path,
+                }),
+                ..DownwardAPIVolumeFile::default()
+            }
+        });
+        volume.config_map = None;
+        volume.downward_api = Some(DownwardAPIVolumeSource {
+            default_mode: None,
+            items: Some(items.collect()),
+        });
+    }
+    Some(pod)
+}
+
+fn wait(tools: &ClusterCommandBuilder, name: &str) -> Result<JobPlan, Error> {
+    let began = Instant::now();
+    while began.elapsed().as_secs() < LIMIT_SECONDS.into() {
+        sleep(POLL);
+        interrupt::check()?;
+        let pod = Pod::deserialize(json(tools.kubectl().args(["get", name, "--output=json"]))?);
+        let containers = pod.ok().and_then(|pod| pod.status?.container_statuses);
+        // A service mesh sidecar can keep the pod running after the hook has ended.
+        let hook = containers
+            .into_iter()
+            .flatten()
+            .find(|container| container.name == "hook");
+        let state = hook.and_then(|hook| hook.state).unwrap_or_default();
+        if let Some(end) = state.terminated {
+            let log = output(tools.kubectl().args(["logs", name, "--container=hook"]))?;
+            return JobPlan::parse(&log, end.exit_code.into());
+        }
+        if let Some(reason) = state
+            .waiting
+            .and_then(|waiting| waiting.reason)
+            .filter(|reason| reason.contains("Err"))
+        {
+            return Err(problem(format!("{name} cannot start: {reason}")));
+        }
+    }
+    Err(problem(format!(
+        "{name} has not finished within {LIMIT_SECONDS} s"
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_exit_code_of_a_refusal_makes_one() {
+        let log = "a (before): nothing to do: fine\nb (before): 1 steps\n  1. drain\nc (before): would be refused: pod: down; start it";
+        let plan = JobPlan::parse(log, REFUSED).unwrap();
+        assert_eq!(plan.lines, ["b (before): 1 steps", "  1. drain"]);
+        assert_eq!(plan.refusals, ["pod: down; start it"]);
+        let plan = JobPlan::parse("2030-01-01T00:00:00Z Refused: a: b; c", REFUSED).unwrap();
+        assert_eq!(plan.refusals, ["a: b; c"]);
+        assert!(JobPlan::parse(log, 75).is_err());
+        assert!(JobPlan::parse("unknown output", REFUSED).is_err());
+    }
+}

@@ -1,0 +1,245 @@
+//! The preview of an upgrade, as text and as JSON.
+
+use midships_generate::{
+    Change, ChangePreview, Effect, Risk, RiskKind, UpgradeSide, change, shown, write_yaml,
+};
+use serde::Serialize;
+use serde_json::Value;
+use snafu::ResultExt;
+
+use super::manifests::PodChanges;
+use super::plan::JobPlan;
+use crate::arguments::{Format, UpgradeOptions};
+use crate::commands::change::describe;
+use crate::commands::helm::history::differences;
+use crate::commands::helm::tools::version_numbers;
+use crate::commands::{Error, JsonSnafu, OutputSnafu};
+use crate::printer::Printer;
+
+const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Everything that is known about an upgrade before it starts. `docs/reference/cli.md` describes the JSON form.
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct UpgradePreview {
+    pub changes: Vec<Change>,
+    /// Changed values whose effect is unknown or follows from `changes`, such as the size of an offering.
+    pub other_changes: Vec<ChangedValue>,
+    pub risks: Vec<Risk>,
+    /// `None` if the manifests were not rendered.
+    pub pods: Option<PodChanges>,
+    /// What clients notice of the restarts.
+    pub pause: Option<&'static str>,
+    /// `None` if the pre-upgrade Job was not planned.
+    pub plan: Option<JobPlan>,
+    /// The reasons that stop the upgrade.
+    pub refusals: Vec<String>,
+    /// Warnings, and the parts that could not be previewed.
+    pub notes: Vec<String>,
+    pub helm_command: Option<String>,
+    /// The tool or chart that has the release's values, if this command may not change them.
+    pub managed_by: Option<&'static str>,
+    pub values_to_commit: Option<Value>,
+    /// The refusals that the pre-upgrade Job is expected to make. `conclude` moves them to `refusals` or `notes`.
+    #[serde(skip)]
+    pub predicted: Vec<String>,
+    /// Whether the Job may decide otherwise, because it knows more than the preview.
+    #[serde(skip)]
+    pub is_uncertain: bool,
+    /// Whether the effects of the changed values are known.
+    #[serde(skip)]
+    pub is_assessed: bool,
+}
+
+/// A value that an upgrade changes.
+#[derive(Debug, Serialize)]
+pub struct ChangedValue {
+    path: String,
+    old: Value,
+    new: Value,
+}
+
+impl UpgradePreview {
+    /// Adds what `midships change` reports for a built-in chart. `versions` are the old and the new version of that chart.
+    pub fn assess(&mut self, chart: &str, versions: [&str; 2], [old, new]: [&Value; 2]) {
+        let own = version_numbers(OWN_VERSION);
+        if let Some(newer) = versions
+            .iter()
+            .find(|version| version_numbers(version) > own)
+        {
+            let why =
+                format!("chart version {newer} is newer than this program; use midships {newer}");
+            return self.cannot_assess(&why);
+        }
+        if version_numbers(versions[1]) < own {
+            self.is_uncertain = true;
+            self.notes.push(format!(
+                "The effects are those of chart version {OWN_VERSION}. Version {} may lack a field or an operation.",
+                versions[1]
+            ));
+        }
+        match change(chart, &write_yaml(old), &write_yaml(new)) {
+            Ok(ChangePreview::Changes(found)) => {
+                let refused = found
+                    .changes
+                    .iter()
+                    .filter(|change| change.effect == Effect::Refused);
+                (self.predicted)
+                    .extend(refused.map(|change| format!("{}: {}", change.path, change.text)));
+                self.changes.extend(found.changes);
+                self.risks.extend(found.risks);
+                self.is_assessed = true;
+            }
+            Ok(ChangePreview::Refused(UpgradeSide::New, findings)) => {
+                self.predicted
+                    .extend(findings.iter().map(ToString::to_string));
+            }
+            Ok(ChangePreview::Refused(UpgradeSide::Old, findings)) => {
+                let first = findings
+                    .first()
+                    .map(ToString::to_string)
+                    .unwrap_or_default();
+                self.cannot_assess(&format!(
+                    "this program does not accept the current values ({first})"
+                ));
+            }
+            Err(error) => self.cannot_assess(&error.to_string()),
+        }
+    }
+
+    /// Records why the effects of the changed values are unknown.
+    pub fn cannot_assess(&mut self, why: &str) {
+        self.notes
+            .push(format!("The effects and risks cannot be previewed: {why}."));
+    }
+
+    /// Adds the changed values that `changes` does not cover.
+    pub fn add_other_changes(&mut self, old: &Value, new: &Value) {
+        for (path, sides) in differences(old, new) {
+            let covers =
+                |change: &Change| format!("{path}.").starts_with(&format!("{}.", change.path));
+            if !self.changes.iter().any(covers) {
+                let [old, new] = sides.map(|side| side.cloned().unwrap_or_default());
+                self.other_changes.push(ChangedValue { path, old, new });
+            }
+        }
+    }
+
+    /// Decides which findings stop the upgrade.
+    pub fn conclude(&mut self, options: &UpgradeOptions) {
+        let loses_data = self
+            .risks
+            .iter()
+            .any(|risk| risk.kind == RiskKind::DataLoss);
+        if let Some(plan) = &mut self.plan {
+            // `plan` assumes that the user has consented to no loss.
+            let is_certain = !loses_data && !plan.has_unfinished_plan;
+            for refusal in plan.refusals.drain(..) {
+                if is_certain {
+                    self.predicted.push(refusal);
+                } else {
+                    self.notes.push(may_refuse(&refusal));
+                }
+            }
+        }
+        if self.is_uncertain || options.skip_plan {
+            self.notes
+                .extend(self.predicted.iter().map(|refusal| may_refuse(refusal)));
+        } else {
+            self.refusals.extend_from_slice(&self.predicted);
+        }
+        if options.fail_on_data_loss
+            && self.refusals.is_empty()
+            && (loses_data || !self.is_assessed)
+        {
+            let why = if loses_data {
+                "the change can lose data"
+            } else {
+                "the risks are unknown"
+            };
+            self.refusals.push(format!(
+                "--fail-on-data-loss: {why}; omit the flag to accept that"
+            ));
+        }
+    }
+
+    /// Prints the preview. In the text, pod names omit `prefix`.
+    pub fn print(
+        &self,
+        format: Format,
+        prefix: &str,
+        printer: &mut Printer<'_>,
+    ) -> Result<(), Error> {
+        let text = if format == Format::Json {
+            serde_json::to_string_pretty(self).context(JsonSnafu)?
+        } else {
+            self.lines(prefix).join("\n")
+        };
+        printer.data(text).context(OutputSnafu)
+    }
+
+    fn lines(&self, prefix: &str) -> Vec<String> {
+        let others = self.other_changes.iter();
+        let mut lines: Vec<String> = others
+            .map(|it| format!("{}: {} -> {}", it.path, shown(&it.old), shown(&it.new)))
+            .collect();
+        lines.extend(describe(&self.changes, &self.risks));
+        if lines.is_empty() && self.refusals.is_empty() {
+            lines.push(
+                "No value changes. The hook Jobs run again, and read the Secrets again.".to_owned(),
+            );
+        }
+        if let Some(pods) = &self.pods {
+            let list = |names: &[String]| {
+                names
+                    .iter()
+                    .map(|name| name.replacen(prefix, "", 1))
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            };
+            for (verb, names) in [
+                ("added", &pods.add),
+                ("removed", &pods.remove),
+                ("restarted", &pods.restart),
+            ] {
+                lines.extend((!names.is_empty()).then(|| format!("Pods {verb}: {}", list(names))));
+            }
+            lines.extend(
+                pods.restart
+                    .is_empty()
+                    .then(|| "No pod restarts.".to_owned()),
+            );
+        }
+        lines.extend(self.pause.map(|pause| format!("Pause: {pause}")));
+        match &self.plan {
+            Some(plan) if !plan.lines.is_empty() => {
+                lines.push("Plan of the pre-upgrade Job:".to_owned());
+                lines.extend(plan.lines.iter().map(|line| format!("  {line}")));
+            }
+            _ => {}
+        }
+        lines.extend(self.notes.iter().cloned());
+        lines.extend(
+            self.refusals
+                .iter()
+                .map(|refusal| format!("REFUSED: {refusal}")),
+        );
+        if self.refusals.is_empty() {
+            lines.extend(
+                (self.helm_command.iter())
+                    .map(|command| format!("Equivalent Helm command:\n  {command}")),
+            );
+            if let Some((owner, values)) = self.managed_by.zip(self.values_to_commit.as_ref()) {
+                lines.push(format!(
+                    "The values of this release belong to {owner}. Commit these there:\n\n{}",
+                    write_yaml(values).trim_end()
+                ));
+            }
+        }
+        lines
+    }
+}
+
+fn may_refuse(refusal: &str) -> String {
+    format!("The pre-upgrade Job may refuse this: {refusal}")
+}
