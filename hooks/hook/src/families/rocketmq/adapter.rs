@@ -234,8 +234,9 @@ impl RocketmqAdapter {
     ) -> Result<T, E> {
         let before = self.commit_log(broker).await;
         let result = change.await?;
-        // Map the new start time to the earlier one. The broker has responded before, to and after
-        // the change, so it cannot have restarted in between.
+        // Make `commit_log` report the start time from before the change instead of the new value.
+        // This hides no restart: the broker answered the change request, and the queries just
+        // before and after it.
         if let (Ok(before), Ok(after)) = (before, self.commit_log(broker).await) {
             self.boots
                 .lock()

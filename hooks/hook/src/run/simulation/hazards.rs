@@ -154,7 +154,8 @@ const HAZARDS: &[Hazard] = &[
     (&[RecoverControllers], lost_controllers, Holds(|it| it.servers().get("g0-0").is_registered)),
     (&[PostUpgrade], unready_deployment, Failure("Deployment r-proxy")),
     (&[PostStop], |it, _| it.objects().runs_servers = true, Failure("it has not stopped")),
-    // Client access: the connection Secret, and letting clients connect around a restore.
+    // Client access. Jobs keep the connection Secret up to date. An upgrade must not lock clients
+    // out when it turns on `restore`, and must let them in when it turns off an unfinished restore.
     (&[Install, PreUpgrade, Schedule], connection, Trace("apply Secret r-connection")),
     (&[PostUpgrade], |it, new| { connection(it, new); it.object_to("operate"); }, Trace("apply Secret r-connection")),
     (&[PostUpgrade], stale_connection, Holds(|it| it.objects().find("Secret", "r-connection").unwrap()["data"]["uri"].is_string())),

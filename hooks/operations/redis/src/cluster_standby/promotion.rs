@@ -202,8 +202,8 @@ pub(super) fn promotion_announced(site: &ClusterSite, id: u64, seen: &Observatio
             "announcing the promotion to the other site",
         ));
     }
-    // If this site has never uploaded a write log, the other site cannot be promoted from one, so
-    // no announcement is needed.
+    // The announcement keeps both sites from being promoted at once. Skip it if this site has never
+    // uploaded a continuous backup, because the other site then has no backup to be promoted from.
     let is_unknown =
         !site.has_recorder(seen)? && record.handover.is_none_or(|it| it.chain.is_empty());
     if site.is_confirmed || is_unknown || site.recorder(ANNOUNCED, seen)? == Some(&id.to_string()) {

@@ -145,7 +145,7 @@ steps! {
         /// A name server's pod is on the current revision, and lists the same brokers and topics as
         /// the others.
         NameServerRestarted {
-            /// The name server and its context.
+            /// The name server to restart, its peers, and the brokers that it must list afterwards.
             renewal: NameServerRestart,
         } as format!("name_server_restarted/{}", renewal.pod)
             => &name_server_restart::RestartNameServerStep(renewal),

@@ -74,9 +74,10 @@ impl BrokerFiles<'_> {
         self.exec(script(words, rest), EDIT_TIMEOUT).await
     }
 
-    /// Streams the archive that the command `verb` writes on broker `from` to this broker, and
-    /// deletes the staged data outside `stage`. Returns the name of the received data, only if all
-    /// of it was sent.
+    /// Copies store files from broker `from` to this broker. The `store.sh` subcommand `verb` writes
+    /// them as a tar archive on `from`. This broker deletes every staging directory except `stage`,
+    /// then unpacks the archive into `restore/incoming-NAME`. Returns `NAME`, or an error if the
+    /// transfer was incomplete.
     pub async fn receive(
         self,
         from: &Broker,
