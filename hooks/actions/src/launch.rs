@@ -11,8 +11,8 @@ use midships_client_kubernetes::caller::Result;
 use midships_client_kubernetes::fields::component_of;
 use midships_client_kubernetes::{Apply, Client, DynApi, Refusal, ReleaseRef};
 use midships_model::charts;
-use midships_model::desired::Desired;
-use midships_model::input::Input;
+use midships_model::desired::DesiredRelease;
+use midships_model::input::HookInput;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -203,7 +203,7 @@ fn rebuild_rules(pods: &BTreeSet<String>, probe: Option<String>) -> ExtraRbacRul
     ("a rebuild needs permission to delete the PVC", rules)
 }
 
-fn recovery_rules(release: &Desired<Value>, pods: &[Pod]) -> Result<ExtraRbacRules> {
+fn recovery_rules(release: &DesiredRelease<Value>, pods: &[Pod]) -> Result<ExtraRbacRules> {
     if !release.view().controllers().enabled() {
         return Err(Refusal::conflict(
             "this release has no RocketMQ controllers; use `reconcile` to repair it",
@@ -263,7 +263,7 @@ async fn create_job(client: &Client, place: &ReleaseRef, arguments: Vec<String>)
 
 /// Refuses a stopped release, and one whose hook is too old. `needed` is the start of the error
 /// message and the required minor version.
-fn check_release(applied: &Input, needed: Option<(&str, u32)>) -> Result<()> {
+fn check_release(applied: &HookInput, needed: Option<(&str, u32)>) -> Result<()> {
     if applied.rendering.is_stopped() {
         return Err(Refusal::conflict(
             "the release is stopped; set `stopped` to false and deploy it first",
@@ -311,7 +311,7 @@ async fn require_no_upgrade(client: &Client, place: &ReleaseRef) -> Result<()> {
 
 /// Returns the start time of the last upgrade, if Helm has already ended it. The Job may not read
 /// Helm's release records, so it would otherwise wait for manifests that are never applied.
-async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64> {
+async fn failed_upgrade(client: &Client, release: &DesiredRelease<Value>) -> Option<u64> {
     // Read the lease first, so that Helm's status belongs to the same upgrade or a later one.
     let lease = client
         .get::<ConfigMap>(&format!("{}-operations", release.full_name))

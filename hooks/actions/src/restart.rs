@@ -10,10 +10,10 @@ use kube::ResourceExt;
 use midships_client_kubernetes::caller::{DynApi, Result};
 use midships_client_kubernetes::fields::{component_of, has_condition};
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
-use midships_client_kubernetes::{Client, Refusal, ReleaseRef, Resources, Store};
+use midships_client_kubernetes::{Client, Refusal, ReleaseRef, ResourceApi, Store};
 use midships_engine::step::Problem;
 use midships_engine::world::StoreFault;
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use serde_json::{Value, json};
 
 use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
@@ -91,7 +91,11 @@ async fn denial(
 
 /// Annotates pods to request their restart. The annotation disappears with the pod, so a retried
 /// Job restarts no pod twice.
-pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[Pod]) -> Result<()> {
+pub(crate) async fn request(
+    client: &Client,
+    release: &DesiredRelease<Value>,
+    pods: &[Pod],
+) -> Result<()> {
     if let Some(why) = refusal(&release.chart, &release.values) {
         return Err(Refusal::conflict(why));
     }
@@ -130,7 +134,7 @@ pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[P
 
 /// Annotates one pod for a restart. Succeeds without a change if the pod was deleted or replaced
 /// since it was listed, because it has then restarted already.
-async fn mark<'a>(pods: impl Fn() -> Resources<'a, Pod>, pod: &Pod, now: &str) -> Result<()> {
+async fn mark<'a>(pods: impl Fn() -> ResourceApi<'a, Pod>, pod: &Pod, now: &str) -> Result<()> {
     let name = pod.name_any();
     let patch = json!({"metadata": {"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}}});
     let Err(error) = pods().patch_existing(&name, patch).await else {
@@ -197,7 +201,7 @@ mod tests {
         let listed: Pod = serde_json::from_value(pod("old")).unwrap();
         for (uid, expected) in [("new", Ok(())), ("old", Err(422))] {
             let api = Rejecting(uid);
-            let marked = mark(|| Resources::of(&api, Some("shop")), &listed, "now").await;
+            let marked = mark(|| ResourceApi::of(&api, Some("shop")), &listed, "now").await;
             assert_eq!(marked.map_err(|refusal| refusal.status), expected);
         }
     }

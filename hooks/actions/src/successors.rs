@@ -6,15 +6,18 @@ use midships_client_kubernetes::client::Namespaced;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Apply, Client, Error};
 use midships_engine::step::Problem;
-use midships_operations_guards::Snapshot;
+use midships_operations_guards::ReleaseObjectSnapshot;
 use midships_operations_guards::checks::admission::Successor;
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 use serde::Serialize;
 use serde_json::json;
 
 /// Reads one pod and its StatefulSet into a snapshot.
-async fn read(client: &Client, cluster: &str, pod: &str) -> Result<Snapshot, Error> {
-    let (selector, mut live) = (format!("{CLUSTER_LABEL}={cluster}"), Snapshot::default());
+async fn read(client: &Client, cluster: &str, pod: &str) -> Result<ReleaseObjectSnapshot, Error> {
+    let (selector, mut live) = (
+        format!("{CLUSTER_LABEL}={cluster}"),
+        ReleaseObjectSnapshot::default(),
+    );
     let own = |set: StatefulSet| pod.starts_with(set.name()).then_some(set);
     live.sets = client.list_with(&selector, own).await?;
     let selector = format!("{selector},statefulset.kubernetes.io/pod-name={pod}");

@@ -6,10 +6,10 @@ use midships_actions::Action;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::problem::Result;
 use crate::releases::ReleasePath;
-use crate::request::{JsonBody, Name, PathParameters};
+use crate::request::{JsonBody, ObjectName, PathParameters};
 use crate::starting::OperationResponse;
 use crate::state::SharedState;
 
@@ -20,17 +20,17 @@ pub(crate) struct ActionRequest {
     /// The action.
     action: Action,
     /// The pod to promote, rebuild or restart.
-    pod: Option<Name>,
+    pod: Option<ObjectName>,
 }
 
 pub(crate) async fn start(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<ActionRequest>,
 ) -> Result<Json<OperationResponse>> {
     let (api, place) = (shared.cluster().asked_by(&caller), which.place());
-    let pod = request.pod.as_ref().map(Name::as_str);
+    let pod = request.pod.as_ref().map(ObjectName::as_str);
     let job = midships_actions::start(&api, &place, request.action, pod.as_slice(), false).await?;
     Ok(Json(OperationResponse { job, plan: None }))
 }

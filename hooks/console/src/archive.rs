@@ -16,9 +16,9 @@ use midships_questions_releases::api::path;
 use midships_questions_releases::{Details, details};
 use tar::{Builder, Header};
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::cluster;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
 use crate::request::PathParameters;
 use crate::rotated::{LogDirectory, RotatedLogName};
@@ -99,7 +99,7 @@ fn logs(details: &Details) -> Vec<LogSelector> {
 /// An archive that is streamed while it is built, so that it is never held in memory as a whole.
 struct LogArchiveStream {
     shared: SharedState,
-    caller: Caller,
+    caller: CallerToken,
     which: ReleasePath,
     builder: Builder<GzEncoder<Vec<u8>>>,
     left: VecDeque<PendingArchiveEntry>,
@@ -133,7 +133,7 @@ impl LogArchiveStream {
         };
         let pods = path("/api/v1", Some(self.which.namespace.as_str()), "pods");
         let request = kube::core::Request::new(pods).logs(&log.pod, &parameters);
-        let request = request.map_err(Problem::bug)?;
+        let request = request.map_err(ProblemDetails::bug)?;
         let answer = self
             .shared
             .cluster()
@@ -150,7 +150,7 @@ impl LogArchiveStream {
     /// Processes the next entry. Returns the bytes to send, and the archive unless it is complete.
     async fn next(mut self) -> std::io::Result<(Bytes, Option<Self>)> {
         // If a log cannot be read, the archive contains the reason instead.
-        let told = |problem: Problem| format!("{}\n", problem.detail).into_bytes();
+        let told = |problem: ProblemDetails| format!("{}\n", problem.detail).into_bytes();
         match self.left.pop_front() {
             Some(PendingArchiveEntry::About(about)) => self.add(RELEASE, &about)?,
             Some(PendingArchiveEntry::Log(log)) => {
@@ -198,7 +198,7 @@ impl LogArchiveStream {
 /// When the release does not exist, or the caller may not read it.
 pub async fn archive(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Response> {
     let place = shared.watcher()?;
@@ -207,7 +207,7 @@ pub async fn archive(
         details(&api, &which.place()).await?
     };
     let name = format!("attachment; filename=\"{}.tar.gz\"", which.release);
-    let about = serde_json::to_vec_pretty(&found).map_err(Problem::bug)?;
+    let about = serde_json::to_vec_pretty(&found).map_err(ProblemDetails::bug)?;
     let current = logs(&found).into_iter().map(PendingArchiveEntry::Log);
     let older = sources(&found, which.namespace.as_str()).into_iter();
     let parts = std::iter::once(PendingArchiveEntry::About(about)).chain(current);

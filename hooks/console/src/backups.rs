@@ -18,10 +18,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::caller::Caller;
-use crate::cluster::{self, Cluster};
+use crate::caller::CallerToken;
+use crate::cluster::{self, KubernetesConnection};
 use crate::jobs::{self, BATCH};
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
 use crate::request::{JsonBody, PathParameters};
 use crate::state::SharedState;
@@ -40,7 +40,8 @@ const RESULT_TTL_SECONDS: i32 = 3600;
 /// The backup schedule of a release and its recent backup Jobs.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Backups {
+#[schemars(rename = "Backups")]
+pub(crate) struct BackupOverview {
     /// The available actions; empty unless the release has `backup.enabled`.
     actions: Vec<BackupAction>,
     /// Cron schedule; null if backups run only on demand.
@@ -79,8 +80,8 @@ pub(crate) struct BackupJob {
 impl BackupJob {
     /// Reads the Job's log.
     pub(crate) async fn read(
-        cluster: &Cluster,
-        caller: &Caller,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
         namespace: &str,
         job: &Job,
     ) -> Self {
@@ -123,7 +124,7 @@ impl BackupRequest {
             return Ok(());
         };
         if self.action != BackupAction::Verify {
-            return Err(Problem::malformed(
+            return Err(ProblemDetails::malformed(
                 "backup: only the action `Verify` takes a backup ID; omit it",
             ));
         }
@@ -133,7 +134,7 @@ impl BackupRequest {
                 .bytes()
                 .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
         if !is_id {
-            return Err(Problem::malformed(
+            return Err(ProblemDetails::malformed(
                 "backup: invalid backup ID; use an `id` from the backup list, or `latest`",
             ));
         }
@@ -185,8 +186,8 @@ pub(crate) fn reading_job(
 }
 
 pub(crate) async fn templates_and_jobs(
-    cluster: &Cluster,
-    caller: &Caller,
+    cluster: &KubernetesConnection,
+    caller: &CallerToken,
     place: &ReleaseRef,
 ) -> Result<(Vec<CronJob>, Vec<Job>)> {
     let api = cluster.asked_by(caller);
@@ -203,9 +204,9 @@ pub(crate) fn find_by_name<'a, T: ResourceExt>(objects: &'a [T], name: &str) -> 
 /// Reports the schedule and the newest Job of each action. It starts nothing.
 pub(crate) async fn status(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
-) -> Result<Json<Backups>> {
+) -> Result<Json<BackupOverview>> {
     let (cluster, place) = (shared.cluster(), which.place());
     let (templates, jobs) = templates_and_jobs(cluster, &caller, &place).await?;
     let template =
@@ -226,7 +227,7 @@ pub(crate) async fn status(
     let spec = backup.and_then(|backup| backup.spec.as_ref());
     let last_success =
         backup.and_then(|backup| backup.status.as_ref()?.last_successful_time.as_ref());
-    Ok(Json(Backups {
+    Ok(Json(BackupOverview {
         actions: BackupAction::ALL
             .into_iter()
             .filter(|action| template(*action).is_some())
@@ -240,7 +241,12 @@ pub(crate) async fn status(
 }
 
 /// The end of the log of the Job's newest pod, or Kubernetes' reason why it has none.
-async fn log(cluster: &Cluster, caller: &Caller, namespace: &str, job: &Job) -> Result<String> {
+async fn log(
+    cluster: &KubernetesConnection,
+    caller: &CallerToken,
+    namespace: &str,
+    job: &Job,
+) -> Result<String> {
     let pods = jobs::pods(&cluster.asked_by(caller), namespace, job).await?;
     let Some(pod) = pods.iter().max_by_key(|pod| pod.creation_timestamp()) else {
         let condition = job
@@ -261,7 +267,7 @@ async fn log(cluster: &Cluster, caller: &Caller, namespace: &str, job: &Job) -> 
     };
     let request = kube::core::Request::new(path("/api/v1", Some(namespace), "pods"))
         .logs(&pod.name_any(), &parameters)
-        .map_err(Problem::bug)?;
+        .map_err(ProblemDetails::bug)?;
     let response = cluster.send(caller, "Job log", request).await?;
     let log = cluster::bytes(response, MAX_LOG_BYTES).await?;
     Ok(String::from_utf8_lossy(&log).into_owned())
@@ -278,7 +284,7 @@ fn unschedulable(pod: &Pod) -> Option<String> {
 /// Starts the Job of an action.
 pub(crate) async fn start(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<BackupRequest>,
 ) -> Result<Json<BackupRun>> {
@@ -291,8 +297,8 @@ pub(crate) async fn start(
 
 /// Starts a Job that is built from the template of an action, replacing the finished Job of the same name.
 pub(crate) async fn replace(
-    cluster: &Cluster,
-    caller: &Caller,
+    cluster: &KubernetesConnection,
+    caller: &CallerToken,
     place: &ReleaseRef,
     action: BackupAction,
     build: impl FnOnce(&CronJob) -> Option<Job>,
@@ -305,13 +311,13 @@ pub(crate) async fn replace(
         } else {
             "backup.enabled"
         };
-        Problem::absent(format!(
+        ProblemDetails::absent(format!(
             "CronJob {template_name} not found; set `{field}` to true in the release's values"
         ))
     })?;
     let job = build(template).ok_or_else(|| {
         let detail = format!("CronJob {template_name} does not run `backup create`; use a console version that matches the chart");
-        Problem::new(StatusCode::CONFLICT, detail)
+        ProblemDetails::new(StatusCode::CONFLICT, detail)
     })?;
     let (collection, name) = (path(BATCH, Some(&place.namespace), "jobs"), job.name_any());
     if let Some(last) = find_by_name(&jobs, &name) {
@@ -320,7 +326,7 @@ pub(crate) async fn replace(
                 "Job {name} is already running; wait for it to finish, or run `kubectl delete job {name} -n {}`",
                 place.namespace
             );
-            return Err(Problem::new(StatusCode::CONFLICT, detail));
+            return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         }
         cluster
             .delete(caller, &collection, &name, &last.uid().unwrap_or_default())

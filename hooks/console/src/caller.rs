@@ -6,7 +6,7 @@ use aide::openapi::Operation;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 
-use crate::problem::Problem;
+use crate::problem::ProblemDetails;
 
 /// The maximum token length. Kubernetes tokens have about 1,000 characters, and those of other issuers rarely more than 8,000.
 const LONGEST_TOKEN: usize = 16_384;
@@ -15,15 +15,15 @@ const CLUSTER_TOKEN: &str = "cluster-token";
 
 /// The caller's bearer token, which this server forwards to the Kubernetes API and never stores.
 #[derive(Clone)]
-pub struct Caller(HeaderValue);
+pub struct CallerToken(HeaderValue);
 
-impl std::fmt::Debug for Caller {
+impl std::fmt::Debug for CallerToken {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str("Caller")
     }
 }
 
-impl Caller {
+impl CallerToken {
     /// The name of the security scheme in the `OpenAPI` document.
     pub const SCHEME: &'static str = "token";
 
@@ -37,7 +37,7 @@ impl Caller {
     pub(crate) fn read(
         headers: &HeaderMap,
         forwarded: Option<&HeaderName>,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, ProblemDetails> {
         let own = headers.get_all(header::AUTHORIZATION).iter();
         let others = forwarded.map(|name| headers.get_all(name).iter());
         let subprotocols = subprotocol_tokens(headers, "base64url.bearer.authorization.k8s.io.");
@@ -76,7 +76,7 @@ impl Caller {
     /// cluster that the user entered it for. `Authorization` and the forwarded header are ignored,
     /// because a proxy in front of the console adds them to every request, with the token for the
     /// console's own cluster.
-    pub(crate) fn read_for(headers: &HeaderMap, sign_in: &str) -> Result<Self, Problem> {
+    pub(crate) fn read_for(headers: &HeaderMap, sign_in: &str) -> Result<Self, ProblemDetails> {
         let mut given = subprotocol_tokens(headers, "base64url.cluster-token.midships.");
         given.extend(
             headers
@@ -96,7 +96,7 @@ impl Caller {
         }
     }
 
-    fn checked(token: &[u8]) -> Result<Self, Problem> {
+    fn checked(token: &[u8]) -> Result<Self, ProblemDetails> {
         // Accept only the characters that RFC 6750, section 2.1, allows in a bearer token.
         let is_good = |byte: &u8| {
             byte.is_ascii_alphanumeric()
@@ -113,8 +113,8 @@ impl Caller {
     }
 }
 
-fn refused<T>(detail: &str) -> Result<T, Problem> {
-    Err(Problem::new(StatusCode::UNAUTHORIZED, detail))
+fn refused<T>(detail: &str) -> Result<T, ProblemDetails> {
+    Err(ProblemDetails::new(StatusCode::UNAUTHORIZED, detail))
 }
 
 /// Extracts the bearer tokens from the WebSocket subprotocol header, in the format that the Kubernetes API server uses.
@@ -130,7 +130,7 @@ fn subprotocol_tokens(headers: &HeaderMap, prefix: &str) -> Vec<Vec<u8>> {
         .collect()
 }
 
-impl OperationInput for Caller {
+impl OperationInput for CallerToken {
     fn operation_input(_: &mut GenContext, operation: &mut Operation) {
         let scheme = [(Self::SCHEME.to_owned(), Vec::new())];
         operation.security.push(scheme.into_iter().collect());
@@ -150,7 +150,7 @@ mod tests {
             map.append(*name, HeaderValue::from_bytes(value).unwrap());
         }
         let forwarded = forwarded.map(HeaderName::from_static);
-        match Caller::read(&map, forwarded.as_ref()) {
+        match CallerToken::read(&map, forwarded.as_ref()) {
             Ok(caller) => Ok(caller.authorization().as_bytes().to_vec()),
             Err(problem) => {
                 assert_eq!(problem.status, 401);
@@ -198,7 +198,7 @@ mod tests {
             ("authorization", b"Bearer a"),
         ];
         assert!(read(twice, None).unwrap_err().starts_with("more than one"));
-        let caller = Caller(HeaderValue::from_static("Bearer a"));
+        let caller = CallerToken(HeaderValue::from_static("Bearer a"));
         assert_eq!(format!("{caller:?}"), "Caller");
     }
 }

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::OnceCell;
 
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 
 /// The directory of the form files within the generator's output.
 const SCHEMAS: &str = "schemas/";
@@ -95,7 +95,7 @@ impl Catalogue {
     /// The offering of that name, or `None` for a built-in chart. An unknown name is an error.
     pub(crate) fn find(&self, chart: &str) -> Result<Option<Arc<Offering>>> {
         if self.charts.iter().all(|one| one.name != chart) {
-            return Err(Problem::absent(format!(
+            return Err(ProblemDetails::absent(format!(
                 "chart {chart} not found; /api/v1/charts lists the available charts"
             )));
         }
@@ -117,7 +117,9 @@ impl Catalogue {
     /// One form file.
     pub(crate) async fn file(&self, name: &str) -> Result<Response> {
         let bytes = self.files().await?.get(name).cloned().ok_or_else(|| {
-            Problem::absent("form file not found; /api/v1/charts lists the `files` of each chart")
+            ProblemDetails::absent(
+                "form file not found; /api/v1/charts lists the `files` of each chart",
+            )
         })?;
         Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
     }
@@ -127,11 +129,11 @@ impl Catalogue {
             let own = || {
                 midships_generate::outputs()
                     .map(of_forms)
-                    .map_err(Problem::bug)
+                    .map_err(ProblemDetails::bug)
             };
             let mut files = tokio::task::spawn_blocking(own)
                 .await
-                .map_err(Problem::bug)??;
+                .map_err(ProblemDetails::bug)??;
             files.extend(self.files_of_offerings.clone());
             Ok(files)
         };

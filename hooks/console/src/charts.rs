@@ -3,13 +3,13 @@
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
-use midships_generate::{ChangePreview, Changes, Finding};
+use midships_generate::{ChangePreview, Finding, UpgradeChanges};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use crate::catalogue::{Catalogue, Chart};
-use crate::problem::{Problem, Result};
-use crate::request::{AuthenticatedCaller, JsonBody, Name, PathParameters};
+use crate::problem::{ProblemDetails, Result};
+use crate::request::{AuthenticatedCaller, JsonBody, ObjectName, PathParameters};
 use crate::state::SharedState;
 
 /// Selects a form file.
@@ -28,7 +28,7 @@ pub use self::FormFilePath as File;
 #[schemars(rename = "Which")]
 pub struct ChartPath {
     /// Chart name.
-    pub(crate) chart: Name,
+    pub(crate) chart: ObjectName,
 }
 
 /// The former name of [`ChartPath`].
@@ -51,12 +51,16 @@ pub use self::ValuesChange as Edited;
 /// The impact of a values change.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Preview {
+#[schemars(rename = "Preview")]
+pub struct ValuesChangePreview {
     /// The change report; null if the new values are invalid.
-    pub changes: Option<Changes>,
+    pub changes: Option<UpgradeChanges>,
     /// Validation errors in the new values.
     pub findings: Vec<ValidationError>,
 }
+
+/// The former name of [`ValuesChangePreview`].
+pub use self::ValuesChangePreview as Preview;
 
 /// A validation error.
 #[derive(Debug, JsonSchema, Serialize)]
@@ -112,7 +116,7 @@ pub async fn changes(
     _: AuthenticatedCaller,
     PathParameters(ChartPath { chart }): PathParameters<ChartPath>,
     JsonBody(edited): JsonBody<ValuesChange>,
-) -> Result<Json<Preview>> {
+) -> Result<Json<ValuesChangePreview>> {
     let offering = shared.catalogue().find(chart.as_str())?;
     // Validating large values takes milliseconds, which would block other requests on the single-threaded runtime.
     let asked = move || match offering {
@@ -120,19 +124,24 @@ pub async fn changes(
         None => midships_generate::change(chart.as_str(), &edited.old, &edited.new),
     };
     let answer = tokio::task::spawn_blocking(asked).await;
-    match answer.map_err(Problem::bug)?.map_err(Problem::bug)? {
-        ChangePreview::Changes(changes) => Ok(Json(Preview {
+    match answer
+        .map_err(ProblemDetails::bug)?
+        .map_err(ProblemDetails::bug)?
+    {
+        ChangePreview::Changes(changes) => Ok(Json(ValuesChangePreview {
             changes: Some(changes),
             findings: Vec::new(),
         })),
-        ChangePreview::Refused(midships_generate::Side::New, findings) => Ok(Json(Preview {
-            changes: None,
-            findings: findings.iter().map(ValidationError::from).collect(),
-        })),
+        ChangePreview::Refused(midships_generate::Side::New, findings) => {
+            Ok(Json(ValuesChangePreview {
+                changes: None,
+                findings: findings.iter().map(ValidationError::from).collect(),
+            }))
+        }
         ChangePreview::Refused(midships_generate::Side::Old, findings) => {
             let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
             let why = format!("old: the current values are invalid: {}", told.join("; "));
-            Err(Problem::malformed(why))
+            Err(ProblemDetails::malformed(why))
         }
     }
 }

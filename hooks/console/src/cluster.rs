@@ -11,7 +11,7 @@ use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
 use kube::client::{Body, Connection};
 use kube::config::Config;
 use midships_client_kubernetes::caller::resources;
-use midships_client_kubernetes::{Client, Resources};
+use midships_client_kubernetes::{Client, ResourceApi};
 use midships_questions_releases::{Api, Refusal};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -19,8 +19,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use snafu::{ResultExt, Snafu};
 
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 
 /// How long a call may take, connecting included.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -63,20 +63,23 @@ pub enum Error {
 
 /// A Kubernetes API client that has no credentials of its own.
 #[derive(Clone)]
-pub struct Cluster {
+pub struct KubernetesConnection {
     client: kube::Client,
     /// The cluster's name, if the console shows several Kubernetes clusters.
     name: Option<String>,
     is_remote: bool,
 }
 
-impl Debug for Cluster {
+/// The former name of [`KubernetesConnection`].
+pub use self::KubernetesConnection as Cluster;
+
+impl Debug for KubernetesConnection {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str("Cluster")
     }
 }
 
-impl Cluster {
+impl KubernetesConnection {
     /// Creates a client for the API server at `address`, which trusts the CA certificates in the PEM file `authorities`.
     ///
     /// # Errors
@@ -121,7 +124,7 @@ impl Cluster {
 
     /// Binds the client to a caller's token.
     #[must_use]
-    pub fn asked_by<'a>(&'a self, caller: &'a Caller) -> CallerApi<'a> {
+    pub fn asked_by<'a>(&'a self, caller: &'a CallerToken) -> CallerApi<'a> {
         CallerApi {
             cluster: self,
             caller,
@@ -135,7 +138,7 @@ impl Cluster {
     /// When the request fails or times out, or the response has an error status.
     pub async fn send(
         &self,
-        caller: &Caller,
+        caller: &CallerToken,
         object: &str,
         request: Request<Vec<u8>>,
     ) -> Result<Response<Body>> {
@@ -163,7 +166,7 @@ impl Cluster {
     /// Opens a WebSocket connection for a caller.
     pub(crate) async fn connect(
         &self,
-        caller: &Caller,
+        caller: &CallerToken,
         object: &str,
         mut request: Request<Vec<u8>>,
     ) -> Result<Connection> {
@@ -189,7 +192,7 @@ impl Cluster {
     /// When the request fails or times out, or the response has an error status or cannot be parsed.
     pub async fn ask<T: DeserializeOwned>(
         &self,
-        caller: &Caller,
+        caller: &CallerToken,
         object: &str,
         request: Request<Vec<u8>>,
     ) -> Result<T> {
@@ -206,7 +209,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When the token is rejected or anonymous, or the API server does not respond.
-    pub async fn identify(&self, caller: &Caller) -> Result<String> {
+    pub async fn identify(&self, caller: &CallerToken) -> Result<String> {
         let api = self.asked_by(caller);
         let reviews = resources(&api, None).about("SelfSubjectReview");
         let review = reviews.create(&SelfSubjectReview::default()).await?;
@@ -215,7 +218,7 @@ impl Cluster {
         user.and_then(|user| user.username)
             .filter(|name| name != "system:anonymous")
             .ok_or_else(|| {
-                Problem::new(
+                ProblemDetails::new(
                     StatusCode::UNAUTHORIZED,
                     "anonymous access is not allowed; sign in with a user or \
                                                                    ServiceAccount token",
@@ -227,7 +230,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When the token is rejected, or the API server does not respond.
-    pub async fn rights(&self, caller: &Caller, namespace: &str) -> Result<String> {
+    pub async fn rights(&self, caller: &CallerToken, namespace: &str) -> Result<String> {
         let api = self.asked_by(caller);
         let mut review = SelfSubjectRulesReview::default();
         review.spec.namespace = Some(namespace.to_owned());
@@ -241,13 +244,13 @@ impl Cluster {
     /// When the object already exists, the caller lacks permission, or the API server does not respond.
     pub async fn create<T: Serialize + DeserializeOwned>(
         &self,
-        caller: &Caller,
+        caller: &CallerToken,
         path: &str,
         object: &str,
         content: &T,
     ) -> Result<T> {
         let api = self.asked_by(caller);
-        Ok(Resources::at(&api, path, "")
+        Ok(ResourceApi::at(&api, path, "")
             .about(object)
             .create(content)
             .await?)
@@ -258,9 +261,15 @@ impl Cluster {
     /// # Errors
     /// When the caller lacks permission, the UID differs, or the API server does not respond. An already deleted object is not an
     /// error.
-    pub async fn delete(&self, caller: &Caller, path: &str, name: &str, uid: &str) -> Result<()> {
+    pub async fn delete(
+        &self,
+        caller: &CallerToken,
+        path: &str,
+        name: &str,
+        uid: &str,
+    ) -> Result<()> {
         let api = self.asked_by(caller);
-        let objects = Resources::<(), _>::at(&api, path, "").about(name);
+        let objects = ResourceApi::<(), _>::at(&api, path, "").about(name);
         Ok(objects.delete_by_uid(name, Some(uid)).await?)
     }
 
@@ -271,20 +280,20 @@ impl Cluster {
     /// When the caller lacks permission, the UID differs, or the API server does not respond.
     pub async fn patch(
         &self,
-        caller: &Caller,
+        caller: &CallerToken,
         path: &str,
         name: &str,
         change: &serde_json::Value,
     ) -> Result<()> {
         let api = self.asked_by(caller);
-        let objects = Resources::<(), _>::at(&api, path, "").about(name);
+        let objects = ResourceApi::<(), _>::at(&api, path, "").about(name);
         Ok(objects.merge(name, change.clone()).await?)
     }
 }
 
 /// Builds a string that is equal for callers with equal RBAC permissions, from the sorted rules of a `SelfSubjectRulesReview`.
 /// If the rule list is incomplete, the token's digest is appended, so that the string matches no other caller.
-fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
+fn permissions_key(review: SelfSubjectRulesReview, caller: &CallerToken) -> String {
     let status = review.status.unwrap_or_default();
     let rules = status.resource_rules.iter();
     let mut rules: Vec<String> = rules.map(|rule| format!("{rule:?}")).collect();
@@ -300,8 +309,8 @@ fn permissions_key(review: SelfSubjectRulesReview, caller: &Caller) -> String {
 /// which release queries read the cluster.
 #[derive(Debug)]
 pub struct CallerApi<'a> {
-    cluster: &'a Cluster,
-    caller: &'a Caller,
+    cluster: &'a KubernetesConnection,
+    caller: &'a CallerToken,
 }
 
 // The former name of [`CallerApi`].
@@ -314,7 +323,7 @@ impl Api for CallerApi<'_> {
         request: Request<Vec<u8>>,
     ) -> Result<T, Refusal> {
         let answer = self.cluster.ask(self.caller, object, request).await;
-        answer.map_err(|Problem { status, detail, .. }| Refusal { status, detail })
+        answer.map_err(|ProblemDetails { status, detail, .. }| Refusal { status, detail })
     }
 
     fn client(&self, namespace: &str) -> Option<Client> {
@@ -363,41 +372,43 @@ pub async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
     Ok(body.to_bytes().to_vec())
 }
 
-fn timeout_problem(object: &str) -> Problem {
+fn timeout_problem(object: &str) -> ProblemDetails {
     let seconds = TIMEOUT.as_secs();
     let detail =
         format!("{object}: the Kubernetes API did not respond within {seconds} s; try again");
-    Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
+    ProblemDetails::new(StatusCode::GATEWAY_TIMEOUT, detail)
 }
 
-fn unreachable_problem(object: &str, error: &(dyn std::error::Error + 'static)) -> Problem {
+fn unreachable_problem(object: &str, error: &(dyn std::error::Error + 'static)) -> ProblemDetails {
     // Use the innermost error. The errors that wrap it only name layers of the HTTP library.
     let mut cause = error;
     while let Some(inner) = cause.source() {
         cause = inner;
     }
     let detail = format!("{object}: Kubernetes API request failed: {cause}");
-    Problem::new(StatusCode::BAD_GATEWAY, detail)
+    ProblemDetails::new(StatusCode::BAD_GATEWAY, detail)
 }
 
 /// Converts an error response of the API server. Statuses that the caller cannot act on become 502 Bad Gateway.
-fn refused(object: &str, status: StatusCode, told: &[u8]) -> Problem {
+fn refused(object: &str, status: StatusCode, told: &[u8]) -> ProblemDetails {
     let told: Option<kube::core::Status> = serde_json::from_slice(told).ok();
     let message = told.map_or_else(String::new, |told| told.message);
     let message: String = message.chars().take(LONGEST_MESSAGE).collect();
     match status {
-        StatusCode::UNAUTHORIZED => Problem::new(
+        StatusCode::UNAUTHORIZED => ProblemDetails::new(
             status,
             "the Kubernetes API rejected the token, which may have expired; sign in with a new token",
         ),
         StatusCode::FORBIDDEN
         | StatusCode::NOT_FOUND
         | StatusCode::CONFLICT
-        | StatusCode::TOO_MANY_REQUESTS => Problem::new(status, format!("{object}: {message}")),
-        StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => {
-            Problem::new(StatusCode::BAD_REQUEST, format!("{object}: {message}"))
+        | StatusCode::TOO_MANY_REQUESTS => {
+            ProblemDetails::new(status, format!("{object}: {message}"))
         }
-        _ => Problem::new(
+        StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => {
+            ProblemDetails::new(StatusCode::BAD_REQUEST, format!("{object}: {message}"))
+        }
+        _ => ProblemDetails::new(
             StatusCode::BAD_GATEWAY,
             format!("{object}: the Kubernetes API returned {status}: {message}"),
         ),

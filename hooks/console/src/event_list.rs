@@ -9,7 +9,7 @@ use midships_questions_releases::scheduled::is_scheduled_job;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::problem::Result;
 use crate::releases::ReleasePath;
 use crate::state::SharedState;
@@ -39,7 +39,7 @@ pub struct ListedEvent {
 /// Lists the current Events of a release, newest first.
 pub(crate) async fn list_events(
     shared: &SharedState,
-    caller: &Caller,
+    caller: &CallerToken,
     which: &ReleasePath,
 ) -> Result<Vec<ListedEvent>> {
     let api = shared.cluster().asked_by(caller);

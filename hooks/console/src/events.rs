@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 pub use crate::event_list::ListedEvent;
 /// The former name of [`ListedEvent`].
 pub use crate::event_list::ListedEvent as Told;
@@ -25,7 +25,7 @@ use crate::state::SharedState;
 /// When the caller may not see the Events of the namespace.
 pub async fn events(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     headers: HeaderMap,
 ) -> Result<Response> {

@@ -10,7 +10,8 @@ use crate::state::SharedState;
 
 /// The optional features of this console.
 #[derive(Debug, JsonSchema, Serialize)]
-pub(crate) struct Features {
+#[schemars(rename = "Features")]
+pub(crate) struct OptionalFeatures {
     /// Whether the pod terminal is enabled.
     terminal: bool,
     /// Whether a Prometheus URL is configured.
@@ -20,8 +21,8 @@ pub(crate) struct Features {
 pub(crate) async fn features(
     State(shared): State<SharedState>,
     _: AuthenticatedCaller,
-) -> Json<Features> {
-    Json(Features {
+) -> Json<OptionalFeatures> {
+    Json(OptionalFeatures {
         terminal: shared.configuration().terminal.enabled,
         monitoring: shared.prometheus().is_some(),
     })

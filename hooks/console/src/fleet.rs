@@ -8,7 +8,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::Cluster;
+use crate::cluster::KubernetesConnection;
 use crate::configuration::PrometheusSettings;
 
 /// The path prefix of Karmada's cluster proxy. The member cluster's name follows it.
@@ -17,12 +17,15 @@ const KARMADA: &str = "/apis/cluster.karmada.io/v1alpha1/clusters/";
 /// The content of the `--fleet` file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Fleet {
+pub struct FleetConfiguration {
     name: String,
     #[serde(default)]
     site: String,
     pub(crate) clusters: Vec<RemoteCluster>,
 }
+
+/// The former name of [`FleetConfiguration`].
+pub use self::FleetConfiguration as Fleet;
 
 /// The connection settings of a remote cluster in the fleet.
 #[derive(Debug, Default, Deserialize)]
@@ -47,7 +50,7 @@ pub(crate) struct ClusterListEntry {
     pub sign_in: String,
 }
 
-impl Fleet {
+impl FleetConfiguration {
     /// Reads and validates a `--fleet` file.
     ///
     /// # Errors
@@ -113,7 +116,7 @@ impl RemoteCluster {
             .then_some(address)
     }
 
-    pub fn connect(&self) -> Result<Cluster, String> {
+    pub fn connect(&self) -> Result<KubernetesConnection, String> {
         let failed = |field: &str, why: &dyn std::fmt::Display| {
             format!("cluster {}: {field}: {why}", self.name)
         };
@@ -133,7 +136,7 @@ impl RemoteCluster {
         let authorities = self
             .authorities()
             .map_err(|why| failed("caCertificate", &why))?;
-        let cluster = Cluster::trusting(address, authorities)
+        let cluster = KubernetesConnection::trusting(address, authorities)
             .map_err(|error| failed("caCertificate", &error))?;
         Ok(cluster.named(&self.name, true))
     }

@@ -10,7 +10,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use governor::{DefaultDirectRateLimiter, DefaultKeyedRateLimiter, Quota, RateLimiter};
 
-use crate::problem::Problem;
+use crate::problem::ProblemDetails;
 
 /// The burst size of the rate limiter, in seconds' worth of requests. A burst is allowed because all open browser pages
 /// reconnect at once when a console pod stops.
@@ -57,6 +57,6 @@ pub(crate) async fn limit(
         "rate limit exceeded: more than {} requests per second from this address; retry later, or raise `console.limits.requestsPerSecond`",
         rates.per_second
     );
-    let problem = Problem::new(StatusCode::TOO_MANY_REQUESTS, detail);
+    let problem = ProblemDetails::new(StatusCode::TOO_MANY_REQUESTS, detail);
     ([(header::RETRY_AFTER, "1")], problem).into_response()
 }

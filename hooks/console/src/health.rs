@@ -8,7 +8,7 @@ use midships_questions_releases::summaries::{ServerCheck, Summaries, summarize};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::problem::Result;
 use crate::products::on_own_thread;
 use crate::releases::{self, ReleaseFilter, ReleasePath};
@@ -30,7 +30,7 @@ pub(crate) struct HealthFilter {
 /// Lists the releases that the caller may see.
 pub(crate) async fn releases(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     QueryParameters(HealthFilter { namespace, check }): QueryParameters<HealthFilter>,
 ) -> Result<Json<Summaries>> {
     let Json(listed) = releases::releases(
@@ -53,7 +53,7 @@ pub(crate) async fn releases(
 /// Lists the version, last backup and certificate expiry of the releases that the caller may see.
 pub(crate) async fn inventory(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     asked: QueryParameters<ReleaseFilter>,
 ) -> Result<Json<Inventory>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
@@ -66,7 +66,7 @@ pub(crate) async fn inventory(
 /// Examines a release, as `midships-hook doctor` does.
 pub(crate) async fn diagnosis(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Diagnosis>> {
     let examined = move || async move {

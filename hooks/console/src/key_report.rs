@@ -11,10 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backups::{BackupJob, find_by_name, reading_job, replace, templates_and_jobs};
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
-use crate::request::{Count, JsonBody, PathParameters};
+use crate::request::{BoundedCount, JsonBody, PathParameters};
 use crate::state::SharedState;
 
 /// The last key report.
@@ -32,7 +32,7 @@ pub(crate) struct KeyReport {
 #[serde(deny_unknown_fields)]
 pub(crate) struct KeyReportRequest {
     /// The number of colon-separated parts in a prefix. Defaults to 1.
-    depth: Option<Count<1, 8>>,
+    depth: Option<BoundedCount<1, 8>>,
 }
 
 fn job_name(place: &ReleaseRef) -> String {
@@ -41,7 +41,7 @@ fn job_name(place: &ReleaseRef) -> String {
 
 pub(crate) async fn status(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<KeyReport>> {
     let (cluster, place) = (shared.cluster(), which.place());
@@ -57,7 +57,7 @@ pub(crate) async fn status(
 
 pub(crate) async fn start(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(request): JsonBody<KeyReportRequest>,
 ) -> Result<Json<BackupJob>> {
@@ -67,7 +67,7 @@ pub(crate) async fn start(
         .has_hook_since(4)
     {
         let detail = "a key report needs the chart and the hook image of version 0.4.0 or later; upgrade the release first";
-        return Err(Problem::new(StatusCode::CONFLICT, detail));
+        return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
     }
     let flags = vec![
         "--limit=50".to_owned(),

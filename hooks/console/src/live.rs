@@ -12,7 +12,7 @@ use futures::stream;
 use midships_questions_releases::details;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::event_list::list_events;
 use crate::looks::{LatestPoll, ReleasePollKey, ReleasePollResult, WatchSubject};
 pub use crate::looks::{PollCache, PollCache as Looks};
@@ -42,7 +42,7 @@ pub(crate) fn last_seen(headers: &HeaderMap) -> Option<&str> {
 /// The state of one caller's event stream.
 struct WatchStream {
     shared: SharedState,
-    caller: Caller,
+    caller: CallerToken,
     which: ReleasePath,
     subject: WatchSubject,
     latest: Arc<LatestPoll>,
@@ -57,7 +57,7 @@ struct WatchStream {
 /// Reads the caller's RBAC permissions, and returns the poll result that all callers with the same permissions share.
 async fn admit(
     shared: &SharedState,
-    caller: &Caller,
+    caller: &CallerToken,
     which: &ReleasePath,
     subject: WatchSubject,
 ) -> Result<Arc<LatestPoll>> {
@@ -135,7 +135,7 @@ impl WatchStream {
 /// When the release does not exist, or the caller may not read it.
 pub async fn watch(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     headers: HeaderMap,
 ) -> Result<Response> {
@@ -146,7 +146,7 @@ pub async fn watch(
 /// change.
 pub(crate) async fn stream_changes(
     shared: SharedState,
-    caller: Caller,
+    caller: CallerToken,
     which: ReleasePath,
     subject: WatchSubject,
     headers: &HeaderMap,

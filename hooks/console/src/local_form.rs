@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 
 use crate::catalogue::Catalogue;
 use crate::charts::FormFilePath;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::request::{JsonBody, PathParameters};
 use crate::{listener, page, review, server};
 
@@ -93,7 +93,7 @@ fn require_loopback_host(request: Request) -> Result<Request> {
     if matches!(name, Some("127.0.0.1" | "localhost")) {
         Ok(request)
     } else {
-        Err(Problem::new(
+        Err(ProblemDetails::new(
             StatusCode::FORBIDDEN,
             "open the form at 127.0.0.1 or localhost",
         ))

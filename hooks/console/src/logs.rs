@@ -12,11 +12,11 @@ use midships_questions_releases::api::path;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::live::{self, ADMISSION};
 use crate::pods::PodSelector;
-use crate::problem::{Problem, Result};
-use crate::request::{Count, Label, PathParameters, QueryParameters};
+use crate::problem::{ProblemDetails, Result};
+use crate::request::{BoundedCount, Label, PathParameters, QueryParameters};
 use crate::state::SharedState;
 
 /// The default number of lines from the end of the log.
@@ -38,7 +38,7 @@ pub struct LogOptions {
     #[serde(default)]
     follow: bool,
     /// Number of lines from the end of the log. Defaults to 1,000, or to all lines if `since` is set.
-    lines: Option<Count<0, 1_000_000>>,
+    lines: Option<BoundedCount<0, 1_000_000>>,
     /// Return lines from this RFC 3339 timestamp onward. Use it to resume after a disconnect.
     since: Option<LogTimestamp>,
 }
@@ -137,7 +137,7 @@ fn as_events(
 /// Completes when the caller loses permission to read the pod's log. The API server checks only when a stream starts.
 async fn refused(
     shared: SharedState,
-    caller: Caller,
+    caller: CallerToken,
     whose: PodSelector,
     container: Option<String>,
 ) {
@@ -158,7 +158,7 @@ async fn refused(
 /// Opens a log stream with the caller's token.
 async fn open_stream(
     shared: &SharedState,
-    caller: &Caller,
+    caller: &CallerToken,
     whose: &PodSelector,
     parameters: &LogParams,
 ) -> Result<Body> {
@@ -166,12 +166,12 @@ async fn open_stream(
         kube::core::Request::new(path("/api/v1", Some(whose.namespace.as_str()), "pods"));
     let request = resource
         .logs(whose.pod.as_str(), parameters)
-        .map_err(|error| Problem::malformed(error.to_string()))?;
+        .map_err(|error| ProblemDetails::malformed(error.to_string()))?;
     let object = format!("log of pod {}", whose.pod);
     let answer = shared.cluster().send(caller, &object, request).await;
     // The names are already validated, so status 400 means that the container or its log does not exist.
     let answer = answer.map_err(|problem| match problem.status {
-        400 => Problem::absent(problem.detail),
+        400 => ProblemDetails::absent(problem.detail),
         _ => problem,
     })?;
     Ok(Body::new(answer.into_body()))
@@ -183,7 +183,7 @@ async fn open_stream(
 /// When there is no such container, or the caller may not read its log.
 pub async fn log(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(whose): PathParameters<PodSelector>,
     QueryParameters(part): QueryParameters<LogOptions>,
     headers: HeaderMap,
@@ -192,7 +192,7 @@ pub async fn log(
         .map(|id| LogTimestamp::try_from(id.to_owned()))
         .transpose();
     let seen = seen
-        .map_err(|why| Problem::malformed(format!("Last-Event-ID: {why}")))?
+        .map_err(|why| ProblemDetails::malformed(format!("Last-Event-ID: {why}")))?
         .map(|seen| seen.0);
     let since = seen.or(part.since.map(|since| since.0));
     let parameters = LogParams {

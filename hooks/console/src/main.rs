@@ -7,9 +7,9 @@ use std::process::ExitCode;
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use midships_console::charts::Catalogue;
-use midships_console::cluster::Cluster;
+use midships_console::cluster::KubernetesConnection;
 use midships_console::configuration::Configuration;
-use midships_console::fleet::Fleet;
+use midships_console::fleet::FleetConfiguration;
 use midships_console::server::{self, SharedState};
 use midships_console::{certificate, local_form, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
@@ -126,11 +126,11 @@ fn serve(options: ServeArguments) -> Result<(), String> {
         .build()
         .map_err(|error| told(&error))?;
     runtime.block_on(async {
-        let cluster =
-            Cluster::new(&address, &options.api_server_ca).map_err(|error| told(&error))?;
+        let cluster = KubernetesConnection::new(&address, &options.api_server_ca)
+            .map_err(|error| told(&error))?;
         let mut shared = SharedState::new(cluster, configuration, catalogue, policies)?;
         if let Some(path) = &options.fleet {
-            shared = shared.with_fleet(&Fleet::read(path)?)?;
+            shared = shared.with_fleet(&FleetConfiguration::read(path)?)?;
         }
         let mut terminated = signal(SignalKind::terminate()).map_err(|error| told(&error))?;
         let stop = async move {

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use prometheus_client::encoding::text::encode;
 
 pub use crate::metrics::{ServerMetrics, ServerMetrics as Measures};
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::state::SharedState;
 
 /// Middleware that records each request's endpoint, status and duration.
@@ -32,7 +32,7 @@ pub async fn measure(State(shared): State<SharedState>, request: Request, next: 
 /// Never in practice, because the text is written to memory.
 pub async fn metrics(State(shared): State<SharedState>) -> Result<Response> {
     let mut text = String::new();
-    encode(&mut text, &shared.measures().registry).map_err(Problem::bug)?;
+    encode(&mut text, &shared.measures().registry).map_err(ProblemDetails::bug)?;
     let media_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     Ok(([(header::CONTENT_TYPE, media_type)], text).into_response())
 }

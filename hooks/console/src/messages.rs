@@ -11,14 +11,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 use crate::products::{ConsumerGroupName, brokers, on_own_thread};
 use crate::releases::ReleasePath;
-use crate::request::{Count, JsonBody, PathParameters, QueryParameters};
+use crate::request::{BoundedCount, JsonBody, PathParameters, QueryParameters};
 use crate::state::SharedState;
 
-fn limit(asked: Option<Count<1, 200>>) -> u64 {
+fn limit(asked: Option<BoundedCount<1, 200>>) -> u64 {
     asked.map_or(50, |limit| limit.0.into())
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct MessageSearch {
     /// Store time before which the search ends, in RFC 3339 format.
     until: Option<String>,
     /// Maximum number of messages to return. Defaults to 50.
-    limit: Option<Count<1, 200>>,
+    limit: Option<BoundedCount<1, 200>>,
     /// Whether to return bodies and properties.
     #[serde(default)]
     body: bool,
@@ -48,7 +48,7 @@ impl MessageSearch {
         let time = |field: &str, text: Option<&str>| {
             let time = text.map(|text| text.parse().map(Timestamp::as_millisecond));
             time.transpose().map_err(|_| {
-                Problem::malformed(format!(
+                ProblemDetails::malformed(format!(
                     "{field}: not a time; write it like 2026-01-31T14:03:00Z"
                 ))
             })
@@ -70,13 +70,13 @@ impl MessageSearch {
             }
             _ => return Ok(search),
         };
-        Err(Problem::malformed(why))
+        Err(ProblemDetails::malformed(why))
     }
 }
 
 pub(crate) async fn find(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<MessageSearch>,
 ) -> Result<Json<Value>> {
@@ -96,7 +96,7 @@ pub(crate) struct DeadLetterListOptions {
     /// Consumer group name.
     group: ConsumerGroupName,
     /// Maximum number of messages to return. Defaults to 50.
-    limit: Option<Count<1, 200>>,
+    limit: Option<BoundedCount<1, 200>>,
     /// Whether to return bodies and properties.
     #[serde(default)]
     body: bool,
@@ -104,7 +104,7 @@ pub(crate) struct DeadLetterListOptions {
 
 pub(crate) async fn dead_letters(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<DeadLetterListOptions>,
 ) -> Result<Json<Value>> {
@@ -165,7 +165,7 @@ pub(crate) struct StartedResend {
 
 async fn plan(
     shared: &SharedState,
-    caller: &Caller,
+    caller: &CallerToken,
     which: &ReleasePath,
     group: ConsumerGroupName,
 ) -> Result<Resend> {
@@ -178,7 +178,7 @@ async fn plan(
 
 pub(crate) async fn preview(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<GroupSelector>,
 ) -> Result<Json<Value>> {
@@ -191,7 +191,7 @@ pub(crate) async fn preview(
 /// the same checks as a preview and can only narrow that plan.
 pub(crate) async fn resend(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(ResendRequest { group, queues }): JsonBody<ResendRequest>,
 ) -> Result<Json<StartedResend>> {
@@ -209,7 +209,7 @@ pub(crate) async fn resend(
         which.place(),
     );
     if preview.count == 0 {
-        return Err(Problem::new(
+        return Err(ProblemDetails::new(
             StatusCode::CONFLICT,
             "queues: none of these dead letters is waiting; get a new preview",
         ));

@@ -14,8 +14,8 @@ use midships_questions_releases::details::desired;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 use crate::prometheus::{ActiveAlert, Prometheus};
 use crate::releases::ReleasePath;
 use crate::request::PathParameters;
@@ -92,13 +92,15 @@ struct Metric {
 fn prometheus(shared: &SharedState) -> Result<&Prometheus> {
     let detail =
         "monitoring is not configured; set `console.prometheus.url` in the console's values";
-    shared.prometheus().ok_or_else(|| Problem::absent(detail))
+    shared
+        .prometheus()
+        .ok_or_else(|| ProblemDetails::absent(detail))
 }
 
 /// Lists the release's firing alerts, most severe first.
 pub(crate) async fn alerts(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Vec<Alert>>> {
     let place = which.place();
@@ -125,7 +127,7 @@ pub(crate) async fn alerts(
 /// Runs the chart's fixed queries over the last hour.
 pub(crate) async fn metrics(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<MetricHistory>> {
     let place = which.place();
@@ -138,7 +140,7 @@ pub(crate) async fn metrics(
         let samples = prometheus
             .range(&metric.query, start, end, STEP_SECONDS)
             .await?;
-        Ok::<_, Problem>(Metric {
+        Ok::<_, ProblemDetails>(Metric {
             id: metric.id,
             title: metric.title,
             title_zh: metric.title_zh,

@@ -5,7 +5,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLIC
 use axum::response::{IntoResponse, Response};
 use ring::rand::{SecureRandom, SystemRandom};
 
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::state::SharedState;
 
 /// The HTML template. `@PREFIX@`, `@MODE@` and `@NONCE@` are replaced for each response.
@@ -27,7 +27,7 @@ pub async fn index(State(shared): State<SharedState>) -> Result<Response> {
 /// The page for a path prefix and mode, with a fresh nonce.
 pub(crate) fn render(prefix: &str, mode: &str) -> Result<Response> {
     if SCRIPT.is_empty() {
-        return Err(Problem::absent(
+        return Err(ProblemDetails::absent(
             "this midships-console binary was built without its web page and serves only the API; install Node.js 20+ and \
              rebuild, or use a release archive",
         ));
@@ -35,7 +35,7 @@ pub(crate) fn render(prefix: &str, mode: &str) -> Result<Response> {
     let mut random = [0; 16];
     SystemRandom::new()
         .fill(&mut random)
-        .map_err(Problem::bug)?;
+        .map_err(ProblemDetails::bug)?;
     let nonce = midships_engine::journal::hexadecimal(&random);
     let policy = format!(
         "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; connect-src 'self'; img-src 'self' data:; \

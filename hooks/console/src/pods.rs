@@ -16,11 +16,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::caller::Caller;
-use crate::cluster::Cluster;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::cluster::KubernetesConnection;
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
-use crate::request::{JsonBody, Label, Name, PathParameters, QueryParameters};
+use crate::request::{JsonBody, Label, ObjectName, PathParameters, QueryParameters};
 use crate::starting::{ManualOperation, OperationJobManager, OperationResponse};
 use crate::state::SharedState;
 
@@ -34,7 +34,7 @@ pub struct PodSelector {
     /// Pod namespace.
     pub namespace: Label,
     /// Pod name.
-    pub pod: Name,
+    pub pod: ObjectName,
 }
 
 /// The former name of [`PodSelector`].
@@ -45,7 +45,7 @@ impl PodSelector {
     ///
     /// # Errors
     /// When the pod does not exist, or the caller may not read it.
-    pub async fn find(&self, cluster: &Cluster, caller: &Caller) -> Result<Pod> {
+    pub async fn find(&self, cluster: &KubernetesConnection, caller: &CallerToken) -> Result<Pod> {
         let api = cluster.asked_by(caller);
         let pods = resources(&api, Some(self.namespace.as_str()));
         Ok(pods
@@ -61,7 +61,7 @@ impl PodSelector {
 #[schemars(rename = "Meant")]
 pub struct EvictionPrecondition {
     /// The pod's `uid`.
-    uid: Name,
+    uid: ObjectName,
 }
 
 /// The former name of [`EvictionPrecondition`].
@@ -85,7 +85,7 @@ pub use self::EvictedPod as Going;
 /// would be denied, or the caller may not evict pods.
 pub async fn evict(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(whose): PathParameters<PodSelector>,
     QueryParameters(meant): QueryParameters<EvictionPrecondition>,
 ) -> Result<Json<EvictedPod>> {
@@ -95,7 +95,7 @@ pub async fn evict(
     let Some(full_name) = labelled(&found.metadata, CLUSTER) else {
         let detail =
             format!("{object} does not belong to a midships release; use kubectl to manage it");
-        return Err(Problem::new(StatusCode::CONFLICT, detail));
+        return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
     };
     let place = ReleaseRef {
         namespace: whose.namespace.to_string(),
@@ -118,7 +118,7 @@ pub async fn evict(
 pub struct RestartRequest {
     /// Names of the workloads to restart. Defaults to all workloads of the release.
     #[serde(default)]
-    workloads: Vec<Name>,
+    workloads: Vec<ObjectName>,
 }
 
 /// The former name of [`RestartRequest`].
@@ -131,7 +131,7 @@ pub use self::RestartRequest as Renewal;
 /// workloads.
 pub async fn restart(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     JsonBody(renewal): JsonBody<RestartRequest>,
 ) -> Result<Json<OperationResponse>> {
@@ -139,7 +139,7 @@ pub async fn restart(
     let api = cluster.asked_by(&caller);
     let release = desired(&api, &place).await?;
     if let Some(why) = restart_refusal(&release.chart, &release.values) {
-        return Err(Problem::new(StatusCode::CONFLICT, why));
+        return Err(ProblemDetails::new(StatusCode::CONFLICT, why));
     }
     let (sets, deployments, work) = futures::join!(
         place.objects::<StatefulSet>(&api),
@@ -155,10 +155,10 @@ pub async fn restart(
         .map(|one| ("deployments", one.metadata));
     let mut meant: Vec<_> = sets.chain(deployments).collect();
     let is_named =
-        |metadata: &ObjectMeta, name: &Name| metadata.name.as_deref() == Some(name.as_str());
+        |metadata: &ObjectMeta, name: &ObjectName| metadata.name.as_deref() == Some(name.as_str());
     for name in &renewal.workloads {
         if !meant.iter().any(|(_, metadata)| is_named(metadata, name)) {
-            return Err(Problem::absent(format!(
+            return Err(ProblemDetails::absent(format!(
                 "workloads: the release has no StatefulSet or Deployment named {name}"
             )));
         }

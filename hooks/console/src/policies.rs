@@ -12,8 +12,8 @@ use serde::Deserialize;
 use snafu::{ResultExt, Snafu};
 
 use crate::mounted;
-use crate::problem::{Problem, Result};
-use crate::request::{AuthenticatedCaller, Label, Name, PathParameters, QueryParameters};
+use crate::problem::{ProblemDetails, Result};
+use crate::request::{AuthenticatedCaller, Label, ObjectName, PathParameters, QueryParameters};
 pub use crate::state::Policies;
 use crate::state::SharedState;
 
@@ -55,7 +55,7 @@ pub fn read(directory: &Path) -> Result<Policies, Error> {
 #[schemars(rename = "Which")]
 pub struct PolicyPath {
     /// Policy name.
-    policy: Name,
+    policy: ObjectName,
 }
 
 /// The former name of [`PolicyPath`].
@@ -87,7 +87,7 @@ pub async fn render(
     let found = shared.policies().get(policy.as_str()).cloned();
     let found = found.ok_or_else(|| {
         let known: Vec<&str> = shared.policies().keys().map(String::as_str).collect();
-        Problem::absent(format!(
+        ProblemDetails::absent(format!(
             "policy {policy} not found; available policies: {}",
             known.join(", ")
         ))
@@ -96,9 +96,10 @@ pub async fn render(
     let work = move || PostRenderer::new(found, None, namespace).render(manifests.to_vec());
     let rendered = tokio::task::spawn_blocking(work)
         .await
-        .map_err(Problem::bug)?;
-    let rendered = rendered
-        .map_err(|refusal| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, refusal.to_string()))?;
+        .map_err(ProblemDetails::bug)?;
+    let rendered = rendered.map_err(|refusal| {
+        ProblemDetails::new(StatusCode::UNPROCESSABLE_ENTITY, refusal.to_string())
+    })?;
     Ok(([(header::CONTENT_TYPE, "application/yaml")], rendered).into_response())
 }
 

@@ -14,7 +14,8 @@ const MEDIA_TYPE: &str = "application/problem+json";
 
 /// An error response (RFC 9457 problem details).
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Problem {
+#[schemars(rename = "Problem")]
+pub struct ProblemDetails {
     /// The HTTP reason phrase.
     pub title: String,
     /// The HTTP status code.
@@ -23,10 +24,13 @@ pub struct Problem {
     pub detail: String,
 }
 
-/// The result of a request.
-pub type Result<T, E = Problem> = std::result::Result<T, E>;
+/// The former name of [`ProblemDetails`].
+pub use self::ProblemDetails as Problem;
 
-impl Problem {
+/// The result of a request.
+pub type Result<T, E = ProblemDetails> = std::result::Result<T, E>;
+
+impl ProblemDetails {
     /// A problem with a status and its explanation.
     pub fn new(status: StatusCode, detail: impl Into<String>) -> Self {
         Self {
@@ -59,14 +63,14 @@ impl Problem {
     }
 }
 
-impl From<Refusal> for Problem {
+impl From<Refusal> for ProblemDetails {
     fn from(Refusal { status, detail }: Refusal) -> Self {
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         Self::new(status, detail)
     }
 }
 
-impl IntoResponse for Problem {
+impl IntoResponse for ProblemDetails {
     fn into_response(self) -> Response {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         // Serializing strings and a number cannot fail.
@@ -82,7 +86,7 @@ impl IntoResponse for Problem {
     }
 }
 
-impl OperationOutput for Problem {
+impl OperationOutput for ProblemDetails {
     type Inner = Self;
 
     fn operation_response(context: &mut GenContext, _: &mut Operation) -> Option<Described> {

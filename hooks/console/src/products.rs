@@ -17,10 +17,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use {midships_questions_redis as of_redis, midships_questions_rocketmq as of_rocketmq};
 
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
-use crate::request::{Count, PathParameters, QueryParameters};
+use crate::request::{BoundedCount, PathParameters, QueryParameters};
 use crate::state::SharedState;
 
 /// The overall timeout of a query. Single servers that do not respond are reported in the result, next to those that do.
@@ -34,7 +34,11 @@ const KEYS_SOUGHT: Duration = Duration::from_secs(10);
 const LONGEST_GROUP: usize = 255;
 
 /// Discovers a release's servers with the caller's RBAC permissions.
-async fn servers(shared: &SharedState, caller: &Caller, which: &ReleasePath) -> Result<Servers> {
+async fn servers(
+    shared: &SharedState,
+    caller: &CallerToken,
+    which: &ReleasePath,
+) -> Result<Servers> {
     let api = shared.cluster().asked_by(caller);
     Ok(of_release(&api, &which.place()).await?)
 }
@@ -42,12 +46,12 @@ async fn servers(shared: &SharedState, caller: &Caller, which: &ReleasePath) -> 
 /// The servers of a RocketMQ release.
 pub(crate) async fn brokers(
     shared: &SharedState,
-    caller: &Caller,
+    caller: &CallerToken,
     which: &ReleasePath,
 ) -> Result<(RocketmqPodClient, of_rocketmq::QueryScope)> {
     match servers(shared, caller, which).await? {
         Servers::Rocketmq(pods, scope) => Ok((pods, scope)),
-        Servers::Redis(..) => Err(Problem::absent(
+        Servers::Redis(..) => Err(ProblemDetails::absent(
             "messages require a RocketMQ release; this release runs Redis or Valkey",
         )),
     }
@@ -64,7 +68,7 @@ where
 {
     match servers {
         Servers::Rocketmq(pods, scope) => run_query(move || question(pods, scope)).await,
-        Servers::Redis(..) => Err(Problem::absent(
+        Servers::Redis(..) => Err(ProblemDetails::absent(
             "topics and consumer groups require a RocketMQ release; this release runs Redis or Valkey",
         )),
     }
@@ -81,7 +85,7 @@ where
 {
     match servers {
         Servers::Redis(pods, scope) => run_query(move || question(pods, scope)).await,
-        Servers::Rocketmq(..) => Err(Problem::absent(
+        Servers::Rocketmq(..) => Err(ProblemDetails::absent(
             "keys require a Redis or Valkey release; this release runs RocketMQ",
         )),
     }
@@ -92,7 +96,7 @@ async fn run_query<T: Serialize, F: Future<Output = T>>(
     question: impl FnOnce() -> F + Send + 'static,
 ) -> Result<Json<Value>> {
     let answer = on_own_thread(|| async { serde_json::to_value(question().await) }).await?;
-    answer.map(Json).map_err(Problem::bug)
+    answer.map(Json).map_err(ProblemDetails::bug)
 }
 
 /// Runs a query on a blocking thread, with a timeout. A query needs its own thread because its future is not `Send`: it shares
@@ -104,13 +108,13 @@ pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
     let work = move || runtime.block_on(async { tokio::time::timeout(LONGEST, question()).await });
     let answer = tokio::task::spawn_blocking(work)
         .await
-        .map_err(Problem::bug)?;
+        .map_err(ProblemDetails::bug)?;
     answer.map_err(|_| {
         let seconds = LONGEST.as_secs();
         let detail = format!(
             "the query timed out after {seconds} s; narrow it, or run it with `midships-hook`, which has no overall time limit"
         );
-        Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
+        ProblemDetails::new(StatusCode::GATEWAY_TIMEOUT, detail)
     })
 }
 
@@ -122,7 +126,7 @@ pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
 /// When the caller may not read the release or its password Secret, or the servers cannot be queried.
 pub async fn topology(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let query = move || async move {
@@ -135,7 +139,7 @@ pub async fn topology(
 /// the servers of a release.
 pub(crate) async fn listing(
     shared: SharedState,
-    caller: Caller,
+    caller: CallerToken,
     which: ReleasePath,
     family: &'static Family,
     listing: &'static QueryEndpoint,
@@ -143,7 +147,7 @@ pub(crate) async fn listing(
     let api = shared.cluster().asked_by(&caller);
     let (found, access) = families::access(&api, &which.place()).await?;
     if found.name != family.name {
-        return Err(Problem::absent(format!(
+        return Err(ProblemDetails::absent(format!(
             "{} require a {} release; this release runs {}",
             listing.path, family.name, found.name
         )));
@@ -162,7 +166,7 @@ async fn report(query: Query, access: Access) -> Result<Json<Value>> {
 /// As [`topology`].
 pub async fn topics(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
@@ -178,7 +182,7 @@ pub async fn topics(
 /// As [`topology`].
 pub async fn groups(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Value>> {
     let servers = servers(&shared, &caller, &which).await?;
@@ -240,7 +244,7 @@ pub use self::OffsetFilter as Whose;
 /// As [`topology`].
 pub async fn offsets(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(whose): QueryParameters<OffsetFilter>,
 ) -> Result<Json<Value>> {
@@ -299,7 +303,7 @@ pub struct KeySearchOptions {
     /// Glob pattern, such as `cart:*`. Defaults to all keys. Accepts the same escape sequences as `midships-hook redis keys`.
     pattern: Option<EscapedBytes<1_000>>,
     /// Maximum number of keys to return. Defaults to 100.
-    limit: Option<Count<1, 1_000>>,
+    limit: Option<BoundedCount<1, 1_000>>,
 }
 
 /// The former name of [`KeySearchOptions`].
@@ -311,7 +315,7 @@ pub use self::KeySearchOptions as Wanted;
 /// As [`topology`], and when the pattern is invalid.
 pub async fn keys(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<KeySearchOptions>,
 ) -> Result<Json<Value>> {
@@ -347,7 +351,7 @@ pub use self::KeySelector as Key;
 /// As [`keys`].
 pub async fn value(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
     QueryParameters(asked): QueryParameters<KeySelector>,
 ) -> Result<Json<Value>> {

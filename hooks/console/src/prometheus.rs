@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::configuration::PrometheusSettings;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
@@ -172,9 +172,9 @@ fn tls(settings: &PrometheusSettings) -> Result<ClientConfig, Box<dyn std::error
         .with_no_client_auth())
 }
 
-fn failed(cause: impl std::fmt::Display) -> Problem {
+fn failed(cause: impl std::fmt::Display) -> ProblemDetails {
     let detail = format!(
         "Prometheus request failed: {cause}; check `console.prometheus`, or the cluster's entry under `fleet.clusters`, in the console's values"
     );
-    Problem::new(StatusCode::BAD_GATEWAY, detail)
+    ProblemDetails::new(StatusCode::BAD_GATEWAY, detail)
 }

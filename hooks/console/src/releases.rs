@@ -8,7 +8,7 @@ use midships_questions_releases::{Details, ReleaseRef};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::cluster::CallerApi;
 use crate::problem::Result;
 use crate::request::{Label, PathParameters, QueryParameters};
@@ -56,7 +56,7 @@ impl ReleasePath {
 /// When the token is rejected, or the API server does not respond.
 pub async fn releases(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     QueryParameters(asked): QueryParameters<ReleaseFilter>,
 ) -> Result<Json<Releases>> {
     let api = shared.cluster().asked_by(&caller);
@@ -128,7 +128,7 @@ async fn find_releases(api: &CallerApi<'_>, namespace: Option<&str>) -> Result<R
 /// When the release does not exist, or the caller may not read it.
 pub async fn release(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Details>> {
     let api = shared.cluster().asked_by(&caller);

@@ -13,19 +13,24 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Number, Value};
 
-pub use crate::caller::Caller;
-use crate::problem::Problem;
+pub use crate::caller::CallerToken;
+/// The former name of [`CallerToken`].
+pub use crate::caller::CallerToken as Caller;
+use crate::problem::ProblemDetails;
 use crate::state::SharedState;
 
 /// A validated Kubernetes object name, which is safe to use in the path of an API request.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
 #[serde(try_from = "String")]
-pub struct Name<const LONGEST: usize = 253>(String);
+pub struct ObjectName<const LONGEST: usize = 253>(String);
+
+/// The former name of [`ObjectName`].
+pub use self::ObjectName as Name;
 
 /// A namespace or release name. It is limited to 63 characters, like the label values in which it is used.
-pub type Label = Name<63>;
+pub type Label = ObjectName<63>;
 
-impl<const LONGEST: usize> Name<LONGEST> {
+impl<const LONGEST: usize> ObjectName<LONGEST> {
     /// The name as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -45,13 +50,13 @@ impl<const LONGEST: usize> Name<LONGEST> {
     }
 }
 
-impl<const LONGEST: usize> std::fmt::Display for Name<LONGEST> {
+impl<const LONGEST: usize> std::fmt::Display for ObjectName<LONGEST> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str(&self.0)
     }
 }
 
-impl<const LONGEST: usize> TryFrom<String> for Name<LONGEST> {
+impl<const LONGEST: usize> TryFrom<String> for ObjectName<LONGEST> {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
@@ -66,7 +71,7 @@ impl<const LONGEST: usize> TryFrom<String> for Name<LONGEST> {
     }
 }
 
-impl<const LONGEST: usize> JsonSchema for Name<LONGEST> {
+impl<const LONGEST: usize> JsonSchema for ObjectName<LONGEST> {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         format!("Name{LONGEST}").into()
     }
@@ -87,9 +92,12 @@ impl<const LONGEST: usize> JsonSchema for Name<LONGEST> {
 /// A count in a request, validated to be within `LEAST..=MOST`.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 #[serde(try_from = "u32")]
-pub struct Count<const LEAST: u32, const MOST: u32>(pub u32);
+pub struct BoundedCount<const LEAST: u32, const MOST: u32>(pub u32);
 
-impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for Count<LEAST, MOST> {
+/// The former name of [`BoundedCount`].
+pub use self::BoundedCount as Count;
+
+impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for BoundedCount<LEAST, MOST> {
     type Error = String;
 
     fn try_from(count: u32) -> Result<Self, String> {
@@ -101,7 +109,7 @@ impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for Count<LEAST, MOST> {
     }
 }
 
-impl<const LEAST: u32, const MOST: u32> JsonSchema for Count<LEAST, MOST> {
+impl<const LEAST: u32, const MOST: u32> JsonSchema for BoundedCount<LEAST, MOST> {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         format!("Count{LEAST}To{MOST}").into()
     }
@@ -115,7 +123,7 @@ impl<const LEAST: u32, const MOST: u32> JsonSchema for Count<LEAST, MOST> {
     }
 }
 
-/// Extracts path parameters, like [`Path`], but rejects with a [`Problem`].
+/// Extracts path parameters, like [`Path`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
 pub struct PathParameters<T>(pub T);
 
@@ -123,12 +131,12 @@ pub struct PathParameters<T>(pub T);
 pub use self::PathParameters as At;
 
 impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for PathParameters<T> {
-    type Rejection = Problem;
+    type Rejection = ProblemDetails;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ProblemDetails> {
         let Path(path) = Path::from_request_parts(parts, state)
             .await
-            .map_err(|rejection: PathRejection| Problem::malformed(rejection.body_text()))?;
+            .map_err(|rejection: PathRejection| ProblemDetails::malformed(rejection.body_text()))?;
         Ok(Self(path))
     }
 }
@@ -139,7 +147,7 @@ impl<T: JsonSchema> OperationInput for PathParameters<T> {
     }
 }
 
-/// Extracts the query string, like [`Query`], but rejects with a [`Problem`].
+/// Extracts the query string, like [`Query`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
 pub struct QueryParameters<T>(pub T);
 
@@ -147,12 +155,12 @@ pub struct QueryParameters<T>(pub T);
 pub use self::QueryParameters as Asked;
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryParameters<T> {
-    type Rejection = Problem;
+    type Rejection = ProblemDetails;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let Query(query) = Query::from_request_parts(parts, state)
-            .await
-            .map_err(|rejection: QueryRejection| Problem::malformed(rejection.body_text()))?;
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ProblemDetails> {
+        let Query(query) = Query::from_request_parts(parts, state).await.map_err(
+            |rejection: QueryRejection| ProblemDetails::malformed(rejection.body_text()),
+        )?;
         Ok(Self(query))
     }
 }
@@ -163,7 +171,7 @@ impl<T: JsonSchema> OperationInput for QueryParameters<T> {
     }
 }
 
-/// Extracts a JSON body, like [`Json`], but rejects with a [`Problem`].
+/// Extracts a JSON body, like [`Json`], but rejects with a [`ProblemDetails`].
 #[derive(Clone, Copy, Debug)]
 pub struct JsonBody<T>(pub T);
 
@@ -171,14 +179,14 @@ pub struct JsonBody<T>(pub T);
 pub use self::JsonBody as Given;
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
-    type Rejection = Problem;
+    type Rejection = ProblemDetails;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
+    async fn from_request(request: Request, state: &S) -> Result<Self, ProblemDetails> {
         Json::<Box<RawValue>>::from_request(request, state)
             .await
             .and_then(|Json(text)| parse_body(text.get()))
             .map(|Json(body)| Self(body))
-            .map_err(|rejection| Problem::new(rejection.status(), rejection.body_text()))
+            .map_err(|rejection| ProblemDetails::new(rejection.status(), rejection.body_text()))
     }
 }
 
@@ -219,10 +227,13 @@ impl<T: JsonSchema> OperationInput for JsonBody<T> {
     }
 }
 
-impl FromRequestParts<SharedState> for Caller {
-    type Rejection = Problem;
+impl FromRequestParts<SharedState> for CallerToken {
+    type Rejection = ProblemDetails;
 
-    async fn from_request_parts(parts: &mut Parts, state: &SharedState) -> Result<Self, Problem> {
+    async fn from_request_parts(
+        parts: &mut Parts,
+        state: &SharedState,
+    ) -> Result<Self, ProblemDetails> {
         match &state.0.sign_in {
             Some(sign_in) => Self::read_for(&parts.headers, sign_in),
             None => Self::read(&parts.headers, state.forwarded_token()),
@@ -240,10 +251,13 @@ pub struct AuthenticatedCaller;
 pub use self::AuthenticatedCaller as Known;
 
 impl FromRequestParts<SharedState> for AuthenticatedCaller {
-    type Rejection = Problem;
+    type Rejection = ProblemDetails;
 
-    async fn from_request_parts(parts: &mut Parts, state: &SharedState) -> Result<Self, Problem> {
-        let caller = Caller::from_request_parts(parts, state).await?;
+    async fn from_request_parts(
+        parts: &mut Parts,
+        state: &SharedState,
+    ) -> Result<Self, ProblemDetails> {
+        let caller = CallerToken::from_request_parts(parts, state).await?;
         state.cluster().identify(&caller).await?;
         Ok(Self)
     }
@@ -251,7 +265,7 @@ impl FromRequestParts<SharedState> for AuthenticatedCaller {
 
 impl OperationInput for AuthenticatedCaller {
     fn operation_input(context: &mut GenContext, operation: &mut Operation) {
-        Caller::operation_input(context, operation);
+        CallerToken::operation_input(context, operation);
     }
 }
 
@@ -276,7 +290,7 @@ mod tests {
             assert!(Label::is_good(good), "{good}");
         }
         let long = "a".repeat(64);
-        assert!(<Name>::is_good(&long) && !Label::is_good(&long));
+        assert!(<ObjectName>::is_good(&long) && !Label::is_good(&long));
         for wrong in [
             "",
             "-a",
@@ -295,7 +309,7 @@ mod tests {
             "a_b",
             &"a".repeat(254),
         ] {
-            assert!(!<Name>::is_good(wrong), "{wrong}");
+            assert!(!<ObjectName>::is_good(wrong), "{wrong}");
         }
     }
 }

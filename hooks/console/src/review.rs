@@ -2,14 +2,14 @@
 
 use axum::Json;
 use axum::extract::State;
-use midships_generate::{Finding, Release, Severity, Totals};
+use midships_generate::{Finding, HelmRelease, ResourceTotals, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
 use crate::charts::ChartPath;
-use crate::problem::{Problem, Result};
-use crate::request::{AuthenticatedCaller, JsonBody, Label, Name, PathParameters};
+use crate::problem::{ProblemDetails, Result};
+use crate::request::{AuthenticatedCaller, JsonBody, Label, ObjectName, PathParameters};
 use crate::state::SharedState;
 
 /// The values of an install or upgrade.
@@ -22,7 +22,7 @@ pub(crate) struct ValuesValidationRequest {
     /// Current values of the release; omit them for a new release.
     before: Option<String>,
     /// Release name, to also validate the object names derived from it.
-    release: Option<Name<53>>,
+    release: Option<ObjectName<53>>,
     /// Release namespace; `default` if omitted.
     namespace: Option<Label>,
 }
@@ -35,7 +35,7 @@ pub(crate) struct ValuesValidationResult {
     /// Errors, then warnings.
     findings: Vec<FieldFinding>,
     /// The release's resources; null if the values are invalid.
-    totals: Option<Totals>,
+    totals: Option<ResourceTotals>,
     /// The prefix of the release's object names; null without a release name.
     full_name: Option<String>,
 }
@@ -96,7 +96,7 @@ pub(crate) async fn run(
 ) -> Result<Json<ValuesValidationResult>> {
     let offering = catalogue.find(chart.as_str())?;
     let namespace = request.namespace.as_ref().map_or("default", Label::as_str);
-    let release = request.release.as_ref().map(|name| Release {
+    let release = request.release.as_ref().map(|name| HelmRelease {
         name: name.to_string(),
         namespace: namespace.to_owned(),
     });
@@ -107,7 +107,10 @@ pub(crate) async fn run(
             None => midships_generate::review(chart.as_str(), values, before, release.as_ref()),
         }
     });
-    let review = task.await.map_err(Problem::bug)?.map_err(Problem::bug)?;
+    let review = task
+        .await
+        .map_err(ProblemDetails::bug)?
+        .map_err(ProblemDetails::bug)?;
     Ok(Json(ValuesValidationResult {
         findings: review.findings.into_iter().map(Into::into).collect(),
         totals: review.totals,

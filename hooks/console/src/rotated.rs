@@ -12,10 +12,10 @@ use kube::client::Body;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use crate::caller::Caller;
-use crate::cluster::{self, Cluster};
+use crate::caller::CallerToken;
+use crate::cluster::{self, KubernetesConnection};
 use crate::pods::PodSelector;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::request::{Label, PathParameters};
 use crate::state::SharedState;
 
@@ -110,7 +110,12 @@ pub use self::LogDirectory as Source;
 
 impl LogDirectory {
     /// Requests a file in the container's log directory through the node proxy. An empty `file` lists the directory.
-    async fn ask(&self, cluster: &Cluster, caller: &Caller, file: &str) -> Result<Response<Body>> {
+    async fn ask(
+        &self,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
+        file: &str,
+    ) -> Result<Response<Body>> {
         let Self {
             node,
             namespace,
@@ -122,7 +127,7 @@ impl LogDirectory {
         let request = Request::get(format!(
             "/api/v1/nodes/{node}/proxy/logs/{directory}/{file}"
         ));
-        let request = request.body(Vec::new()).map_err(Problem::bug)?;
+        let request = request.body(Vec::new()).map_err(ProblemDetails::bug)?;
         let object = format!("rotated logs of pod {pod}");
         cluster.send(caller, &object, request).await
     }
@@ -131,7 +136,11 @@ impl LogDirectory {
     ///
     /// # Errors
     /// When the caller lacks permission for `nodes/proxy`, or the node does not respond.
-    pub async fn files(&self, cluster: &Cluster, caller: &Caller) -> Result<Vec<RotatedLogName>> {
+    pub async fn files(
+        &self,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
+    ) -> Result<Vec<RotatedLogName>> {
         let listed = match self.ask(cluster, caller, "").await {
             Ok(answer) => cluster::text(answer).await?,
             // The container has not written a log yet.
@@ -147,8 +156,8 @@ impl LogDirectory {
     /// When the file no longer exists, the caller lacks permission for `nodes/proxy`, or the node does not respond.
     pub async fn read(
         &self,
-        cluster: &Cluster,
-        caller: &Caller,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
         file: &RotatedLogName,
     ) -> Result<Response<Body>> {
         self.ask(cluster, caller, file.as_str()).await
@@ -179,12 +188,16 @@ pub struct ContainerSelector {
 pub use self::ContainerSelector as Of;
 
 impl ContainerSelector {
-    async fn source(self, cluster: &Cluster, caller: &Caller) -> Result<LogDirectory> {
+    async fn source(
+        self,
+        cluster: &KubernetesConnection,
+        caller: &CallerToken,
+    ) -> Result<LogDirectory> {
         let found = self.whose.find(cluster, caller).await?;
         let PodSelector { namespace, pod } = self.whose;
         let node = found.spec.and_then(|spec| spec.node_name);
         let (Some(node), Some(uid)) = (node, found.metadata.uid) else {
-            return Err(Problem::absent(format!(
+            return Err(ProblemDetails::absent(format!(
                 "pod {pod} is not scheduled to a node yet"
             )));
         };
@@ -211,7 +224,7 @@ pub struct RotatedLogs {
 /// When the pod does not exist, or the caller lacks permission for `nodes/proxy`.
 pub async fn list(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(of): PathParameters<ContainerSelector>,
 ) -> Result<Json<RotatedLogs>> {
     let source = of.source(shared.cluster(), &caller).await?;
@@ -238,7 +251,7 @@ pub use self::RotatedLogSelector as Which;
 /// When the file no longer exists, or the caller lacks permission for `nodes/proxy`.
 pub async fn log(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<RotatedLogSelector>,
 ) -> Result<axum::response::Response> {
     let source = which.of.source(shared.cluster(), &caller).await?;

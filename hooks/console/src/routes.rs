@@ -7,7 +7,7 @@ use aide::transform::TransformOperation;
 use axum::extract::{DefaultBodyLimit, State};
 use midships_questions_releases::families::FAMILIES;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::releases::{self, ReleasePath};
 use crate::request::PathParameters;
 use crate::state::SharedState;
@@ -438,7 +438,7 @@ fn family_routes() -> ApiRouter<SharedState> {
         for listing in family.listings {
             let handler =
                 move |State(shared): State<SharedState>,
-                      caller: Caller,
+                      caller: CallerToken,
                       PathParameters(which): PathParameters<ReleasePath>| {
                     products::listing(shared, caller, which, family, listing)
                 };

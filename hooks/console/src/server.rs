@@ -18,14 +18,14 @@ use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::set_header::SetResponseHeaderLayer;
 use tower_http::timeout::TimeoutLayer;
 
-use crate::caller::Caller;
+use crate::caller::CallerToken;
 use crate::catalogue::Catalogue;
-use crate::cluster::Cluster;
+use crate::cluster::KubernetesConnection;
 use crate::configuration::Configuration;
 use crate::floods::{self, ClientRateLimiter};
 use crate::looks::PollCache;
 use crate::metrics::ServerMetrics;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
 /// The former name of [`SharedState`].
@@ -55,7 +55,7 @@ impl SharedState {
     /// When `tokenHeader` is not a valid header name, the Prometheus settings are invalid, or the `OpenAPI` document cannot be
     /// serialized.
     pub fn new(
-        cluster: Cluster,
+        cluster: KubernetesConnection,
         configuration: Configuration,
         catalogue: Catalogue,
         policies: Policies,
@@ -112,8 +112,8 @@ pub fn description() -> serde_json::Result<Vec<u8>> {
             description: Some("A bearer token for the Kubernetes API server.".to_owned()),
             extensions: std::iter::empty().collect(),
         };
-        api.security_scheme(Caller::SCHEME, scheme)
-            .default_response::<Problem>()
+        api.security_scheme(CallerToken::SCHEME, scheme)
+            .default_response::<ProblemDetails>()
     });
     let mut document = serde_json::to_value(&api)?;
     bound_integers(&mut document);
@@ -164,10 +164,10 @@ pub fn application(shared: SharedState) -> Router {
         .route("/api/v1/openapi.json", get(openapi))
         .route("/", get(page::index))
         .route("/page.js", get(page::script))
-        .fallback(async || Problem::absent("endpoint not found; see /api/v1/openapi.json"))
+        .fallback(async || ProblemDetails::absent("endpoint not found; see /api/v1/openapi.json"))
         .method_not_allowed_fallback(async || {
             let detail = "method not allowed for this endpoint; see /api/v1/openapi.json";
-            Problem::new(StatusCode::METHOD_NOT_ALLOWED, detail)
+            ProblemDetails::new(StatusCode::METHOD_NOT_ALLOWED, detail)
         });
     let router = if prefix.is_empty() {
         router
@@ -195,7 +195,7 @@ pub fn application(shared: SharedState) -> Router {
             measures::measure,
         ))
         .layer(CatchPanicLayer::custom(|_| {
-            Problem::bug("see the server's log").into_response()
+            ProblemDetails::bug("see the server's log").into_response()
         }));
     with_security_headers(router.with_state(shared))
 }
@@ -213,7 +213,7 @@ pub(crate) fn with_security_headers(mut router: Router) -> Router {
 async fn explain_limit(State(shared): State<SharedState>, response: Response) -> Response {
     let limits = &shared.configuration().limits;
     let detail = match response.status() {
-        _ if Problem::is_problem_response(&response) => return response,
+        _ if ProblemDetails::is_problem_response(&response) => return response,
         StatusCode::GATEWAY_TIMEOUT => format!(
             "the request timed out after {} s (`console.limits.requestSeconds`); the action may have started, so check the \
              release before retrying",
@@ -225,7 +225,7 @@ async fn explain_limit(State(shared): State<SharedState>, response: Response) ->
         ),
         _ => return response,
     };
-    Problem::new(response.status(), detail).into_response()
+    ProblemDetails::new(response.status(), detail).into_response()
 }
 
 /// Lists the Kubernetes clusters that the console shows, each with its configured `site` and the

@@ -10,8 +10,8 @@ use midships_questions_releases::doctor::sites::{self, ClusterSites, Group, Site
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::caller::Caller;
-use crate::problem::{Problem, Result};
+use crate::caller::CallerToken;
+use crate::problem::{ProblemDetails, Result};
 use crate::products::on_own_thread;
 use crate::releases::{self, ReleaseFilter};
 use crate::request::{AuthenticatedCaller, JsonBody, QueryParameters};
@@ -32,7 +32,7 @@ pub(crate) struct SiteList {
 /// Lists the releases in one cluster that may be linked to releases at other locations.
 pub(crate) async fn survey(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     asked: QueryParameters<ReleaseFilter>,
 ) -> Result<Json<ClusterSites>> {
     let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
@@ -55,7 +55,7 @@ pub(crate) async fn connect(
     JsonBody(SiteList { sites }): JsonBody<SiteList>,
 ) -> Result<Json<Vec<Group>>> {
     if sites.len() > MOST_SITES {
-        return Err(Problem::malformed(format!(
+        return Err(ProblemDetails::malformed(format!(
             "more than {MOST_SITES} sites; send those of fewer clusters or namespaces"
         )));
     }

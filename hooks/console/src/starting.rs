@@ -14,10 +14,10 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::LogParams;
-use midships_generate::Release;
-use midships_model::desired::{ANNOTATION, Desired, FORMAT};
+use midships_generate::HelmRelease;
+use midships_model::desired::{ANNOTATION, DesiredRelease, FORMAT};
 use midships_model::model::release_reference;
-use midships_model::rocketmq::names::Names;
+use midships_model::rocketmq::names::ReleaseObjectNames;
 use midships_model::{rocketmq, rocketmq_topic_transfer as transfer};
 use midships_questions_releases::ReleaseRef;
 use midships_questions_releases::api::path;
@@ -27,10 +27,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::caller::Caller;
-use crate::cluster::{self, Cluster};
+use crate::caller::CallerToken;
+use crate::cluster::{self, KubernetesConnection};
 use crate::jobs::{self, BATCH};
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
 use crate::request::{JsonBody, Label, PathParameters};
 use crate::state::SharedState;
@@ -170,7 +170,7 @@ pub use self::DryRunResult as Plan;
 /// When the release does not exist, or the caller may not read it.
 pub async fn offers(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<Vec<AvailableOperation>>> {
     let (place, api) = (which.place(), shared.cluster().asked_by(&caller));
@@ -211,7 +211,7 @@ pub async fn offers(
 /// caller may not create Jobs.
 pub async fn order(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(whose): PathParameters<OperationPath>,
     JsonBody(order): JsonBody<OperationRequest>,
 ) -> Result<Json<OperationResponse>> {
@@ -227,8 +227,8 @@ pub async fn order(
 
 /// Manages the Job of one operation of a release, with the caller's token.
 pub(crate) struct OperationJobManager<'a> {
-    cluster: &'a Cluster,
-    caller: &'a Caller,
+    cluster: &'a KubernetesConnection,
+    caller: &'a CallerToken,
     place: ReleaseRef,
     operation: ManualOperation,
     template: CronJob,
@@ -237,7 +237,11 @@ pub(crate) struct OperationJobManager<'a> {
 }
 
 impl<'a> OperationJobManager<'a> {
-    async fn find(cluster: &'a Cluster, caller: &'a Caller, whose: OperationPath) -> Result<Self> {
+    async fn find(
+        cluster: &'a KubernetesConnection,
+        caller: &'a CallerToken,
+        whose: OperationPath,
+    ) -> Result<Self> {
         let place = ReleaseRef {
             namespace: whose.namespace.to_string(),
             full_name: whose.release.to_string(),
@@ -247,8 +251,8 @@ impl<'a> OperationJobManager<'a> {
 
     /// Reads the operation's `CronJob` template and its most recent Job from Kubernetes.
     pub(crate) async fn of(
-        cluster: &'a Cluster,
-        caller: &'a Caller,
+        cluster: &'a KubernetesConnection,
+        caller: &'a CallerToken,
         place: ReleaseRef,
         operation: ManualOperation,
     ) -> Result<Self> {
@@ -259,7 +263,7 @@ impl<'a> OperationJobManager<'a> {
             place.resources::<Job>(&api).find(&name),
         );
         let template = template.map_err(|refusal| match refusal.status {
-            404 => Problem::absent(format!(
+            404 => ProblemDetails::absent(format!(
                 "{refusal}; the installed chart does not provide this operation, or its version is too old"
             )),
             _ => refusal.into(),
@@ -296,7 +300,7 @@ impl<'a> OperationJobManager<'a> {
                 "Job {} is already running; wait for it to finish, or stop it first",
                 self.name()
             );
-            return Err(Problem::new(StatusCode::CONFLICT, detail));
+            return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         }
         Ok(())
     }
@@ -306,7 +310,7 @@ impl<'a> OperationJobManager<'a> {
     async fn input(&self, values: Map<String, Value>) -> Result<Option<TopicTransferInput>> {
         match self.operation {
             ManualOperation::BringAbout if values.is_empty() => Ok(None),
-            ManualOperation::BringAbout => Err(Problem::malformed(
+            ManualOperation::BringAbout => Err(ProblemDetails::malformed(
                 "values: reconciling uses the release's current values and accepts no others; omit `values`, or change them with \
                  `helm upgrade`",
             )),
@@ -317,7 +321,7 @@ impl<'a> OperationJobManager<'a> {
                 // Validation takes milliseconds, which would block other requests on the single-threaded runtime.
                 let input =
                     tokio::task::spawn_blocking(move || transfer_input(release, full_name, values));
-                input.await.map_err(Problem::bug)?.map(Some)
+                input.await.map_err(ProblemDetails::bug)?.map(Some)
             }
         }
     }
@@ -354,7 +358,7 @@ impl<'a> OperationJobManager<'a> {
     async fn stop(&self) -> Result<OperationResponse> {
         let Some(job) = self.running() else {
             let detail = format!("Job {} is not running", self.name());
-            return Err(Problem::new(StatusCode::CONFLICT, detail));
+            return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         };
         // Stop the Job by shortening its deadline instead of deleting it. Helm would keep waiting for a deleted Job, and a
         // failed Job still records the values that it was started with.
@@ -374,20 +378,20 @@ impl<'a> OperationJobManager<'a> {
     async fn roll_back(&self, values: Map<String, Value>) -> Result<OperationResponse> {
         if self.operation != ManualOperation::TransferTopic {
             let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `helm rollback`";
-            return Err(Problem::new(StatusCode::CONFLICT, detail));
+            return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
         }
         let last = self.job.as_ref().and_then(requested_values);
         let wanted = match last.map(|last| last.values) {
             Some(Value::Object(last)) if values.is_empty() => last,
             _ if values.is_empty() => {
                 let detail = "the values of the last transfer are no longer available; enter them again to roll it back";
-                return Err(Problem::new(StatusCode::CONFLICT, detail));
+                return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
             }
             _ => values,
         };
         let mut input = self.input(wanted).await?;
         if let Some(input) = &mut input {
-            input.desired.values.action = transfer::Action::TakeBack;
+            input.desired.values.action = transfer::TransferAction::TakeBack;
         }
         // A rollback first deletes the operation's running Job, as `helm uninstall` does. That
         // Job's pod may still be terminating when the rollback Job starts, but the Lease lets only
@@ -440,7 +444,7 @@ impl<'a> OperationJobManager<'a> {
                     ..LogParams::default()
                 };
                 let request = kube::core::Request::new(&pods).logs(pod, &parameters);
-                let request = request.map_err(Problem::bug)?;
+                let request = request.map_err(ProblemDetails::bug)?;
                 let answer = self
                     .cluster
                     .send(self.caller, "dry-run log", request)
@@ -458,7 +462,7 @@ impl<'a> OperationJobManager<'a> {
                     "the dry run timed out: Job {name} did not finish within {seconds} s; check the namespace's Events for \
                      scheduling, quota or image pull errors"
                 );
-                return Err(Problem::new(StatusCode::GATEWAY_TIMEOUT, detail));
+                return Err(ProblemDetails::new(StatusCode::GATEWAY_TIMEOUT, detail));
             }
             sleep(PAUSE).await;
         }
@@ -496,7 +500,7 @@ fn exit_status(pod: &Pod) -> Option<(&str, i32)> {
 }
 
 /// The values that a Job was started with, if its pod template has them in an annotation.
-fn requested_values(job: &Job) -> Option<Desired<Value>> {
+fn requested_values(job: &Job) -> Option<DesiredRelease<Value>> {
     let metadata = job.spec.as_ref()?.template.metadata.as_ref()?;
     let text = metadata.annotations.as_ref()?.get(ANNOTATION)?;
     serde_json::from_str(text).ok()
@@ -505,17 +509,17 @@ fn requested_values(job: &Job) -> Option<Desired<Value>> {
 /// A validated topic transfer request.
 #[derive(Debug)]
 struct TopicTransferInput {
-    desired: Desired<transfer::Values>,
+    desired: DesiredRelease<transfer::Values>,
     /// The Job's `activeDeadlineSeconds`.
     seconds: u32,
 }
 
 /// The values of a topic transfer that follow from the RocketMQ release being transferred from. A
 /// caller cannot override them.
-fn fixed_values(release: &Desired<Value>) -> Result<Value> {
+fn fixed_values(release: &DesiredRelease<Value>) -> Result<Value> {
     let values = rocketmq_values(release)?;
     let defaults = transfer::Values::default();
-    let names = Names {
+    let names = ReleaseObjectNames {
         full_name: release.full_name.clone(),
         namespace: release.namespace.clone(),
         cluster_domain: values.cluster_domain.clone(),
@@ -523,7 +527,7 @@ fn fixed_values(release: &Desired<Value>) -> Result<Value> {
     let source = release_reference(rocketmq::CHART, &release.release, &release.full_name);
     let refresh = values.brokers.client_route_refresh_seconds;
     Ok(json!({
-        "action": transfer::Action::Transfer,
+        "action": transfer::TransferAction::Transfer,
         "clientRouteRefreshSeconds": refresh.max(transfer::LEAST_ROUTE_REFRESH_SECONDS),
         "source": {"release": source, "namespace": release.namespace, "cluster": ""},
         "nameServers": {"addresses": values.name_server_addresses(&names)},
@@ -538,11 +542,11 @@ fn fixed_values(release: &Desired<Value>) -> Result<Value> {
     }))
 }
 
-fn rocketmq_values(release: &Desired<Value>) -> Result<rocketmq::Values> {
+fn rocketmq_values(release: &DesiredRelease<Value>) -> Result<rocketmq::Values> {
     serde_json::from_value(release.values.clone()).map_err(|error| {
         let detail =
             format!("cannot parse the release's values: {error}; use a console version that matches the chart");
-        Problem::new(StatusCode::CONFLICT, detail)
+        ProblemDetails::new(StatusCode::CONFLICT, detail)
     })
 }
 
@@ -560,28 +564,28 @@ fn merge_into(base: &mut Value, over: Value) {
 
 /// Completes a transfer request with the release's values and the chart's defaults, and validates it.
 fn transfer_input(
-    release: Desired<Value>,
+    release: DesiredRelease<Value>,
     full_name: String,
     values: Map<String, Value>,
 ) -> Result<TopicTransferInput> {
     let mut wanted = Value::Object(values);
     merge_into(&mut wanted, fixed_values(&release)?);
     let text = wanted.to_string();
-    let named = Release {
+    let named = HelmRelease {
         name: release.release.clone(),
         namespace: release.namespace.clone(),
     };
     let findings = midships_generate::validate(transfer::CHART, &text, Some(&named));
-    let findings = findings.map_err(Problem::bug)?;
+    let findings = findings.map_err(ProblemDetails::bug)?;
     if !findings.is_empty() {
         let messages: Vec<String> = findings.iter().map(ToString::to_string).collect();
-        return Err(Problem::malformed(messages.join("; ")));
+        return Err(ProblemDetails::malformed(messages.join("; ")));
     }
-    let values = midships_generate::merged(transfer::CHART, &text).map_err(Problem::bug)?;
-    let values: transfer::Values = serde_json::from_value(values).map_err(Problem::bug)?;
+    let values = midships_generate::merged(transfer::CHART, &text).map_err(ProblemDetails::bug)?;
+    let values: transfer::Values = serde_json::from_value(values).map_err(ProblemDetails::bug)?;
     Ok(TopicTransferInput {
         seconds: values.deadline_seconds(),
-        desired: Desired {
+        desired: DesiredRelease {
             format: FORMAT,
             chart: transfer::CHART.to_owned(),
             chart_version: release.chart_version,
@@ -598,10 +602,10 @@ fn transfer_input(
 mod tests {
     use super::*;
 
-    fn release() -> Desired<Value> {
+    fn release() -> DesiredRelease<Value> {
         let mut values = rocketmq::Values::default();
         "orders-tls".clone_into(&mut values.tls.secret_name);
-        Desired {
+        DesiredRelease {
             format: FORMAT,
             chart: rocketmq::CHART.to_owned(),
             chart_version: "0.1.0".to_owned(),
@@ -638,7 +642,7 @@ mod tests {
         assert_eq!(input.seconds, values.deadline_seconds());
         // The Job must be able to parse the result.
         let text = serde_json::to_string(&input.desired).unwrap();
-        let read: Desired<transfer::Values> = serde_json::from_str(&text).unwrap();
+        let read: DesiredRelease<transfer::Values> = serde_json::from_str(&text).unwrap();
         assert_eq!(read, input.desired);
     }
 

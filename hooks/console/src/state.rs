@@ -10,12 +10,12 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::catalogue::Catalogue;
-use crate::cluster::Cluster;
+use crate::cluster::KubernetesConnection;
 use crate::configuration::Configuration;
-use crate::fleet::{ClusterListEntry, Fleet};
+use crate::fleet::{ClusterListEntry, FleetConfiguration};
 use crate::looks::PollCache;
 use crate::metrics::ServerMetrics;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::prometheus::Prometheus;
 
 /// The state that handlers share. Clones are cheap, and refer to the same state.
@@ -25,7 +25,7 @@ pub struct SharedState(pub(crate) Arc<ClusterState>);
 /// The state for the requests to one cluster.
 #[derive(Debug)]
 pub(crate) struct ClusterState {
-    pub cluster: Cluster,
+    pub cluster: KubernetesConnection,
     pub prometheus: Option<Prometheus>,
     pub looks: PollCache,
     /// The name of the separate token that this cluster needs. `None` if it accepts the token for
@@ -67,7 +67,7 @@ impl SharedState {
     ///
     /// # Errors
     /// When the address, CA certificate or Prometheus settings of a cluster cannot be used.
-    pub fn with_fleet(self, fleet: &Fleet) -> Result<Self, String> {
+    pub fn with_fleet(self, fleet: &FleetConfiguration) -> Result<Self, String> {
         let entries = fleet.entries();
         let own = entries
             .first()
@@ -103,7 +103,7 @@ impl SharedState {
 
     /// The Kubernetes API client of the cluster that this state serves.
     #[must_use]
-    pub fn cluster(&self) -> &Cluster {
+    pub fn cluster(&self) -> &KubernetesConnection {
         &self.0.cluster
     }
 
@@ -155,7 +155,7 @@ impl SharedState {
     pub fn watcher(&self) -> Result<StreamPermit> {
         let place = self.0.common.watchers.clone().try_acquire_owned().map_err(|_| {
             let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
-            Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
+            ProblemDetails::new(StatusCode::SERVICE_UNAVAILABLE, detail)
         })?;
         let count = self.measures().watchers().clone();
         count.inc();

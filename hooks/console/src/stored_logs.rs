@@ -17,12 +17,12 @@ use midships_questions_releases::logs::secrets;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::caller::Caller;
-use crate::cluster::Cluster;
+use crate::caller::CallerToken;
+use crate::cluster::KubernetesConnection;
 use crate::pods::PodSelector;
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 use crate::releases::ReleasePath;
-use crate::request::{Count, Label, Name, PathParameters, QueryParameters};
+use crate::request::{BoundedCount, Label, ObjectName, PathParameters, QueryParameters};
 use crate::state::SharedState;
 
 const TEXT: [(header::HeaderName, &str); 1] = [(header::CONTENT_TYPE, "text/plain; charset=utf-8")];
@@ -60,7 +60,7 @@ pub(crate) struct PodPath {
     /// The release's `fullName`, from the release list.
     release: Label,
     /// Pod name.
-    pod: Name,
+    pod: ObjectName,
 }
 
 /// Selects a log file.
@@ -71,7 +71,7 @@ pub(crate) struct LogFileOptions {
     /// The file's `name`, from the list of log files.
     name: String,
     /// Number of lines from the end of an uncompressed file. Defaults to the whole file.
-    lines: Option<Count<1, 1_000_000>>,
+    lines: Option<BoundedCount<1, 1_000_000>>,
 }
 
 fn place(namespace: &Label, release: &Label) -> ReleaseRef {
@@ -82,14 +82,14 @@ fn place(namespace: &Label, release: &Label) -> ReleaseRef {
 }
 
 impl PodPath {
-    async fn find(self, cluster: &Cluster, caller: &Caller) -> Result<Pod> {
+    async fn find(self, cluster: &KubernetesConnection, caller: &CallerToken) -> Result<Pod> {
         let whose = PodSelector {
             namespace: self.namespace,
             pod: self.pod,
         };
         let pod = whose.find(cluster, caller).await?;
         if labelled(&pod.metadata, CLUSTER) != Some(self.release.as_str()) {
-            return Err(Problem::absent(format!(
+            return Err(ProblemDetails::absent(format!(
                 "pod {} does not belong to release {}",
                 whose.pod, self.release
             )));
@@ -101,7 +101,7 @@ impl PodPath {
 /// Lists a release's saved logs.
 pub(crate) async fn list_saved(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(which): PathParameters<ReleasePath>,
 ) -> Result<Json<SavedLogList>> {
     let saved = SavedLogs::read(&shared.cluster().asked_by(&caller), &which.place()).await?;
@@ -111,7 +111,7 @@ pub(crate) async fn list_saved(
 /// Returns the text of one log that a Job saved, by its ID.
 pub(crate) async fn saved(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(path): PathParameters<SavedLogPath>,
 ) -> Result<Response> {
     let api = shared.cluster().asked_by(&caller);
@@ -124,7 +124,7 @@ pub(crate) async fn saved(
 /// Lists a pod's log files.
 pub(crate) async fn list_files(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(path): PathParameters<PodPath>,
 ) -> Result<Json<LogFileList>> {
     let pod = path.find(shared.cluster(), &caller).await?;
@@ -138,7 +138,7 @@ pub(crate) async fn list_files(
 /// Streams one log file.
 pub(crate) async fn file(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(path): PathParameters<PodPath>,
     QueryParameters(options): QueryParameters<LogFileOptions>,
 ) -> Result<Response> {
@@ -146,7 +146,7 @@ pub(crate) async fn file(
     let place = place(&path.namespace, &path.release);
     let pod = path.find(shared.cluster(), &caller).await?;
     let directory = Directory::of(&pod).ok_or_else(|| {
-        Problem::absent("this pod writes no log files; read its container logs instead")
+        ProblemDetails::absent("this pod writes no log files; read its container logs instead")
     })?;
     let api = shared.cluster().asked_by(&caller);
     let (redactor, _) = Box::pin(secrets::redactor(&api, &place)).await;

@@ -19,11 +19,11 @@ use midships_questions_releases::details::{CLUSTER, desired, running_containers}
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::caller::Caller;
-use crate::cluster::Cluster;
+use crate::caller::CallerToken;
+use crate::cluster::KubernetesConnection;
 use crate::live::ADMISSION;
-use crate::problem::{Problem, Result};
-use crate::request::{Label, Name, PathParameters, QueryParameters};
+use crate::problem::{ProblemDetails, Result};
+use crate::request::{Label, ObjectName, PathParameters, QueryParameters};
 use crate::state::SharedState;
 
 /// The WebSocket subprotocol.
@@ -47,7 +47,7 @@ pub(crate) struct TerminalPodPath {
     /// The release's `fullName`, from the release list.
     release: Label,
     /// Pod name.
-    pod: Name,
+    pod: ObjectName,
 }
 
 /// Terminal options.
@@ -72,7 +72,7 @@ pub(crate) struct TerminalAccess {
 /// Opens a terminal. A request without `Upgrade` only runs the checks, because browsers hide why a WebSocket handshake failed.
 pub(crate) async fn open(
     State(shared): State<SharedState>,
-    caller: Caller,
+    caller: CallerToken,
     PathParameters(target): PathParameters<TerminalPodPath>,
     QueryParameters(options): QueryParameters<TerminalOptions>,
     request: Request,
@@ -89,7 +89,7 @@ pub(crate) async fn open(
     };
     desired(&cluster.asked_by(&caller), &place).await?;
     if !settings.enabled {
-        return Err(Problem::absent(
+        return Err(ProblemDetails::absent(
             "the terminal is disabled; set `console.terminal.enabled` to true in the console's values",
         ));
     }
@@ -113,12 +113,12 @@ pub(crate) async fn open(
     }
     let upgrade = WebSocketUpgrade::from_request_parts(&mut parts, &())
         .await
-        .map_err(|rejection| Problem::malformed(rejection.body_text()))?;
+        .map_err(|rejection| ProblemDetails::malformed(rejection.body_text()))?;
     let permit = shared.watcher()?;
     let parameters = AttachParams::interactive_tty().container(container);
     let request = kube::core::Request::new(pods)
         .exec(target.pod.as_str(), SHELL, &parameters)
-        .map_err(Problem::bug)?;
+        .map_err(ProblemDetails::bug)?;
     let exec = cluster.connect(&caller, &object, request).await?;
     let revoked = revoked(cluster.clone(), caller, target);
     let idle_timeout = Duration::from_secs(idle_timeout_seconds.into());
@@ -135,7 +135,11 @@ pub(crate) async fn open(
 /// Requires the caller to have both `get` and `create` on `pods/exec`. Before Kubernetes 1.35 the
 /// API server authorizes exec over WebSocket as `get` alone, which read-only roles with wildcard
 /// resources have.
-async fn authorize(cluster: &Cluster, caller: &Caller, target: &TerminalPodPath) -> Result<()> {
+async fn authorize(
+    cluster: &KubernetesConnection,
+    caller: &CallerToken,
+    target: &TerminalPodPath,
+) -> Result<()> {
     let TerminalPodPath { namespace, pod, .. } = target;
     for verb in ["create", "get"] {
         let mut review = SelfSubjectAccessReview::default();
@@ -156,14 +160,18 @@ async fn authorize(cluster: &Cluster, caller: &Caller, target: &TerminalPodPath)
                 "you do not have `{verb}` permission on `pods/exec` for pod {pod} in namespace {namespace}; \
                  a terminal needs `create` and `get`, which the `edit` role includes"
             );
-            return Err(Problem::new(StatusCode::FORBIDDEN, detail));
+            return Err(ProblemDetails::new(StatusCode::FORBIDDEN, detail));
         }
     }
     Ok(())
 }
 
 /// Completes when the token expires or loses the permission. The API server checks only when a session starts.
-async fn revoked(cluster: Cluster, caller: Caller, target: TerminalPodPath) -> Problem {
+async fn revoked(
+    cluster: KubernetesConnection,
+    caller: CallerToken,
+    target: TerminalPodPath,
+) -> ProblemDetails {
     loop {
         tokio::time::sleep(ADMISSION).await;
         if let Err(problem) = authorize(&cluster, &caller, &target).await
@@ -183,7 +191,7 @@ fn running_container(
     let (name, release) = (&target.pod, &target.release);
     if labelled(&pod.metadata, CLUSTER) != Some(release.as_str()) {
         let detail = format!("pod {name} does not belong to release {release}");
-        return Err(Problem::new(StatusCode::FORBIDDEN, detail));
+        return Err(ProblemDetails::new(StatusCode::FORBIDDEN, detail));
     }
     let first = pod.spec.as_ref().and_then(main_container);
     let container = options
@@ -199,7 +207,7 @@ fn running_container(
         let detail = format!(
             "pod {name} has no running container named {container}; select another container, or check the pod's logs and Events"
         );
-        return Err(Problem::new(StatusCode::CONFLICT, detail));
+        return Err(ProblemDetails::new(StatusCode::CONFLICT, detail));
     }
     Ok(container.to_owned())
 }

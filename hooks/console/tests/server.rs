@@ -16,7 +16,7 @@ use axum::extract::{ConnectInfo, Request as Received};
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use http_body_util::BodyExt;
 use midships_console::charts::Catalogue;
-use midships_console::cluster::Cluster;
+use midships_console::cluster::KubernetesConnection;
 use midships_console::configuration::Configuration;
 use midships_console::policies::Policies;
 use midships_console::server::{SharedState, application, description, serve};
@@ -37,7 +37,7 @@ fn shared_at(address: &str, configuration: Configuration) -> SharedState {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("ca.crt");
     std::fs::write(&path, authority.cert.pem()).unwrap();
-    let cluster = Cluster::new(address, &path).unwrap();
+    let cluster = KubernetesConnection::new(address, &path).unwrap();
     SharedState::new(
         cluster,
         configuration,

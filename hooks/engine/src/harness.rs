@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::journal::{Event, Journal};
 use crate::lease;
-use crate::report::{Outcome, Report};
+use crate::report::{Outcome, ProgressMessage};
 use crate::runner;
 use crate::simulation::{
     BEGINNING, DirectedStep, Fault, Interaction, InteractionKind, PermanentFault, SharedState,
@@ -733,7 +733,7 @@ where
         let ground = self.fresh();
         locked(&ground).obstacles.clone_from(&case.obstacles);
         let operation = self.scenario.operation;
-        let overtaker: Arc<Mutex<Vec<Report>>> = Arc::default();
+        let overtaker: Arc<Mutex<Vec<ProgressMessage>>> = Arc::default();
         let mut world = SimulatedWorld::new(&ground, "first");
         if case.fault.is_none() {
             world = world.comparing();
@@ -782,7 +782,7 @@ where
         case: &FaultCase,
         ground: &SharedStateHandle<S>,
         first: Result<Outcome, Interrupted>,
-        reports: &mut Vec<Report>,
+        reports: &mut Vec<ProgressMessage>,
     ) -> Result<Outcome, Interrupted> {
         let mut outcome = first;
         for run in 0..FRESH_RUNS {
@@ -872,31 +872,32 @@ where
         locked(&ground).obstacles.clone_from(&case.obstacles);
         let turnstile = Arc::new(ThreadScheduler::new(seed, 2));
         let operation = self.scenario.operation;
-        let runs: Vec<(Result<Outcome, Interrupted>, Vec<Report>)> = std::thread::scope(|scope| {
-            let threads: Vec<_> = ["one", "two"]
-                .into_iter()
-                .enumerate()
-                .map(|(place, name)| {
-                    let (ground, turnstile) = (&ground, &turnstile);
-                    scope.spawn(move || {
-                        let leaving = SchedulerExitGuard {
-                            turnstile,
-                            place,
-                            ground,
-                        };
-                        let mut world =
-                            SimulatedWorld::new(ground, name).with_turnstile(turnstile, place);
-                        let outcome = runner::run(&mut world, operation, name);
-                        drop(leaving);
-                        (outcome, world.reports)
+        let runs: Vec<(Result<Outcome, Interrupted>, Vec<ProgressMessage>)> =
+            std::thread::scope(|scope| {
+                let threads: Vec<_> = ["one", "two"]
+                    .into_iter()
+                    .enumerate()
+                    .map(|(place, name)| {
+                        let (ground, turnstile) = (&ground, &turnstile);
+                        scope.spawn(move || {
+                            let leaving = SchedulerExitGuard {
+                                turnstile,
+                                place,
+                                ground,
+                            };
+                            let mut world =
+                                SimulatedWorld::new(ground, name).with_turnstile(turnstile, place);
+                            let outcome = runner::run(&mut world, operation, name);
+                            drop(leaving);
+                            (outcome, world.reports)
+                        })
                     })
-                })
-                .collect();
-            threads
-                .into_iter()
-                .filter_map(|thread| thread.join().ok())
-                .collect()
-        });
+                    .collect();
+                threads
+                    .into_iter()
+                    .filter_map(|thread| thread.join().ok())
+                    .collect()
+            });
         self.counts.runs += runs.len();
         let mut reports = Vec::new();
         let count = runs.len();
@@ -923,7 +924,7 @@ where
         ground: &SharedStateHandle<S>,
         expected: ExpectedOutcome,
         outcome: &Result<Outcome, Interrupted>,
-        reports: &[Report],
+        reports: &[ProgressMessage],
     ) -> Result<(), Failure> {
         let failed = |why: &str| Err(self.failure(case, why, ground, reports));
         let (violation, fingerprint, clock, journal) = {
@@ -969,7 +970,7 @@ where
         case: &str,
         why: &str,
         ground: &SharedStateHandle<S>,
-        reports: &[Report],
+        reports: &[ProgressMessage],
     ) -> Failure {
         Failure {
             scenario: self.scenario.name.to_owned(),

@@ -43,6 +43,8 @@ pub use plan::{Plan, PlannedStep};
 pub use record::TaskRecord;
 /// The former name of [`TaskRecord`].
 pub use record::TaskRecord as Record;
-pub use state::{Entry, Event, State};
+/// The former name of [`PlanState`].
+pub use state::PlanState as State;
+pub use state::{Entry, Event, PlanState};
 pub use text::{hash, hexadecimal};
 pub use transition::fold;

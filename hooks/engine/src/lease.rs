@@ -10,15 +10,15 @@
 //! 3. Both use conditional writes, which fail after a concurrent update.
 
 use crate::remedy::Remedy::{Reapply, SkipHooks};
-use crate::report::Report;
+use crate::report::ProgressMessage;
 use crate::step::{Moment, Problem};
 use crate::takeover::LeaseHolderWatcher;
-use crate::world::{CommandPermit, Interrupted, LeasePriority, LeaseRecord, StoreFault, World};
+use crate::world::{CommandPermit, Interrupted, LeasePriority, LeaseRecord, RunnerIo, StoreFault};
 
 /// How long the lease is valid after a renewal.
 pub const DURATION_MILLISECONDS: u64 = 15_000;
 
-/// The timeout of a single command. Every `World` must enforce it.
+/// The timeout of a single command. Every `RunnerIo` must enforce it.
 pub const COMMAND_TIMEOUT_MILLISECONDS: u64 = 4_000;
 
 /// How long to retry reading the lease while the API server does not respond.
@@ -80,7 +80,7 @@ pub(crate) struct Lease {
 type RenewalId = (Option<String>, u64, String);
 
 /// Takes the lease, waiting while another runner holds it.
-pub(crate) fn take<W: World>(
+pub(crate) fn take<W: RunnerIo>(
     world: &mut W,
     identity: &str,
 ) -> Result<LeaseAcquisition, StopReason> {
@@ -144,7 +144,7 @@ pub(crate) fn take<W: World>(
                 {
                     last = Some((mark, seen));
                 }
-                world.report(&Report::LeaseHeld {
+                world.report(&ProgressMessage::LeaseHeld {
                     holder,
                     seconds: waited / 1_000,
                 });
@@ -192,7 +192,7 @@ pub(crate) fn take<W: World>(
 /// The caller does not get the lease by this. It must still wait for the lease to expire, which
 /// also ends the holder's permission to run commands. Returns the lease's new renewal value if the
 /// write was confirmed.
-fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<RenewalId> {
+fn revoke<W: RunnerIo>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<RenewalId> {
     if holder.ends_with(REVOKED) {
         return None;
     }
@@ -216,7 +216,7 @@ impl Lease {
     }
 
     /// Renews the lease if less than two thirds of its time remain.
-    pub(crate) fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
+    pub(crate) fn keep<W: RunnerIo>(&mut self, world: &mut W) -> Result<(), StopReason> {
         let now = world.now();
         let age = now.saturating_sub(self.since);
         // Skip the renewal if the last one is recent. If the clock went backwards, the time since
@@ -249,7 +249,7 @@ impl Lease {
     }
 
     /// Reads the lease back after a renewal whose response was lost.
-    fn reread<W: World>(
+    fn reread<W: RunnerIo>(
         &self,
         world: &mut W,
         began: Moment,
@@ -274,7 +274,10 @@ impl Lease {
     }
 
     /// Issues a permit for one command. It expires one command timeout before the lease does.
-    pub(crate) fn permit<W: World>(&mut self, world: &mut W) -> Result<CommandPermit, StopReason> {
+    pub(crate) fn permit<W: RunnerIo>(
+        &mut self,
+        world: &mut W,
+    ) -> Result<CommandPermit, StopReason> {
         self.keep(world)?;
         let valid = self.record.duration.min(DURATION_MILLISECONDS);
         let until = self.since + valid.saturating_sub(COMMAND_TIMEOUT_MILLISECONDS);
@@ -282,7 +285,7 @@ impl Lease {
     }
 
     /// Converts a failed journal or lease request into the reason to stop.
-    pub(crate) fn lost<W: World>(
+    pub(crate) fn lost<W: RunnerIo>(
         &self,
         world: &mut W,
         what: &str,
@@ -301,7 +304,11 @@ impl Lease {
 
     /// Returns `Superseded` if another runner is known to hold the lease, and `Interrupted`
     /// otherwise.
-    pub(crate) fn expired<W: World>(&self, world: &mut W, interrupted: Interrupted) -> StopReason {
+    pub(crate) fn expired<W: RunnerIo>(
+        &self,
+        world: &mut W,
+        interrupted: Interrupted,
+    ) -> StopReason {
         match world.read_lease() {
             Ok(record) if !self.is_mine(&record) => StopReason::Superseded,
             _ => StopReason::Interrupted(interrupted),
@@ -309,7 +316,7 @@ impl Lease {
     }
 
     /// Releases the lease so that the next run need not wait, unless this run has further stages.
-    pub(crate) fn release<W: World>(self, world: &mut W) {
+    pub(crate) fn release<W: RunnerIo>(self, world: &mut W) {
         if world.keeps_lease() {
             return;
         }

@@ -3,7 +3,7 @@
 //! An [`Operation`](step::Operation) observes the cluster and returns a *plan*, which is a list of
 //! steps. A [`Step`](step::Step) is pure: it names the queries that it needs, evaluates the
 //! responses, and returns the commands to run. The [`runner`] does all I/O through the
-//! [`World`](world::World) trait. It holds a lease, so that only one Job acts at a time, and
+//! [`RunnerIo`](world::RunnerIo) trait. It holds a lease, so that only one Job acts at a time, and
 //! records its progress in the [`journal`], so that the next Job can resume or undo the plan. A run
 //! ends with one of five [outcomes](report::Outcome).
 //!

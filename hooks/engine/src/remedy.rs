@@ -6,7 +6,7 @@ use std::sync::{PoisonError, RwLock};
 /// The tool that deploys a release.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Deployer {
+pub enum DeploymentTool {
     /// The Helm client.
     Helm,
     /// Argo CD, or another tool that renders the chart without a cluster.
@@ -15,10 +15,13 @@ pub enum Deployer {
     Flux,
 }
 
+/// The former name of [`DeploymentTool`].
+pub use self::DeploymentTool as Deployer;
+
 /// The release and deployment tool that the advice in error messages refers to.
 #[derive(Clone, Debug)]
 pub struct RemedyContext {
-    deployer: Deployer,
+    deployer: DeploymentTool,
     /// The arguments of `helm rollback` that select the applied revision.
     applied: Option<String>,
 }
@@ -28,12 +31,12 @@ pub use self::RemedyContext as Deployment;
 
 /// The release that this process works on. It is global, so that steps can word the advice in their
 /// error messages without storing the release in the journal.
-static CURRENT: RwLock<RemedyContext> = RwLock::new(RemedyContext::by(Deployer::Helm));
+static CURRENT: RwLock<RemedyContext> = RwLock::new(RemedyContext::by(DeploymentTool::Helm));
 
 impl RemedyContext {
     /// Describes a release that `deployer` manages, without the release's name or revision.
     #[must_use]
-    pub const fn by(deployer: Deployer) -> Self {
+    pub const fn by(deployer: DeploymentTool) -> Self {
         Self {
             deployer,
             applied: None,
@@ -58,32 +61,32 @@ impl RemedyContext {
     pub fn render(&self, remedy: Remedy) -> String {
         let applied = self.applied.as_deref().unwrap_or("RELEASE REVISION");
         match (remedy, self.deployer) {
-            (Remedy::Upgrade, Deployer::Helm) => "run `helm upgrade`",
+            (Remedy::Upgrade, DeploymentTool::Helm) => "run `helm upgrade`",
             (Remedy::Upgrade, _) => "sync",
             // Tell the user to name a revision. Without one, Helm returns to the previous revision
             // even if that has failed too.
-            (Remedy::Rollback, Deployer::Helm) => {
+            (Remedy::Rollback, DeploymentTool::Helm) => {
                 "run `helm rollback` with the last good revision in `helm history`"
             }
             (Remedy::Rollback, _) => "revert the commit",
             // Advise a rollback to the current revision. `helm upgrade` with reused values would
             // take those of the last successful revision, and so undo a change that timed out.
-            (Remedy::Reapply, Deployer::Helm) => {
+            (Remedy::Reapply, DeploymentTool::Helm) => {
                 return format!("apply the current revision again with `helm rollback {applied}`");
             }
-            (Remedy::Reapply, Deployer::ArgoCd) => "sync again",
-            (Remedy::Reapply, Deployer::Flux) => "run `flux reconcile helmrelease --force`",
-            (Remedy::SkipHooks, Deployer::Helm) => "run the same command with --no-hooks",
-            (Remedy::SkipHooks, Deployer::ArgoCd) => "sync with `--strategy apply`",
-            (Remedy::SkipHooks, Deployer::Flux) => "sync with `upgrade.disableHooks`",
-            (Remedy::UndoTransfer, Deployer::Helm) => "helm uninstall",
+            (Remedy::Reapply, DeploymentTool::ArgoCd) => "sync again",
+            (Remedy::Reapply, DeploymentTool::Flux) => "run `flux reconcile helmrelease --force`",
+            (Remedy::SkipHooks, DeploymentTool::Helm) => "run the same command with --no-hooks",
+            (Remedy::SkipHooks, DeploymentTool::ArgoCd) => "sync with `--strategy apply`",
+            (Remedy::SkipHooks, DeploymentTool::Flux) => "sync with `upgrade.disableHooks`",
+            (Remedy::UndoTransfer, DeploymentTool::Helm) => "helm uninstall",
             (Remedy::UndoTransfer, _) => "action: TakeBack",
         }
         .to_owned()
     }
 }
 
-impl Deployer {
+impl DeploymentTool {
     /// The tool of the current [`RemedyContext`].
     #[must_use]
     pub fn current() -> Self {
@@ -129,7 +132,7 @@ mod tests {
 
     #[test]
     fn gitops_tools_get_no_helm_command() {
-        for deployer in [Deployer::ArgoCd, Deployer::Flux] {
+        for deployer in [DeploymentTool::ArgoCd, DeploymentTool::Flux] {
             for remedy in [Upgrade, Rollback, Reapply, SkipHooks, UndoTransfer] {
                 let text = RemedyContext::by(deployer)
                     .of("orders", "shop", Some(2))
@@ -144,7 +147,7 @@ mod tests {
 
     #[test]
     fn a_repair_names_the_applied_revision_and_reuses_no_values() {
-        let text = RemedyContext::by(Deployer::Helm)
+        let text = RemedyContext::by(DeploymentTool::Helm)
             .of("orders", "shop", Some(2))
             .render(Reapply);
         assert!(text.ends_with("`helm rollback orders 2 -n shop`"), "{text}");

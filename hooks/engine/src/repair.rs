@@ -6,7 +6,7 @@ use crate::remedy::Remedy::{Reapply, Rollback};
 use crate::report::Outcome;
 use crate::runner::{self, PlanningTime, REPAIR_PHASE, is_abandonable};
 use crate::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Step};
-use crate::world::{Interrupted, StoreFault, World};
+use crate::world::{Interrupted, RunnerIo, StoreFault};
 
 /// The result of a self-healing run.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -36,7 +36,7 @@ pub fn heal<W, S>(
 ) -> Result<HealingOutcome, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     let journal = match world.read_journal().map(|stored| Journal::verify(&stored)) {
         Ok(Ok(journal)) => journal,

@@ -63,7 +63,7 @@ pub use self::StepPosition as Place;
 
 /// A progress message for the user. Reports never affect the run.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Report {
+pub enum ProgressMessage {
     /// Another runner holds the lease.
     LeaseHeld {
         /// The holder's identity.
@@ -186,6 +186,9 @@ pub enum Report {
     },
 }
 
+/// The former name of [`ProgressMessage`].
+pub use self::ProgressMessage as Report;
+
 impl fmt::Display for StepPosition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
@@ -219,7 +222,7 @@ impl fmt::Display for Outcome {
     }
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for ProgressMessage {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Keep each report on one line, even if it quotes a multi-line server response.
         let line = self.line();
@@ -230,7 +233,7 @@ impl fmt::Display for Report {
     }
 }
 
-impl Report {
+impl ProgressMessage {
     fn line(&self) -> String {
         match self {
             Self::LeaseHeld { holder, seconds } => {
@@ -346,7 +349,7 @@ mod tests {
             total: 5,
             name: "list_pushed".to_owned(),
         };
-        let waiting = Report::StepWaiting {
+        let waiting = ProgressMessage::StepWaiting {
             place: place.clone(),
             why: "brokers register".to_owned(),
             progress: Some(Progress {
@@ -361,7 +364,7 @@ mod tests {
             waiting.to_string(),
             "step 2 of 5 list_pushed: waiting: brokers register, 3 of 4 brokers (7 s, timeout 60 s)"
         );
-        let undo = Report::StepStarted(StepPosition {
+        let undo = ProgressMessage::StepStarted(StepPosition {
             direction: Direction::Undoing,
             ..place
         });
@@ -370,7 +373,7 @@ mod tests {
 
     #[test]
     fn a_report_is_one_line() {
-        let report = Report::NothingToDo {
+        let report = ProgressMessage::NothingToDo {
             why: "first\nsecond\r\nthird".to_owned(),
         };
         assert_eq!(report.to_string().lines().count(), 1);

@@ -13,9 +13,9 @@ use self::context::{Runner, taken_over};
 use self::survey::survey;
 use crate::journal::{self, Journal};
 use crate::lease::{self, Lease, LeaseAcquisition, StopReason};
-use crate::report::Report;
+use crate::report::ProgressMessage;
 use crate::step::{Operation, PlanningOutcome, Problem, Step};
-use crate::world::{Interrupted, StoreFault, World};
+use crate::world::{Interrupted, RunnerIo, StoreFault};
 
 pub(crate) use self::context::{read_journal, tell_end, write_journal};
 pub use self::plans::PlanningTime;
@@ -47,7 +47,7 @@ pub fn plan_only<W, S>(
 ) -> Result<DryRunResult<S>, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     let open = describe_open_plan(world)?;
     let planning = survey(operation, None, None)
@@ -60,7 +60,7 @@ where
 ///
 /// # Errors
 /// When the runner must stop, for example because the process is being terminated.
-pub fn describe_open_plan<W: World>(world: &mut W) -> Result<Option<String>, Interrupted> {
+pub fn describe_open_plan<W: RunnerIo>(world: &mut W) -> Result<Option<String>, Interrupted> {
     match world.read_journal() {
         Ok(stored) => Ok(match Journal::verify(&stored) {
             Ok(journal) if journal.open().is_none() => None,
@@ -81,7 +81,7 @@ pub fn plan_once<W, S>(
 ) -> Result<PlanningOutcome<S>, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     survey(operation, None, None)
         .observe_once(world)
@@ -99,12 +99,12 @@ fn interruption(stop: StopReason) -> Interrupted {
     }
 }
 
-/// Takes the lease before the first stage of a run that [keeps the lease](World::keeps_lease)
+/// Takes the lease before the first stage of a run that [keeps the lease](RunnerIo::keeps_lease)
 /// between stages. The outcome is `Done` if the lease was taken.
 ///
 /// # Errors
 /// When the runner was killed or lost the lease.
-pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Interrupted> {
+pub fn acquire<W: RunnerIo>(world: &mut W, identity: &str) -> Result<Outcome, Interrupted> {
     let acquired = lease::take(world, identity).and_then(|taking| match taking {
         LeaseAcquisition::Missing(problem) | LeaseAcquisition::Refused(problem) => {
             Ok(Outcome::Refused(problem))
@@ -142,7 +142,7 @@ pub fn run<W, S>(
 ) -> Result<Outcome, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     run_all(world, &[operation], PlanningTime::InTurn, identity)
 }
@@ -161,7 +161,7 @@ pub fn run_all<W, S>(
 ) -> Result<Outcome, Interrupted>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     let Some(&first) = operations.first() else {
         return Ok(Outcome::Done { changed: false });
@@ -193,7 +193,7 @@ where
         }
         Err(StopReason::Interrupted(interrupted)) => return Err(interrupted),
     };
-    world.report(&Report::LeaseTaken {
+    world.report(&ProgressMessage::LeaseTaken {
         epoch: lease.epoch(),
     });
     match with_lease(world, first, operations, surveys, identity, &mut lease) {
@@ -221,7 +221,7 @@ fn with_lease<'a, W, S>(
 ) -> Result<Outcome, StopReason>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     let began = world.now();
     let ended = |world: &mut W, operation: &dyn Operation<Step = S>, outcome: Outcome| {
@@ -271,12 +271,12 @@ fn without_store<W, S>(
 ) -> Result<Outcome, StopReason>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     if let PlanningOutcome::Absent { why } =
         survey(operation, lease, None).poll_until_decided(world)?
     {
-        world.report(&Report::NothingToDo { why });
+        world.report(&ProgressMessage::NothingToDo { why });
         return Ok(Outcome::Done { changed: false });
     }
     Ok(Outcome::Refused(problem))

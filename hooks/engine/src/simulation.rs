@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use crate::journal::{self, Event, Journal, OpenPlan, State};
+use crate::journal::{self, Event, Journal, OpenPlan, PlanState};
 use crate::lease::COMMAND_TIMEOUT_MILLISECONDS;
-use crate::report::Report;
+use crate::report::ProgressMessage;
 use crate::step::{Direction, Moment, RequestFailure};
 use crate::world::{
-    CommandFault, CommandPermit, Interrupted, LeaseRecord, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
 };
 
 /// The start time of simulated clocks: the first second of 2026.
@@ -370,15 +370,17 @@ impl<S: Simulation> SharedState<S> {
 /// The plan's current or next step, with its direction.
 fn spot_of(open: &OpenPlan) -> Option<DirectedStep> {
     match open.state {
-        State::Failed { .. } if open.reversible() => open
+        PlanState::Failed { .. } if open.reversible() => open
             .effective()
             .checked_sub(1)
             .map(|step| (Direction::Undoing, step)),
-        State::Doing { step, .. } | State::Failed { step, .. } => Some((Direction::Doing, step)),
-        State::Undoing { step, .. } | State::UndoFailed { step, .. } => {
+        PlanState::Doing { step, .. } | PlanState::Failed { step, .. } => {
+            Some((Direction::Doing, step))
+        }
+        PlanState::Undoing { step, .. } | PlanState::UndoFailed { step, .. } => {
             Some((Direction::Undoing, step))
         }
-        State::Absent | State::Done | State::Unwound => None,
+        PlanState::Absent | PlanState::Done | PlanState::Unwound => None,
     }
 }
 
@@ -456,7 +458,7 @@ pub struct SimulatedWorld<'a, S> {
     /// The runner's interactions, in order.
     pub trace: Vec<Interaction>,
     /// The runner's reports, in order.
-    pub reports: Vec<Report>,
+    pub reports: Vec<ProgressMessage>,
     dead: bool,
     right: WriteAccess,
     /// Whether the runner has queried the cluster since it last wrote a result to the journal.
@@ -654,7 +656,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         let state = ground
             .open
             .as_ref()
-            .map_or(State::Absent, |open| open.state);
+            .map_or(PlanState::Absent, |open| open.state);
         let (name, held) = (&self.name, ground.lease.epoch);
         if permit.epoch() != held {
             let epoch = permit.epoch();
@@ -664,7 +666,7 @@ impl<'a, S: Simulation> SimulatedWorld<'a, S> {
         }
         if !matches!(
             state,
-            State::Doing { started: true, .. } | State::Undoing { started: true, .. }
+            PlanState::Doing { started: true, .. } | PlanState::Undoing { started: true, .. }
         ) {
             ground.violated(|| format!("{name} performed a command in the state {state}"));
         }
@@ -682,7 +684,7 @@ fn lost(what: &str) -> RequestFailure {
     }
 }
 
-impl<S: Simulation> World for SimulatedWorld<'_, S> {
+impl<S: Simulation> RunnerIo for SimulatedWorld<'_, S> {
     type Query = S::Query;
     type Answer = S::Answer;
     type Command = S::Command;
@@ -908,8 +910,8 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
         Ok(record)
     }
 
-    fn report(&mut self, report: &Report) {
-        if let Report::StepActing {
+    fn report(&mut self, report: &ProgressMessage) {
+        if let ProgressMessage::StepActing {
             place,
             attempt,
             attempts,
@@ -920,7 +922,7 @@ impl<S: Simulation> World for SimulatedWorld<'_, S> {
             locked(&self.ground)
                 .violated(|| format!("{place} makes attempt {attempt} of {attempts} allowed"));
         }
-        if let Report::StepWaiting {
+        if let ProgressMessage::StepWaiting {
             place,
             seconds,
             limit,

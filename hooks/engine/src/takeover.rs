@@ -5,7 +5,7 @@
 
 use crate::journal::Journal;
 use crate::step::{Moment, Progress};
-use crate::world::World;
+use crate::world::RunnerIo;
 
 /// How long a run must make no change to count as idle. Longer than the interval between progress
 /// notes.
@@ -17,7 +17,7 @@ const IDLE_MILLISECONDS: u64 = 6_000;
 pub(crate) const HOLDING_MILLISECONDS: u64 = 300_000;
 
 /// Whether a lease holder that has changed nothing since `idle_since` should give up the lease now.
-pub(crate) fn should_yield<W: World>(world: &mut W, idle_since: Moment) -> bool {
+pub(crate) fn should_yield<W: RunnerIo>(world: &mut W, idle_since: Moment) -> bool {
     world.now().saturating_sub(idle_since) >= IDLE_MILLISECONDS && world.has_successor()
 }
 
@@ -58,7 +58,7 @@ pub(crate) struct LeaseHolderWatcher {
 
 impl LeaseHolderWatcher {
     /// Reads the journal and returns whether the lease holder has stopped making progress.
-    pub(crate) fn is_idle<W: World>(&mut self, world: &mut W) -> bool {
+    pub(crate) fn is_idle<W: RunnerIo>(&mut self, world: &mut W) -> bool {
         let stored = world.read_journal().ok();
         let position =
             stored.and_then(|stored| JournalPosition::of(&Journal::verify(&stored).ok()?));

@@ -13,10 +13,10 @@ pub use self::control::TaskHandle;
 pub use self::control::TaskHandle as Control;
 use crate::journal::TaskRecord;
 use crate::lease::{self, Lease, LeaseAcquisition, StopReason};
-use crate::report::{Outcome, Report};
+use crate::report::{Outcome, ProgressMessage};
 use crate::runner::{read_journal, tell_end, write_journal};
 use crate::step::Problem;
-use crate::world::{Interrupted, StoredJournal, World};
+use crate::world::{Interrupted, RunnerIo, StoredJournal};
 
 /// The interval between checks of the lease, of signals and of newer Jobs.
 const TICK: Duration = Duration::from_secs(1);
@@ -27,7 +27,7 @@ pub type Work<'a> = &'a (dyn Fn(&TaskHandle) -> Result<String, Problem> + Sync);
 
 /// The options for running a task: its name, whether it yields the lease, and its log.
 #[derive(Clone, Copy, Debug)]
-pub struct Task {
+pub struct TaskOptions {
     /// Its name in the journal, the log and Events.
     pub name: &'static str,
     /// Whether the task is cancelled as soon as a newer Job wants the lease.
@@ -36,14 +36,17 @@ pub struct Task {
     pub log: fn(&str),
 }
 
-impl Task {
+/// The former name of [`TaskOptions`].
+pub use self::TaskOptions as Task;
+
+impl TaskOptions {
     /// Runs `work` under the release's lease. A task saves a checkpoint before its first write to a
     /// server, so a failure is reported as `Stuck` if there is a checkpoint, and otherwise as
     /// `Refused` (nothing was changed).
     ///
     /// # Errors
     /// When the process was interrupted or lost the lease. The next run gets the last checkpoint.
-    pub fn run<W: World>(
+    pub fn run<W: RunnerIo>(
         &self,
         world: &mut W,
         identity: &str,
@@ -80,7 +83,7 @@ impl Task {
             .map_or(Outcome::Superseded, |(outcome, _)| outcome)
     }
 
-    fn with_lease<W: World>(
+    fn with_lease<W: RunnerIo>(
         &self,
         world: &mut W,
         lease: &mut Lease,
@@ -111,7 +114,7 @@ impl Task {
         // This write changes the journal's resource version, so a late write by the lease's
         // previous holder conflicts.
         commit(world, lease, "starting".to_owned())?;
-        world.report(&Report::LeaseTaken {
+        world.report(&ProgressMessage::LeaseTaken {
             epoch: lease.epoch(),
         });
         renew(world, lease)?;

@@ -119,7 +119,7 @@ pub use self::LeasePriority as Priority;
 
 /// All I/O of a runner. The real implementation talks to servers and Kubernetes; tests use a
 /// simulated one.
-pub trait World {
+pub trait RunnerIo {
     /// A read-only request to a server or to Kubernetes.
     type Query;
     /// The response to a query.
@@ -210,5 +210,8 @@ pub trait World {
     }
 
     /// Shows a progress report to the user. Never fails and never affects the run.
-    fn report(&mut self, report: &crate::report::Report);
+    fn report(&mut self, report: &crate::report::ProgressMessage);
 }
+
+/// The former name of [`RunnerIo`].
+pub use self::RunnerIo as World;

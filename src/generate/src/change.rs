@@ -1,7 +1,7 @@
 //! Previews the effects of a values change, for `midships change` and for upgrade forms.
 
-use midships_model::change::{Change, Effect};
-use midships_model::risk::{Assessment, Risk};
+use midships_model::change::{ChangeEffect, FieldChange};
+use midships_model::risk::{UpgradeAssessment, UpgradeRisk};
 use midships_model::rules::Finding;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -34,24 +34,25 @@ pub enum UpgradeSide {
 /// A preview of an upgrade: every changed field, its effect and the risks.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Changes {
+#[schemars(rename = "Changes")]
+pub struct UpgradeChanges {
     /// The fields that change, in the order of the model.
-    pub changes: Vec<Change>,
+    pub changes: Vec<FieldChange>,
     /// The operations that the upgrade runs, each once.
     pub operations: Vec<String>,
     /// Recommended Helm timeout in seconds, an upper estimate. Null if no operation runs.
     pub timeout_seconds: Option<u32>,
     /// Data loss, downtime and preconditions of the upgrade, in that order.
-    pub risks: Vec<Risk>,
+    pub risks: Vec<UpgradeRisk>,
 }
 
-impl Changes {
+impl UpgradeChanges {
     /// How many changes would be refused.
     #[must_use]
     pub fn refused(&self) -> usize {
         let refused = self.changes.iter();
         refused
-            .filter(|change| change.effect == Effect::Refused)
+            .filter(|change| change.effect == ChangeEffect::Refused)
             .count()
     }
 }
@@ -60,7 +61,7 @@ impl Changes {
 #[derive(Clone, Debug, PartialEq)]
 pub enum ChangePreview {
     /// Both sets of values are valid, and these are the effects of the upgrade.
-    Changes(Changes),
+    Changes(UpgradeChanges),
     /// The old or the new values are invalid, so the change was not assessed.
     Refused(UpgradeSide, Vec<Finding>),
 }
@@ -97,10 +98,10 @@ pub(crate) fn between(
         return Ok(ChangePreview::Refused(UpgradeSide::New, findings));
     }
     let (old, new) = (&sides[0], &sides[1]);
-    let Assessment { changes, risks } = target.assess(target, old, new);
+    let UpgradeAssessment { changes, risks } = target.assess(target, old, new);
     let mut operations = Vec::new();
     for change in &changes {
-        if let Effect::Operation(name) = &change.effect
+        if let ChangeEffect::Operation(name) = &change.effect
             && !operations.contains(name)
         {
             operations.push(name.clone());
@@ -114,7 +115,7 @@ pub(crate) fn between(
             .model
             .estimate(&target.complete(new), &operations)
     };
-    Ok(ChangePreview::Changes(Changes {
+    Ok(ChangePreview::Changes(UpgradeChanges {
         changes,
         operations,
         timeout_seconds,

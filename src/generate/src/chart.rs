@@ -7,7 +7,7 @@ use std::thread;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::condition::word;
-use midships_model::description::{Description, DescriptionError};
+use midships_model::description::{ChartDescription, DescriptionError};
 use midships_model::desired::ANNOTATION;
 use midships_model::rules::text::breaks_yaml;
 use serde_json::{Map, Value, json};
@@ -92,11 +92,11 @@ pub(crate) struct ChartInputs<'a> {
     /// The icon as a URL, or `None` to use the base chart's icon.
     pub icon: Option<String>,
     /// All fields of the built-in chart. An offering may expose only some of them.
-    pub base: &'a Description,
+    pub base: &'a ChartDescription,
     /// The fields that can be set.
-    pub described: &'a Description,
+    pub described: &'a ChartDescription,
     /// The fields that forms show.
-    pub forms: &'a Description,
+    pub forms: &'a ChartDescription,
     /// The complete values of the underlying built-in chart when the user sets nothing.
     pub values: Value,
     /// The values that an offering sets itself; `None` for a built-in chart.
@@ -112,7 +112,7 @@ impl<'a> ChartInputs<'a> {
     /// Returns the inputs for a built-in chart.
     fn of_model(
         entry: &'static ChartEntry,
-        description: &'a Description,
+        description: &'a ChartDescription,
         portal: Option<PortalForm>,
     ) -> Self {
         let keywords = entry.keywords.iter();
@@ -290,7 +290,7 @@ fn files_of_forms(plan: &ChartInputs<'_>) -> Result<BTreeMap<String, Vec<u8>>, E
 
 /// Returns the offering file that defines a built-in chart's short install form, and the form's
 /// fields. Returns `None` if the chart has no short form.
-fn short_form(plan: &ChartInputs<'_>) -> Result<Option<(&'static str, Description)>, Error> {
+fn short_form(plan: &ChartInputs<'_>) -> Result<Option<(&'static str, ChartDescription)>, Error> {
     let source = short::source(&plan.name).filter(|_| plan.completion.is_none());
     let described =
         source.map(|source| short::describe(source, plan.base).map(|fields| (source, fields)));
@@ -456,7 +456,7 @@ fn object_templates(entry: &ChartEntry) -> Vec<&'static str> {
 /// Builds the variables for template sources: those common to all charts, and the facts from this
 /// chart's registry entry.
 fn context(plan: &ChartInputs<'_>, rules: &[Value]) -> Result<Value, Error> {
-    let paths = |description: &Description| -> Vec<String> {
+    let paths = |description: &ChartDescription| -> Vec<String> {
         let fields = description.fields().into_iter();
         fields.map(|field| field.path.to_owned()).collect()
     };
@@ -535,7 +535,7 @@ fn portal_images(plan: &ChartInputs<'_>) -> Vec<Value> {
 
 /// For each `storage.hostPath` field, the condition under which it applies, as pairs of a field
 /// path and its matching values.
-fn host_path_conditions(description: &Description) -> Vec<Value> {
+fn host_path_conditions(description: &ChartDescription) -> Vec<Value> {
     let fields = description.fields().into_iter();
     fields
         .filter(|field| field.path.ends_with("storage.hostPath"))

@@ -1,6 +1,6 @@
 //! Documentation links in published charts, which cannot use paths relative to a checkout.
 
-use midships_model::description::{Description, DescriptionError};
+use midships_model::description::{ChartDescription, DescriptionError};
 use serde_json::json;
 use snafu::{Snafu, ensure};
 
@@ -51,9 +51,9 @@ impl DocsUrl {
 /// Makes the hosted runbook the default of `alerts.runbookUrl`, if the chart has that field.
 pub(crate) fn with_runbook(
     chart: &str,
-    description: Description,
+    description: ChartDescription,
     docs: Option<&DocsUrl>,
-) -> Result<Description, DescriptionError> {
+) -> Result<ChartDescription, DescriptionError> {
     let (Some(DocsUrl(url)), Some(_)) = (docs, description.schema_at("alerts.runbookUrl")) else {
         return Ok(description);
     };
@@ -62,11 +62,11 @@ pub(crate) fn with_runbook(
     let mut defaults = description.defaults().clone();
     schema["properties"]["alerts"]["properties"]["runbookUrl"]["default"] = runbook.clone();
     defaults["alerts"]["runbookUrl"] = runbook;
-    Description::of_finished(chart, schema, defaults)
+    ChartDescription::of_finished(chart, schema, defaults)
 }
 
 /// Whether [`with_runbook`] replaced the model's default, which is a relative path.
-pub(crate) fn has_hosted_runbook(description: &Description) -> bool {
+pub(crate) fn has_hosted_runbook(description: &ChartDescription) -> bool {
     let default = description.defaults()["alerts"]["runbookUrl"].as_str();
     default.is_some_and(|url| url.contains("://"))
 }

@@ -4,7 +4,7 @@
 //! [`charts`] and [`outputs`] render in memory, and [`check`] and [`write`](write()) compare the
 //! result with a directory or write it there. [`validate`] checks values with the same schema and
 //! rules that a [`Chart`] contains, and returns a list of [`Finding`]s, which [`render`] formats
-//! for a terminal and [`Report`] as JSON. [`change`](change()) previews the effects of an upgrade.
+//! for a terminal and [`CheckReport`] as JSON. [`change`](change()) previews the effects of an upgrade.
 //! An [`Offering`] is a chart that exposes a subset of a built-in chart's fields.
 //!
 //! Start reading at `chart.rs`, which assembles a chart from its entry in `registry` and the
@@ -77,38 +77,58 @@ mod yaml;
 
 /// The former name of [`ChangePreview`].
 pub use change::ChangePreview as Answer;
+/// The former name of [`UpgradeChanges`].
+pub use change::UpgradeChanges as Changes;
 /// The former name of [`UpgradeSide`].
 pub use change::UpgradeSide as Side;
-pub use change::{ChangeError, ChangePreview, Changes, UpgradeSide, change, shown};
+pub use change::{ChangeError, ChangePreview, UpgradeChanges, UpgradeSide, change, shown};
 pub use chart::{Error, charts, charts_with, outputs, portal_charts, published_charts};
 /// The former name of [`FileDifference`].
 pub use disk::FileDifference as Difference;
 pub use disk::{DiskError, FileDifference, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
 pub use lint::{LintError, lint};
-pub use midships_model::change::{Change, Effect};
-pub use midships_model::model::Model;
-pub use midships_model::risk::{Risk, RiskKind};
+/// The former name of [`ChangeEffect`].
+pub use midships_model::change::ChangeEffect as Effect;
+/// The former name of [`FieldChange`].
+pub use midships_model::change::FieldChange as Change;
+pub use midships_model::change::{ChangeEffect, FieldChange};
+pub use midships_model::model::ChartModel;
+/// The former name of [`ChartModel`].
+pub use midships_model::model::ChartModel as Model;
+/// The former name of [`UpgradeRisk`].
+pub use midships_model::risk::UpgradeRisk as Risk;
+pub use midships_model::risk::{RiskKind, UpgradeRisk};
+/// The former name of [`HelmRelease`].
+pub use midships_model::rules::HelmRelease as Release;
 pub use midships_model::rules::{
-    Finding, Place, Related, RelatedLocation, Release, Severity, SourceSpan, Suggestion,
+    Finding, HelmRelease, Place, Related, RelatedLocation, Severity, SourceSpan, Suggestion,
 };
+/// The former name of [`OfferingComparison`].
+pub use offering::OfferingComparison as Comparison;
 /// The former name of [`OfferingReadResult`].
 pub use offering::OfferingReadResult as Reading;
 pub use offering::{
-    Comparison, Icon, NarrowedField, Offering, OfferingError, OfferingReadResult, ReleaseUpgrade,
-    UpgradeOutcome, icon_of, offering_schema,
+    Icon, NarrowedField, Offering, OfferingComparison, OfferingError, OfferingReadResult,
+    ReleaseUpgrade, UpgradeOutcome, icon_of, offering_schema,
 };
 /// The former name of [`MidshipsImage`].
 pub use own_image::MidshipsImage as OwnImage;
 pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
-pub use portal::{Portal, PortalForm};
+/// The former name of [`InstallPortal`].
+pub use portal::InstallPortal as Portal;
+pub use portal::{InstallPortal, PortalForm};
 pub use registry::models;
 pub use rendered::Chart;
-pub use report::{Report, render, report_schema};
+/// The former name of [`CheckReport`].
+pub use report::CheckReport as Report;
+pub use report::{CheckReport, render, report_schema};
 /// The former name of [`ValuesReview`].
 pub use review::ValuesReview as Review;
 pub use review::{ValuesReview, review};
-pub use totals::Totals;
+pub use totals::ResourceTotals;
+/// The former name of [`ResourceTotals`].
+pub use totals::ResourceTotals as Totals;
 pub use validate::advisories::{end_of_life, rejected_directives};
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,

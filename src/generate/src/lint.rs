@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_model::description::{Description, DescriptionError, is_within};
+use midships_model::description::{ChartDescription, DescriptionError, is_within};
 use snafu::{OptionExt, ResultExt, Snafu};
 
 use crate::registry::{self, ChartEntry};
@@ -51,7 +51,7 @@ pub fn lint(chart: &Chart) -> Result<Vec<String>, LintError> {
 pub(crate) fn between(
     entry: &ChartEntry,
     chart: &Chart,
-    description: &Description,
+    description: &ChartDescription,
 ) -> Result<Vec<String>, LintError> {
     let fields: BTreeSet<String> = description
         .fields()

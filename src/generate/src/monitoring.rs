@@ -1,6 +1,6 @@
 //! The alert rules and the Grafana dashboard of a chart. They are data files, so Helm parses them only when they are enabled.
 
-use midships_model::monitoring::catalog::{Alert, Catalog, DESIRED_PODS};
+use midships_model::monitoring::catalog::{Alert, DESIRED_PODS, MonitoringCatalog};
 use midships_model::monitoring::{Unit, catalog_of};
 use serde_json::{Value, json};
 
@@ -17,7 +17,7 @@ pub(crate) fn files(chart: &str) -> Vec<(&'static str, Value)> {
     })
 }
 
-fn alerts(catalog: &Catalog) -> Value {
+fn alerts(catalog: &MonitoringCatalog) -> Value {
     let rule = |alert: &Alert, heading: &str| {
         json!({
             "name": catalog.name_of(alert),
@@ -39,7 +39,7 @@ fn alerts(catalog: &Catalog) -> Value {
     json!({ "record": DESIRED_PODS, "alerts": own.chain(common).collect::<Vec<_>>() })
 }
 
-fn dashboard(catalog: &Catalog) -> Value {
+fn dashboard(catalog: &MonitoringCatalog) -> Value {
     let (product, metric) = (catalog.product, catalog.discovery_metric);
     let namespaces = format!("label_values({metric}, namespace)");
     let pods = format!("label_values({metric}{{namespace=\"$namespace\"}}, pod)");
@@ -80,7 +80,7 @@ fn variable(label: &str, query: &str, regex: &str) -> Value {
     })
 }
 
-fn panels(catalog: &Catalog) -> Vec<Value> {
+fn panels(catalog: &MonitoringCatalog) -> Vec<Value> {
     let panel = |kind: &str, title: &str, help: &str, unit: Unit, query: &str, legend: &str| {
         json!({
             "type": kind,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::description::{Description, is_empty};
+use midships_model::description::{ChartDescription, is_empty};
 use serde_json::{Value, json};
 
 use crate::forms::{self, Language};
@@ -10,7 +10,7 @@ use crate::forms::{self, Language};
 /// A platform that draws an install form from the files of a chart.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Portal {
+pub enum InstallPortal {
     /// The `OpenShift` console.
     OpenShift,
     /// `KubeSphere`.
@@ -26,7 +26,7 @@ pub enum Portal {
 #[non_exhaustive]
 pub struct PortalForm {
     /// The portal that renders the form.
-    pub portal: Portal,
+    pub portal: InstallPortal,
     /// Whether the texts are in Chinese instead of English.
     pub is_chinese: bool,
     /// Whether to use the full form instead of the short one. A chart without a short form always
@@ -37,9 +37,9 @@ pub struct PortalForm {
 /// The inputs for generating a portal's form files.
 pub(crate) struct PortalFormInputs<'a> {
     /// The fields of the full form.
-    pub full: &'a Description,
+    pub full: &'a ChartDescription,
     /// The fields of the short form, if the chart has one.
-    pub short: Option<&'a Description>,
+    pub short: Option<&'a ChartDescription>,
     /// The chart's defaults.
     pub defaults: &'a Value,
     /// The fields whose defaults are set when the chart is published. They are kept out of the
@@ -50,7 +50,7 @@ pub(crate) struct PortalFormInputs<'a> {
 impl PortalForm {
     /// Selects the short form in English for `portal`.
     #[must_use]
-    pub fn new(portal: Portal) -> Self {
+    pub fn new(portal: InstallPortal) -> Self {
         Self {
             portal,
             is_chinese: false,
@@ -60,7 +60,7 @@ impl PortalForm {
 
     /// The paths of the required fields that have no default and that the portal cannot draw. Its users must set them in YAML.
     #[must_use]
-    pub fn missing_inputs(self, fields: &Description) -> Vec<&str> {
+    pub fn missing_inputs(self, fields: &ChartDescription) -> Vec<&str> {
         let form = self
             .dialect()
             .map(|dialect| forms::portal::FormSchemaBuilder {
@@ -87,10 +87,10 @@ impl PortalForm {
     /// How the portal reads `values.schema.json`, or `None` if it reads `questions.yaml`.
     fn dialect(self) -> Option<forms::portal::PortalDialect> {
         match self.portal {
-            Portal::OpenShift => Some(forms::portal::PortalDialect::OpenShift),
-            Portal::KubeSphere => Some(forms::portal::PortalDialect::KubeSphere),
-            Portal::KubeGems => Some(forms::portal::PortalDialect::KubeGems),
-            Portal::Rancher => None,
+            InstallPortal::OpenShift => Some(forms::portal::PortalDialect::OpenShift),
+            InstallPortal::KubeSphere => Some(forms::portal::PortalDialect::KubeSphere),
+            InstallPortal::KubeGems => Some(forms::portal::PortalDialect::KubeGems),
+            InstallPortal::Rancher => None,
         }
     }
 
@@ -115,7 +115,10 @@ impl PortalForm {
             texts.insert("questions.yaml", questions);
             return;
         };
-        let essentials = source.short.map(Description::fields).unwrap_or_default();
+        let essentials = source
+            .short
+            .map(ChartDescription::fields)
+            .unwrap_or_default();
         let form = forms::portal::FormSchemaBuilder {
             dialect,
             language,

@@ -5,11 +5,11 @@ use std::fmt::Write;
 
 use crate::{schema, yaml};
 use midships_model::change::words;
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::Value;
 
 /// Returns the README: the introduction `about`, followed by the table of fields.
-pub(crate) fn write(about: &str, description: &Description) -> String {
+pub(crate) fn write(about: &str, description: &ChartDescription) -> String {
     let fields = description.fields();
     let mut text = format!(
         "{about}\

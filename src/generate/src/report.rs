@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::redact;
 
-/// The version of [`Report`]: it changes when a field goes away or changes its meaning, not when one is added.
+/// The version of [`CheckReport`]: it changes when a field goes away or changes its meaning, not when one is added.
 const VERSION: u32 = 1;
 
 /// The longest note that is printed next to the marked source text instead of below it.
@@ -94,7 +94,8 @@ fn groups<'a>(finding: &'a Finding, text: &'a str, file: &'a str) -> Vec<Group<'
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(title = "Report of midships check")]
-pub struct Report<'a> {
+#[schemars(rename = "Report")]
+pub struct CheckReport<'a> {
     /// Format version. New fields can be added without changing it.
     pub version: u32,
     /// Path of the checked file; `-` is standard input.
@@ -118,7 +119,7 @@ pub struct ReportedFinding<'a> {
     pub path: &'a str,
     /// Position; the members are null if the field is not in the file.
     #[serde(flatten)]
-    pub range: Range,
+    pub range: SourceRange,
     /// The offending value.
     pub found: &'a str,
     /// The allowed values.
@@ -126,7 +127,7 @@ pub struct ReportedFinding<'a> {
     /// How to fix it. Can be empty.
     pub hint: &'a str,
     /// A suggested replacement, or null.
-    pub suggestion: Option<Replacement<'a>>,
+    pub suggestion: Option<TextReplacement<'a>>,
     /// Related fields.
     pub related: Vec<RelatedField<'a>>,
 }
@@ -134,7 +135,8 @@ pub struct ReportedFinding<'a> {
 /// A source range. Lines and columns start at 1, columns count characters, and the end is exclusive.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Range {
+#[schemars(rename = "Range")]
+pub struct SourceRange {
     /// Start line.
     pub line: Option<usize>,
     /// Start column.
@@ -147,10 +149,11 @@ pub struct Range {
 
 /// A replacement for a source range.
 #[derive(Debug, JsonSchema, Serialize)]
-pub struct Replacement<'a> {
+#[schemars(rename = "Replacement")]
+pub struct TextReplacement<'a> {
     /// The position of the text to replace.
     #[serde(flatten)]
-    pub range: Range,
+    pub range: SourceRange,
     /// The replacement text.
     pub text: &'a str,
 }
@@ -163,32 +166,35 @@ pub struct RelatedField<'a> {
     pub path: &'a str,
     /// Position; the members are null if the field is not in the file.
     #[serde(flatten)]
-    pub range: Range,
+    pub range: SourceRange,
     /// How it relates to the finding.
     pub label: &'a str,
 }
 
-impl<'a> Report<'a> {
+impl<'a> CheckReport<'a> {
     /// Builds the report for a values file that was validated against a chart.
     #[must_use]
     pub fn new(file: &'a str, chart: &'a str, findings: &'a [Finding]) -> Self {
         let reported = |finding: &'a Finding| ReportedFinding {
             rule: &finding.rule,
             path: &finding.path,
-            range: Range::of(finding.place),
+            range: SourceRange::of(finding.place),
             found: &finding.found,
             allowed: &finding.allowed,
             hint: &finding.hint,
-            suggestion: finding.suggestion.as_ref().map(|suggestion| Replacement {
-                range: Range::of(Some(suggestion.place)),
-                text: &suggestion.text,
-            }),
+            suggestion: finding
+                .suggestion
+                .as_ref()
+                .map(|suggestion| TextReplacement {
+                    range: SourceRange::of(Some(suggestion.place)),
+                    text: &suggestion.text,
+                }),
             related: finding
                 .related
                 .iter()
                 .map(|related| RelatedField {
                     path: &related.path,
-                    range: Range::of(related.place),
+                    range: SourceRange::of(related.place),
                     label: &related.label,
                 })
                 .collect(),
@@ -208,7 +214,7 @@ impl<'a> Report<'a> {
     }
 }
 
-impl Range {
+impl SourceRange {
     fn of(place: Option<SourceSpan>) -> Self {
         Self {
             line: place.map(|place| place.line),
@@ -219,11 +225,11 @@ impl Range {
     }
 }
 
-/// The JSON Schema of [`Report`].
+/// The JSON Schema of [`CheckReport`].
 #[must_use]
 pub fn report_schema() -> Value {
     SchemaGenerator::default()
-        .into_root_schema_for::<Report<'static>>()
+        .into_root_schema_for::<CheckReport<'static>>()
         .to_value()
 }
 

@@ -1,9 +1,9 @@
 //! Everything that a form shows about its current values: errors, warnings and resource totals.
 
 use midships_model::model::full_name;
-use midships_model::rules::{Finding, Release};
+use midships_model::rules::{Finding, HelmRelease};
 
-use crate::totals::{self, Totals};
+use crate::totals::{self, ResourceTotals};
 use crate::validate::{self, ValidateError, ValidationTarget, advisories};
 
 /// The result of validating the values of an install or upgrade.
@@ -13,7 +13,7 @@ pub struct ValuesReview {
     /// Errors, then warnings.
     pub findings: Vec<Finding>,
     /// The release's resources; `None` if the values are invalid.
-    pub totals: Option<Totals>,
+    pub totals: Option<ResourceTotals>,
     /// The prefix of the release's object names; `None` without a release.
     pub full_name: Option<String>,
 }
@@ -27,7 +27,7 @@ pub fn review(
     chart: &str,
     text: &str,
     before: Option<&str>,
-    release: Option<&Release>,
+    release: Option<&HelmRelease>,
 ) -> Result<ValuesReview, ValidateError> {
     of(&ValidationTarget::named(chart)?, text, before, release)
 }
@@ -36,7 +36,7 @@ pub(crate) fn of(
     target: &ValidationTarget<'_>,
     text: &str,
     before: Option<&str>,
-    release: Option<&Release>,
+    release: Option<&HelmRelease>,
 ) -> Result<ValuesReview, ValidateError> {
     let chart = target.entry.model.chart;
     let values = target.complete(&validate::merged_with_defaults(target.described(), text));

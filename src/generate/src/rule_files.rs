@@ -1,7 +1,7 @@
 //! A chart's validation: one named template per rule, and `rules.json` with the tables and messages that they read.
 
-use midships_model::condition::{Condition, word};
-use midships_model::description::{Description, Field};
+use midships_model::condition::{FieldCondition, word};
+use midships_model::description::{ChartDescription, FieldDescription};
 use midships_model::rules::{Finding, RuleText, containers};
 use serde_json::{Map, Value, json};
 
@@ -29,8 +29,8 @@ pub(crate) struct ValidationRuleFiles {
 pub(crate) fn of(
     renderer: &Renderer,
     entry: &ChartEntry,
-    base: &Description,
-    settable: &Description,
+    base: &ChartDescription,
+    settable: &ChartDescription,
 ) -> Result<ValidationRuleFiles, minijinja::Error> {
     let model = &entry.model;
     let (rules, advisories) = (model.rules(), model.advisories());
@@ -69,7 +69,7 @@ pub(crate) fn of(
         .fields()
         .into_iter()
         .chain(locked)
-        .filter(Field::is_required);
+        .filter(FieldDescription::is_required);
     let required = required.map(|field| json!({ "path": field.path, "when": terms(field.visible), "finding": Finding::missing(&field).to_string() }));
     let conditions = base
         .conditions()
@@ -92,7 +92,7 @@ pub(crate) fn of(
 
 /// Converts a condition to a JSON object that maps each field's path to the values that satisfy the
 /// condition.
-fn terms(condition: &Condition) -> Value {
+fn terms(condition: &FieldCondition) -> Value {
     let terms = condition.terms.iter();
     Value::Object(
         terms

@@ -2,8 +2,8 @@
 //! words the values that a schema allows. The schemas are draft-07, fully inlined, and declare
 //! every property unconditionally.
 
-use midships_model::condition::Condition;
-use midships_model::description::{Description, Field};
+use midships_model::condition::FieldCondition;
+use midships_model::description::{ChartDescription, FieldDescription};
 use midships_model::fields::network::{
     CIDR_OR_EMPTY_PATTERN, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN,
 };
@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 /// Returns `values.schema.json`, which Helm validates against and from which some portals build
 /// their form. It has the field descriptions, the keys that Kubeapps and `KubeGems` read, and the
 /// conditions under which a field must not be empty.
-pub(crate) fn values(description: &Description) -> Value {
+pub(crate) fn values(description: &ChartDescription) -> Value {
     let mut schema = description.schema().clone();
     if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
         for (name, property) in properties {
@@ -43,9 +43,9 @@ pub(crate) fn all_of(schema: &mut Value, schemas: Vec<Value>) {
 
 /// Returns one conditional schema for each required field, which must not be empty while it
 /// applies.
-pub(crate) fn requirements(description: &Description) -> Vec<Value> {
+pub(crate) fn requirements(description: &ChartDescription) -> Vec<Value> {
     let fields = description.fields().into_iter();
-    let required = fields.filter(Field::is_required);
+    let required = fields.filter(FieldDescription::is_required);
     required
         .map(|field| {
             let then = nested(field.path, non_empty_constraint(field.schema));
@@ -64,7 +64,7 @@ pub(crate) fn non_empty_constraint(schema: &Value) -> Value {
 }
 
 /// Returns a schema that matches the chart values for which a condition holds.
-pub(crate) fn holds(condition: &Condition) -> Value {
+pub(crate) fn holds(condition: &FieldCondition) -> Value {
     let mut whole = json!({});
     for term in &condition.terms {
         let mut place = &mut whole;
@@ -110,7 +110,7 @@ pub(crate) fn file(schema: &Value) -> Result<Vec<u8>, serde_json::Error> {
 }
 
 /// Adds the keys that Kubeapps and `KubeGems` read: `form`, `render` and `hidden`.
-fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
+fn kubeapps(path: &str, schema: &mut Value, description: &ChartDescription) {
     if schema["x-hidden"] == true {
         return;
     }
@@ -147,7 +147,7 @@ fn kubeapps(path: &str, schema: &mut Value, description: &Description) {
 
 /// Returns the value of the `hidden` schema key, with which Kubeapps and `KubeGems` hide a field
 /// unless `condition` holds.
-pub(crate) fn hidden_unless(condition: &Condition) -> Value {
+pub(crate) fn hidden_unless(condition: &FieldCondition) -> Value {
     let failures = condition.terms.iter().flat_map(|term| {
         let path = term.path.replace('.', "/");
         let others = term.others.iter();
@@ -314,7 +314,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// Every chart, described.
-    fn all() -> impl Iterator<Item = Description> {
+    fn all() -> impl Iterator<Item = ChartDescription> {
         models().map(|model| model.description().unwrap())
     }
 
@@ -391,7 +391,7 @@ mod tests {
         }
     }
 
-    fn is_described(field: &Field<'_>) {
+    fn is_described(field: &FieldDescription<'_>) {
         for key in [
             "title",
             "description",

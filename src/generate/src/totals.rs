@@ -10,7 +10,8 @@ use serde_json::Value;
 #[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Totals {
+#[schemars(rename = "Totals")]
+pub struct ResourceTotals {
     /// Number of pods.
     pub pods: u64,
     /// Sum of the CPU requests, in millicores.
@@ -54,9 +55,9 @@ fn recorder(values: &Value) -> Option<Workload> {
 }
 
 /// The totals for complete, valid values of a built-in chart, given that chart's own workloads.
-pub(crate) fn of(workloads: Vec<Workload>, values: &Value) -> Totals {
+pub(crate) fn of(workloads: Vec<Workload>, values: &Value) -> ResourceTotals {
     let thousandths = |value: &Value| quantity::thousandths(&word(value));
-    let mut totals = Totals::default();
+    let mut totals = ResourceTotals::default();
     for (pods, name, sidecar) in workloads
         .into_iter()
         .chain(certificate_exporter(values))

@@ -12,8 +12,8 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 
-use midships_generate::{Finding, Model, merged, models, outputs, validate, write_files};
-use midships_model::description::Description;
+use midships_generate::{ChartModel, Finding, merged, models, outputs, validate, write_files};
+use midships_model::description::ChartDescription;
 use midships_model::rules::{REQUIRED, containers};
 use serde_json::{Value, json};
 
@@ -36,9 +36,9 @@ struct Judge<'a> {
     count: usize,
     schema: &'a [u8],
     /// The fields that values may have.
-    described: &'a Description,
+    described: &'a ChartDescription,
     /// The fields that forms show.
-    form: &'a Description,
+    form: &'a ChartDescription,
     merged: &'a dyn Fn(&str) -> Value,
     validate: &'a dyn Fn(&str) -> Vec<Finding>,
 }
@@ -63,7 +63,7 @@ impl Judge<'_> {
         let mut file = BufWriter::new(File::create(place).unwrap());
         let schema: Value = serde_json::from_slice(self.schema).unwrap();
         let schema = jsonschema::validator_for(&schema).unwrap();
-        let rules: Vec<_> = models().flat_map(Model::rules).collect();
+        let rules: Vec<_> = models().flat_map(ChartModel::rules).collect();
         // JSON Schema cannot compare fields or quantities. One rule shares its ID with the check for empty fields, which it can make.
         let is_beyond_schema = |finding: &Finding| {
             let mut same_id = rules.iter().filter(|rule| rule.id == finding.rule);

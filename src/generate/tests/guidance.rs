@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use midships_generate::{Offering, OfferingReadResult, Portal, PortalForm, charts, validate};
+use midships_generate::{
+    InstallPortal, Offering, OfferingReadResult, PortalForm, charts, validate,
+};
 
-const PORTALS: [Portal; 4] = [
-    Portal::OpenShift,
-    Portal::KubeSphere,
-    Portal::KubeGems,
-    Portal::Rancher,
+const PORTALS: [InstallPortal; 4] = [
+    InstallPortal::OpenShift,
+    InstallPortal::KubeSphere,
+    InstallPortal::KubeGems,
+    InstallPortal::Rancher,
 ];
 
 fn offering(chart: &str, rest: &str) -> Offering {
@@ -50,7 +52,7 @@ sizes:
             let mut form = PortalForm::new(portal);
             form.is_chinese = is_chinese;
             let chart = plan.clone().for_portal(Some(form)).chart().unwrap();
-            let shown = if portal == Portal::Rancher {
+            let shown = if portal == InstallPortal::Rancher {
                 String::from_utf8_lossy(&chart.files["questions.yaml"]).into_owned()
             } else {
                 let schema: serde_json::Value =
@@ -71,7 +73,7 @@ fn a_required_field_without_an_input_is_named() {
         "exposed: [{path: commonLabels, required: true}, {path: commonAnnotations}]",
     );
     for portal in PORTALS {
-        let expected = Vec::from_iter((portal != Portal::Rancher).then_some("commonLabels"));
+        let expected = Vec::from_iter((portal != InstallPortal::Rancher).then_some("commonLabels"));
         assert_eq!(
             PortalForm::new(portal).missing_inputs(plan.form()),
             expected

@@ -40,7 +40,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 use std::sync::LazyLock;
 
-use midships_generate::{Chart, Model, charts, merged, models};
+use midships_generate::{Chart, ChartModel, charts, merged, models};
 
 const NAMESPACE: &str = "shop";
 
@@ -69,7 +69,7 @@ fn with_helms<T: Clone>(stride: usize, cases: impl IntoIterator<Item = T>) -> Ve
 }
 
 /// What has to be given for a chart at least.
-fn least(model: &Model) -> &'static str {
+fn least(model: &ChartModel) -> &'static str {
     let values = match model.chart {
         "redis-restore" => "{target: shop-redis, source: {s3: {bucket: b, secretName: keys}}}",
         "nfs-storage" => "{nfs: {server: nfs.example, path: /exports}}",

@@ -8,15 +8,15 @@ use std::fmt::Write;
 
 use catalogue::{MISTAKES, Mistake};
 use midships_generate::{
-    CHECKS, Finding, Model, Release, Report, decode, forbidden_changes, models, render,
-    report_schema, validate, without_effect,
+    CHECKS, ChartModel, CheckReport, Finding, HelmRelease, decode, forbidden_changes, models,
+    render, report_schema, validate, without_effect,
 };
 use midships_model::rules::RuleText;
 
 const DOCUMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 fn findings(mistake: &Mistake) -> Vec<Finding> {
-    let release = Release {
+    let release = HelmRelease {
         name: mistake.release.to_owned(),
         namespace: "shop".to_owned(),
     };
@@ -148,7 +148,7 @@ fn reports_are_as_their_schema_says() {
     let validator = jsonschema::validator_for(&schema).unwrap();
     for mistake in catalogue::all() {
         let findings = findings(mistake);
-        let report = Report::new("values.yaml", "rocketmq", &findings);
+        let report = CheckReport::new("values.yaml", "rocketmq", &findings);
         let report = serde_json::to_value(&report).unwrap();
         assert!(validator.is_valid(&report), "{report:#}");
         let count = |key: &str| report[key].as_array().unwrap().len();
@@ -209,16 +209,16 @@ fn rules_page() -> String {
         writeln!(text, "| `{check}` | {reports} |").unwrap();
     }
     text += "\n## Chart rules\n\nThe charts enforce these rules too, with the same messages.\n";
-    text += &rule_table(Model::rules);
+    text += &rule_table(ChartModel::rules);
     text += "\n## Advisories\n\n\
         `helm install` and `helm upgrade` refuse a new violation of these rules, as do `midships change` and\n\
         `midships check --before`. A field that already violates one gets a warning in NOTES. Plain `midships check` always\n\
         warns. Under Argo CD, the pre-upgrade Job makes this decision.\n";
-    text + &rule_table(Model::advisories)
+    text + &rule_table(ChartModel::advisories)
 }
 
 /// A table in which charts that share a rule share its row.
-fn rule_table(rules_of: fn(&Model) -> Vec<RuleText>) -> String {
+fn rule_table(rules_of: fn(&ChartModel) -> Vec<RuleText>) -> String {
     let mut rows = BTreeMap::<_, Vec<_>>::new();
     for model in models() {
         for rule in rules_of(model) {

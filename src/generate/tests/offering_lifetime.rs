@@ -6,8 +6,8 @@ mod examples;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use midships_generate::{Answer, Effect, Offering, Reading, UpgradeOutcome, models};
-use midships_model::description::{Description, is_within};
+use midships_generate::{Answer, ChangeEffect, Offering, Reading, UpgradeOutcome, models};
+use midships_model::description::{ChartDescription, is_within};
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -332,10 +332,10 @@ fn an_own_field_is_described_and_changed_like_any_other() {
     assert_eq!(
         effects,
         [
-            ("commonLabels", &Effect::Online),
-            ("server.pod.labels", &Effect::Restart),
-            ("persistence.storage.labels", &Effect::Online),
-            ("tier", &Effect::Online)
+            ("commonLabels", &ChangeEffect::Online),
+            ("server.pod.labels", &ChangeEffect::Restart),
+            ("persistence.storage.labels", &ChangeEffect::Online),
+            ("tier", &ChangeEffect::Online)
         ]
     );
 }
@@ -556,7 +556,7 @@ fn changed(schema: &Value) -> Value {
 #[test]
 fn every_field_that_a_remedy_names_can_be_set_in_each_example() {
     let (named, mut tried, mut locked) = (named_in_remedies(), BTreeSet::new(), BTreeSet::new());
-    let bases: Vec<(&str, Description)> = models()
+    let bases: Vec<(&str, ChartDescription)> = models()
         .map(|model| (model.chart, model.description().unwrap()))
         .collect();
     for (chart, base) in bases

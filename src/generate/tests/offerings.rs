@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use midships_generate::{Answer, Offering, Reading, render};
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use midships_model::rocketmq;
 use serde_json::{Value, json};
 
@@ -40,7 +40,7 @@ fn refused(text: &str) -> String {
     }
 }
 
-fn paths(description: &Description) -> Vec<String> {
+fn paths(description: &ChartDescription) -> Vec<String> {
     let fields = description.fields().into_iter();
     fields.map(|field| field.path.to_owned()).collect()
 }
@@ -119,7 +119,10 @@ fn what_is_locked_is_unknown_to_values_and_what_is_hidden_is_not() {
     let values = offering.merged("size: large\n");
     let completed: rocketmq::Values = serde_json::from_value(offering.complete(&values)).unwrap();
     assert_eq!(completed.brokers.groups, 4);
-    assert_eq!(completed.brokers.replication, rocketmq::Timing::Synchronous);
+    assert_eq!(
+        completed.brokers.replication,
+        rocketmq::SyncMode::Synchronous
+    );
     assert!(completed.brokers.allow_restart);
 }
 

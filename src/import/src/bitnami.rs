@@ -3,7 +3,7 @@
 use crate::deployment::is_name;
 use crate::kubernetes::{image, pod, scheduling, storage};
 use crate::prelude::*;
-use crate::report::Status;
+use crate::report::KeyImportStatus;
 use crate::version::{Product, Series, bitnami_history, numbers};
 
 pub(crate) const IGNORED: &str = "Bitnami's chart ignores this key here";
@@ -344,7 +344,7 @@ impl<'a> ImportedRelease<'a> {
     }
 
     /// Maps the section of the input values that describes the server pods.
-    pub fn workload(&self, draft: &mut ValuesDraft, section: &Key) {
+    pub fn workload(&self, draft: &mut ValuesDraft, section: &InputKey) {
         let default = match self.chart {
             _ if !self.has_presets => "none",
             "rabbitmq" => "micro",
@@ -360,12 +360,16 @@ impl<'a> ImportedRelease<'a> {
     pub fn password(
         &self,
         draft: &mut ValuesDraft,
-        password: &Key,
-        secret: &Key,
-        secret_key: &Key,
+        password: &InputKey,
+        secret: &InputKey,
+        secret_key: &InputKey,
         default_key: &str,
     ) {
-        draft.set("authentication.secretKey", default_key, &Key::default());
+        draft.set(
+            "authentication.secretKey",
+            default_key,
+            &InputKey::default(),
+        );
         if secret.is_empty() {
             let copy = self.context.copy_secret(draft, &self.full_name);
             draft.change(
@@ -401,14 +405,14 @@ impl<'a> ImportedRelease<'a> {
             && open.boolean() == Some(false)
         {
             open.revise(
-                Status::Unsupported,
+                KeyImportStatus::Unsupported,
                 "",
                 "an external Service admits every client; set its sourceRanges",
             );
         }
     }
 
-    fn network_policy(&self, draft: &mut ValuesDraft, policy: &Key) {
+    fn network_policy(&self, draft: &mut ValuesDraft, policy: &InputKey) {
         draft.copy("networkPolicy.enabled", &policy.child("enabled"));
         if draft.get("networkPolicy.enabled") == false {
             return;
@@ -444,7 +448,7 @@ impl<'a> ImportedRelease<'a> {
                 "ingressPodMatchLabels",
             ]
             .map(|name| policy.child(name));
-            let labels = |key: &Key| {
+            let labels = |key: &InputKey| {
                 key.fields()
                     .into_iter()
                     .map(|(name, value)| (name, value.text()))
@@ -453,7 +457,7 @@ impl<'a> ImportedRelease<'a> {
             if namespaces.is_empty() {
                 pods.unsupported("this admits such pods only from the release's namespace; add the others to networkPolicy.clients");
             }
-            for (namespaces, pods) in [(namespaces, pods), (Key::default(), local)] {
+            for (namespaces, pods) in [(namespaces, pods), (InputKey::default(), local)] {
                 let both = namespaces.nested("namespaces").merged(&pods.nested("pods"));
                 if !both.is_empty() {
                     draft.set(
@@ -503,7 +507,7 @@ fn follows_latest(chart: &str, major: u32) -> bool {
 }
 
 /// Applies a section's `resourcesPreset`, unless it has `resources`.
-pub(crate) fn preset(draft: &mut ValuesDraft, section: &Key, component: &str, default: &str) {
+pub(crate) fn preset(draft: &mut ValuesDraft, section: &InputKey, component: &str, default: &str) {
     let key = section.child("resourcesPreset").or(default);
     if !section.child("resources").fields().is_empty() {
         key.not_needed("resources takes precedence");
@@ -536,7 +540,7 @@ pub(crate) fn preset(draft: &mut ValuesDraft, section: &Key, component: &str, de
 }
 
 /// Maps a section's `persistence` and its PVC retention policy.
-pub(crate) fn persistence(draft: &mut ValuesDraft, section: &Key, group: &str) {
+pub(crate) fn persistence(draft: &mut ValuesDraft, section: &InputKey, group: &str) {
     const RETENTION: Table = &[
         ("persistentVolumeClaimRetentionPolicy", Optional),
         (
@@ -566,7 +570,7 @@ pub(crate) fn persistence(draft: &mut ValuesDraft, section: &Key, group: &str) {
     apply(draft, section, RETENTION, group);
 }
 
-fn registry(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn registry(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if is_one_of(
         &key.text(),
         "docker.io *.docker.io public.ecr.aws* quay.io ghcr.io *bitnami* REGISTRY_NAME",
@@ -582,7 +586,7 @@ fn registry(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn repository(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn repository(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if is_one_of(&key.text(), "*redis *valkey *-cluster *rabbitmq") {
         key.changed(image::OFFICIAL);
     }
@@ -591,14 +595,14 @@ fn repository(_: &mut ValuesDraft, key: &Key, _: &str) {
 
 /// Maps Bitnami's global storage class. `global.storageClass` overrides a volume's own class, while
 /// `global.defaultStorageClass` applies only to a volume without one.
-fn default_class(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn default_class(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if draft.assigned(field).is_none() || key.path().ends_with(".storageClass") {
         draft.copy(field, key);
     }
     key.not_needed("the volume has its own storage class");
 }
 
-fn cluster_domain(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn cluster_domain(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if draft.default_of(field).is_null() {
         key.not_needed("a single server needs no cluster domain");
     } else {
@@ -606,15 +610,15 @@ fn cluster_domain(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn connection_secret(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn connection_secret(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.change(field, true, key, "the Secret is named FULLNAME-connection");
 }
 
-fn alerts(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn alerts(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.change(field, true, key, "enables the chart's own alert rules");
 }
 
-fn service_account(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn service_account(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let (create, name) = (key.child("create"), key.child("name"));
     if !create.switch(true) && !name.is_empty() {
         draft.copy("serviceAccount.name", &name);
@@ -640,7 +644,7 @@ fn service_account(draft: &mut ValuesDraft, key: &Key, _: &str) {
     );
 }
 
-fn environment_source(draft: &mut ValuesDraft, key: &Key, kind: &str) {
+fn environment_source(draft: &mut ValuesDraft, key: &InputKey, kind: &str) {
     draft.change(
         "server.pod.envFrom[]",
         json!({kind: {"name": key.text()}}),
@@ -652,7 +656,7 @@ fn environment_source(draft: &mut ValuesDraft, key: &Key, kind: &str) {
     }
 }
 
-fn monitor(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn monitor(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     let endpoints = [key.clone(), key.child("default")];
     let Some(enabled) = endpoints
         .iter()
@@ -672,7 +676,7 @@ fn monitor(draft: &mut ValuesDraft, key: &Key, group: &str) {
     }
 }
 
-fn interval(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn interval(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     match crate::units::seconds(&key.text()) {
         Some(seconds) => draft.set(field, seconds, key),
         None => key.unsupported("expected a duration such as 30s"),

@@ -5,22 +5,22 @@ use snafu::ensure;
 
 use crate::draft::ValuesDraft;
 use crate::error::{Error, InvalidOptionSnafu};
-use crate::key::Key;
-use crate::options::{Options, Source};
+use crate::key::InputKey;
+use crate::options::{Options, SourceFormat};
 use crate::version::{Product, Series, numbers};
 
 /// A deployment that can be imported: the values of one Helm release, or one custom resource.
 pub(crate) struct SourceDeployment {
-    pub source: Source,
+    pub source: SourceFormat,
     /// The value of the `--key` option that selects this deployment.
     pub id: String,
-    pub root: Key,
+    pub root: InputKey,
     /// The name of the release or resource.
     pub name: String,
     pub namespace: String,
     /// The name of the chart, or its alias in an umbrella chart.
     pub alias: String,
-    pub chart_version: Key,
+    pub chart_version: InputKey,
     /// Whether the detected chart is uncertain, because another chart also has all the keys that
     /// identified it.
     pub is_ambiguous: bool,
@@ -62,13 +62,13 @@ pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
     one.is_empty() || other.is_empty() || one == other
 }
 
-pub(crate) fn namespace_of(object: &Key) -> String {
+pub(crate) fn namespace_of(object: &InputKey) -> String {
     object.at("metadata.namespace").text()
 }
 
 /// Resolves a reference from `namespace` to an object. An object in exactly that namespace is
 /// preferred to one without a namespace.
-pub(crate) fn resolve(objects: &[Key], kind: &str, name: &str, namespace: &str) -> Key {
+pub(crate) fn resolve(objects: &[InputKey], kind: &str, name: &str, namespace: &str) -> InputKey {
     let candidates = objects.iter().filter(|object| {
         object.child("kind").is(kind)
             && object.at("metadata.name").is(name)
@@ -86,7 +86,7 @@ pub(crate) const NOT_IN_INPUT: &str = "not in the input";
 /// input files, and the options.
 pub(crate) struct ImportContext<'a> {
     pub deployment: &'a SourceDeployment,
-    pub objects: &'a [Key],
+    pub objects: &'a [InputKey],
     pub options: &'a Options,
     /// The server version from `--source-version`, or empty.
     pub server_version: Vec<u32>,
@@ -113,7 +113,7 @@ fn kubectl(namespace: &str) -> String {
 impl<'a> ImportContext<'a> {
     pub fn new(
         deployment: &'a SourceDeployment,
-        objects: &'a [Key],
+        objects: &'a [InputKey],
         options: &'a Options,
     ) -> Result<Self, Error> {
         ensure!(
@@ -136,12 +136,12 @@ impl<'a> ImportContext<'a> {
             );
             let is_server = match deployment.source {
                 _ if text.starts_with("chart") => false,
-                Source::RocketmqOperator => matches!(version[..], [4 | 5, ..]),
-                Source::OtRedisOperator | Source::Spotahome | Source::RedisConf => {
-                    [Product::Redis, Product::Valkey]
-                        .iter()
-                        .any(|product| product.series(&version).is_some())
-                }
+                SourceFormat::RocketmqOperator => matches!(version[..], [4 | 5, ..]),
+                SourceFormat::OtRedisOperator
+                | SourceFormat::Spotahome
+                | SourceFormat::RedisConf => [Product::Redis, Product::Valkey]
+                    .iter()
+                    .any(|product| product.series(&version).is_some()),
                 source => Product::of(&format!("{} {}", source.name(), deployment.alias))
                     .series(&version)
                     .is_some(),
@@ -163,7 +163,7 @@ impl<'a> ImportContext<'a> {
         Ok(context)
     }
 
-    pub fn root(&self) -> &'a Key {
+    pub fn root(&self) -> &'a InputKey {
         &self.deployment.root
     }
 
@@ -179,12 +179,12 @@ impl<'a> ImportContext<'a> {
 
     /// Whether an object may be in the imported deployment's namespace: the namespaces are equal,
     /// or one of them is not stated.
-    pub fn is_near(&self, object: &Key) -> bool {
+    pub fn is_near(&self, object: &InputKey) -> bool {
         may_be_same(&self.deployment.namespace, &namespace_of(object))
     }
 
     /// The objects of a kind that can be in the deployment's namespace.
-    pub fn all(&self, kind: &str) -> Vec<Key> {
+    pub fn all(&self, kind: &str) -> Vec<InputKey> {
         self.objects
             .iter()
             .filter(|object| object.child("kind").is(kind) && self.is_near(object))
@@ -194,7 +194,7 @@ impl<'a> ImportContext<'a> {
 
     /// The data of the ConfigMap that an input key names. If the input lacks that ConfigMap, the
     /// key is reported as unsupported.
-    pub fn config_map(&self, name: &Key) -> Key {
+    pub fn config_map(&self, name: &InputKey) -> InputKey {
         let namespace = &self.deployment.namespace;
         let found = resolve(self.objects, "ConfigMap", &name.text(), namespace);
         if found.is_given() {
@@ -250,7 +250,7 @@ impl<'a> ImportContext<'a> {
         &self,
         draft: &mut ValuesDraft,
         product: Product,
-        key: &Key,
+        key: &InputKey,
         stated: Option<Series>,
         assumed: Series,
     ) -> Series {

@@ -1,13 +1,13 @@
 //! Splits configuration text into directives, each of which is reported as a separate key.
 
-use crate::key::Key;
+use crate::key::InputKey;
 
 /// One setting of a configuration file.
 #[derive(Clone)]
 pub(crate) struct Directive {
     pub name: String,
     /// The directive as an input key, whose value is the directive's text.
-    pub key: Key,
+    pub key: InputKey,
     /// Whether the line contains a Helm template action (`{{ … }}`), or is inside a template block.
     pub is_templated: bool,
 }
@@ -26,7 +26,7 @@ pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
 
 /// Splits configuration text, or a list of lines, into directives. A directive's name ends at the
 /// first of the `separators`.
-pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
+pub(crate) fn parse(key: &InputKey, separators: &[char]) -> Vec<Directive> {
     if key.value().is_array() {
         return key
             .items()

@@ -5,12 +5,12 @@ use std::collections::HashSet;
 
 use midships_generate::{ValidateError, models, write_yaml};
 use midships_model::condition::at;
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::{Value, json};
 
 use crate::error::Error;
-use crate::key::{Key, printable};
-use crate::report::{DefaultEntry, KeyEntry, Status};
+use crate::key::{InputKey, printable};
+use crate::report::{AssumedValueEntry, KeyImportStatus, KeyReportEntry};
 
 /// One value for one field. A later assignment to the same field overrides an earlier one.
 #[derive(Clone)]
@@ -18,7 +18,7 @@ pub(crate) struct FieldAssignment {
     /// `a.b` is a field, `a.b/KEY` an entry of a map, and `a.b[]` a new item of a list.
     pub field: String,
     pub value: Value,
-    pub key: Key,
+    pub key: InputKey,
     pub note: String,
     /// Whether the value would conflict with the old deployment while that still runs. Such a value
     /// is written as a comment, to be enabled at cutover.
@@ -31,7 +31,7 @@ impl FieldAssignment {
         printable(&self.field.trim_end_matches("[]").replacen('/', ".", 1))
     }
 
-    pub fn revise(&self, status: Status, note: &str) {
+    pub fn revise(&self, status: KeyImportStatus, note: &str) {
         self.key.revise(status, &self.label(), note);
     }
 
@@ -70,11 +70,11 @@ pub(crate) struct ValuesDraft {
     pub assignments: Vec<FieldAssignment>,
     /// Default settings of the imported chart or operator that have no equivalent here. They are
     /// reported like input keys.
-    pub lost: Vec<KeyEntry>,
+    pub lost: Vec<KeyReportEntry>,
     /// The reason why the new servers need a password, even if the imported deployment has its
     /// password setting turned off.
     pub protection: Option<&'static str>,
-    description: Description,
+    description: ChartDescription,
     steps: Vec<String>,
 }
 
@@ -98,25 +98,25 @@ impl ValuesDraft {
     }
 
     /// Sets a field of the generated values to the equivalent of the input `key`.
-    pub fn set(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
+    pub fn set(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
         self.push(field, value.into(), key, "", false);
     }
 
     /// Sets a field to a value that is not exactly equivalent to the input `key`. `note` explains
     /// the difference in the report. With an empty note, this is the same as `set`.
-    pub fn change(&mut self, field: &str, value: impl Into<Value>, key: &Key, note: &str) {
+    pub fn change(&mut self, field: &str, value: impl Into<Value>, key: &InputKey, note: &str) {
         self.push(field, value.into(), key, note, false);
     }
 
     /// Sets a field to a value that comes from no input key. `note` gives the reason, and is empty
     /// if the value is a default of the imported chart or operator.
     pub fn assume(&mut self, field: &str, value: impl Into<Value>, note: &str) {
-        self.push(field, value.into(), &Key::default(), note, false);
+        self.push(field, value.into(), &InputKey::default(), note, false);
     }
 
     /// Assigns a value that can only be applied at cutover, when the new release replaces the old
     /// deployment.
-    pub fn defer(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
+    pub fn defer(&mut self, field: &str, value: impl Into<Value>, key: &InputKey) {
         self.push(
             field,
             value.into(),
@@ -126,7 +126,7 @@ impl ValuesDraft {
         );
     }
 
-    fn push(&mut self, field: &str, value: Value, key: &Key, note: &str, is_deferred: bool) {
+    fn push(&mut self, field: &str, value: Value, key: &InputKey, note: &str, is_deferred: bool) {
         let assignment = FieldAssignment {
             field: field.to_owned(),
             value,
@@ -136,9 +136,9 @@ impl ValuesDraft {
         };
         key.mark(
             if note.is_empty() {
-                Status::Mapped
+                KeyImportStatus::Mapped
             } else {
-                Status::Changed
+                KeyImportStatus::Changed
             },
             &assignment.label(),
             note,
@@ -149,7 +149,7 @@ impl ValuesDraft {
     /// Copies the value of an input key to a field, and converts scalars to the field's type.
     /// Collections are copied entry by entry, so that validation can remove one bad entry and keep
     /// the others.
-    pub fn copy(&mut self, field: &str, key: &Key) {
+    pub fn copy(&mut self, field: &str, key: &InputKey) {
         let text = key.text();
         match (self.default_of(field), key.value()) {
             (Value::Object(_), Value::Object(_)) => {
@@ -212,7 +212,7 @@ impl ValuesDraft {
             Some(assignment) => {
                 assignment.value = value.into();
                 note.clone_into(&mut assignment.note);
-                assignment.revise(Status::Changed, note);
+                assignment.revise(KeyImportStatus::Changed, note);
             }
             None => self.assume(field, value, note),
         }
@@ -220,14 +220,14 @@ impl ValuesDraft {
 
     /// Reports a setting that cannot be imported, whether the input sets it in `key` or it is a
     /// default of the imported chart or operator.
-    pub fn report_lost(&mut self, key: &Key, path: &str, note: &str) {
+    pub fn report_lost(&mut self, key: &InputKey, path: &str, note: &str) {
         let path = format!("{path} (default)");
         key.unsupported(note);
         if !key.is_given() && self.lost.iter().all(|entry| entry.key != path) {
-            self.lost.push(KeyEntry {
+            self.lost.push(KeyReportEntry {
                 file: "defaults of the source".to_owned(),
                 key: path,
-                status: Status::Unsupported,
+                status: KeyImportStatus::Unsupported,
                 field: String::new(),
                 note: note.to_owned(),
             });
@@ -293,12 +293,12 @@ impl ValuesDraft {
         text
     }
 
-    pub fn defaults(&self) -> Vec<DefaultEntry> {
+    pub fn defaults(&self) -> Vec<AssumedValueEntry> {
         let visible = self.visible().into_iter().map(|(_, one)| one);
         visible
             .filter(|one| !one.key.is_given() && !one.is_deferred)
             .filter(|one| !one.note.is_empty() || one.value != *self.default_of(&one.field))
-            .map(|one| DefaultEntry {
+            .map(|one| AssumedValueEntry {
                 field: one.label(),
                 value: one.value.clone(),
                 note: one.note.clone(),

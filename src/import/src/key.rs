@@ -6,30 +6,30 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
-use crate::report::{KeyEntry, Status};
+use crate::report::{KeyImportStatus, KeyReportEntry};
 
 #[derive(Clone, PartialEq)]
-struct KeyVerdict {
-    status: Status,
+struct KeyImportOutcome {
+    status: KeyImportStatus,
     field: String,
     note: String,
 }
 
 #[derive(Default)]
-struct KeyNode {
+struct InputKeyNode {
     /// The input file that contains this key, or `None` if the input does not have the key.
     file: Option<Rc<str>>,
     path: String,
     value: Value,
-    children: RefCell<Vec<(String, Key)>>,
-    verdict: RefCell<Option<KeyVerdict>>,
+    children: RefCell<Vec<(String, InputKey)>>,
+    verdict: RefCell<Option<KeyImportOutcome>>,
 }
 
 /// A shared handle to an input key. The default is an absent key, which reads as null and is never reported.
 #[derive(Clone, Default)]
-pub(crate) struct Key(Rc<KeyNode>);
+pub(crate) struct InputKey(Rc<InputKeyNode>);
 
-impl Key {
+impl InputKey {
     pub fn document(file: &str, value: Value) -> Self {
         Self::new(Some(file.into()), String::new(), value)
     }
@@ -60,7 +60,7 @@ impl Key {
                 .collect(),
             _ => Vec::new(),
         };
-        Self(Rc::new(KeyNode {
+        Self(Rc::new(InputKeyNode {
             file,
             path,
             value,
@@ -72,7 +72,7 @@ impl Key {
     /// Builds a new mapping whose children are existing input keys. The import report still lists
     /// those keys at their original paths.
     fn regrouped(&self, children: Vec<(String, Self)>) -> Self {
-        Self(Rc::new(KeyNode {
+        Self(Rc::new(InputKeyNode {
             file: self.0.file.clone(),
             path: self.0.path.clone(),
             value: children
@@ -287,7 +287,7 @@ impl Key {
     pub fn losses(&self) -> Vec<(Self, String)> {
         let lost = |leaf: Self| {
             let verdict = leaf.0.verdict.borrow().clone()?;
-            (verdict.status == Status::Unsupported).then_some((leaf, verdict.note))
+            (verdict.status == KeyImportStatus::Unsupported).then_some((leaf, verdict.note))
         };
         self.leaves().into_iter().filter_map(lost).collect()
     }
@@ -302,13 +302,13 @@ impl Key {
 
     /// Records the import status, target field and note for each leaf below this key. Leaves that
     /// already have a status keep it. An empty value is never marked unsupported.
-    pub fn mark(&self, status: Status, field: &str, note: &str) {
+    pub fn mark(&self, status: KeyImportStatus, field: &str, note: &str) {
         for leaf in self.leaves() {
-            if status != Status::Unsupported || !leaf.is_empty() {
+            if status != KeyImportStatus::Unsupported || !leaf.is_empty() {
                 leaf.0
                     .verdict
                     .borrow_mut()
-                    .get_or_insert_with(|| KeyVerdict {
+                    .get_or_insert_with(|| KeyImportOutcome {
                         status,
                         field: field.to_owned(),
                         note: note.to_owned(),
@@ -318,31 +318,38 @@ impl Key {
     }
 
     pub fn mapped(&self, field: &str) {
-        self.mark(Status::Mapped, field, "");
+        self.mark(KeyImportStatus::Mapped, field, "");
     }
 
     pub fn changed(&self, note: &str) {
-        self.mark(Status::Changed, "", note);
+        self.mark(KeyImportStatus::Changed, "", note);
     }
 
     pub fn not_needed(&self, note: &str) {
-        self.mark(Status::NotNeeded, "", note);
+        self.mark(KeyImportStatus::NotNeeded, "", note);
     }
 
     pub fn unsupported(&self, note: &str) {
-        self.mark(Status::Unsupported, "", note);
+        self.mark(KeyImportStatus::Unsupported, "", note);
     }
 
     /// Corrects the key's entry in the import report after the value that it was mapped to was
     /// adjusted or removed.
-    pub fn revise(&self, status: Status, field: &str, note: &str) {
+    pub fn revise(&self, status: KeyImportStatus, field: &str, note: &str) {
         for leaf in self.leaves() {
             if let Some(verdict) = leaf.0.verdict.borrow_mut().as_mut()
-                && matches!(verdict.status, Status::Mapped | Status::Changed)
-                && (status != Status::NotNeeded || verdict.field == field)
+                && matches!(
+                    verdict.status,
+                    KeyImportStatus::Mapped | KeyImportStatus::Changed
+                )
+                && (status != KeyImportStatus::NotNeeded || verdict.field == field)
             {
-                let field = if status == Status::Changed { field } else { "" };
-                *verdict = KeyVerdict {
+                let field = if status == KeyImportStatus::Changed {
+                    field
+                } else {
+                    ""
+                };
+                *verdict = KeyImportOutcome {
                     status,
                     field: field.to_owned(),
                     note: note.to_owned(),
@@ -351,14 +358,14 @@ impl Key {
         }
     }
 
-    fn verdict(&self) -> KeyVerdict {
+    fn verdict(&self) -> KeyImportOutcome {
         self.0.verdict.borrow().clone().unwrap_or_else(|| {
             let (status, note) = if self.is_empty() {
-                (Status::NotNeeded, "empty")
+                (KeyImportStatus::NotNeeded, "empty")
             } else {
-                (Status::Unsupported, UNKNOWN)
+                (KeyImportStatus::Unsupported, UNKNOWN)
             };
-            KeyVerdict {
+            KeyImportOutcome {
                 status,
                 field: String::new(),
                 note: note.to_owned(),
@@ -368,7 +375,7 @@ impl Key {
 
     /// The report entries, one per leaf. A list or list item whose leaves have the same status,
     /// field and note is collapsed into one.
-    pub fn entries(&self) -> Vec<KeyEntry> {
+    pub fn entries(&self) -> Vec<KeyReportEntry> {
         let children = self.children();
         if !self.path().is_empty()
             && (children.is_empty() || self.value().is_array() || self.path().ends_with(']'))
@@ -377,7 +384,7 @@ impl Key {
             verdicts.dedup();
             if let Ok(
                 [
-                    KeyVerdict {
+                    KeyImportOutcome {
                         status,
                         field,
                         note,
@@ -385,7 +392,7 @@ impl Key {
                 ],
             ) = <[_; 1]>::try_from(verdicts)
             {
-                return vec![KeyEntry {
+                return vec![KeyReportEntry {
                     file: self.file().to_owned(),
                     key: self.0.path.clone(),
                     status,

@@ -3,7 +3,7 @@
 //!
 //! Start reading at [`import()`]. It takes the input files and [`Options`], and returns an
 //! [`ImportResult`]: a values file and a [`Report`] on every input key. The *source* is the chart,
-//! operator or file format that is imported ([`Source`]). A *verdict* is the [`Status`], target
+//! operator or file format that is imported ([`SourceFormat`]). A *verdict* is the [`KeyImportStatus`], target
 //! field and note that a key gets in the report.
 //!
 //! An import passes through these modules:
@@ -39,8 +39,16 @@ mod units;
 mod version;
 
 pub use error::Error;
-pub use options::{Options, Source};
-pub use report::{DefaultEntry, KeyEntry, Report, Status};
+/// The former name of [`SourceFormat`].
+pub use options::SourceFormat as Source;
+pub use options::{Options, SourceFormat};
+/// The former name of [`AssumedValueEntry`].
+pub use report::AssumedValueEntry as DefaultEntry;
+/// The former name of [`KeyImportStatus`].
+pub use report::KeyImportStatus as Status;
+/// The former name of [`KeyReportEntry`].
+pub use report::KeyReportEntry as KeyEntry;
+pub use report::{AssumedValueEntry, KeyImportStatus, KeyReportEntry, Report};
 
 use deployment::ImportContext;
 use input::ParsedInput;
@@ -74,25 +82,27 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
     );
     let context = ImportContext::new(deployment, &input.objects, options)?;
     let mut draft = match deployment.source {
-        Source::RocketmqOperator => rocketmq::import(&context),
-        Source::BitnamiRedis | Source::BitnamiValkey => redis::bitnami::import(&context),
-        Source::BitnamiRedisCluster | Source::BitnamiValkeyCluster => {
+        SourceFormat::RocketmqOperator => rocketmq::import(&context),
+        SourceFormat::BitnamiRedis | SourceFormat::BitnamiValkey => {
+            redis::bitnami::import(&context)
+        }
+        SourceFormat::BitnamiRedisCluster | SourceFormat::BitnamiValkeyCluster => {
             redis::bitnami_cluster::import(&context)
         }
-        Source::BitnamiRabbitmq => rabbitmq::bitnami::import(&context),
-        Source::RabbitmqOperator => rabbitmq::operator::import(&context),
-        Source::RabbitmqDefinitions | Source::TopologyOperator => {
+        SourceFormat::BitnamiRabbitmq => rabbitmq::bitnami::import(&context),
+        SourceFormat::RabbitmqOperator => rabbitmq::operator::import(&context),
+        SourceFormat::RabbitmqDefinitions | SourceFormat::TopologyOperator => {
             rabbitmq::definitions::import(&context)
         }
-        Source::OtRedisOperator => redis::ot::import(&context),
-        Source::Spotahome => redis::spotahome::import(&context),
-        Source::ValkeyHelm => redis::valkey_helm::import(&context),
-        Source::RedisHa => redis::redis_ha::import(&context),
-        Source::CloudPiratesRedis | Source::CloudPiratesValkey => {
+        SourceFormat::OtRedisOperator => redis::ot::import(&context),
+        SourceFormat::Spotahome => redis::spotahome::import(&context),
+        SourceFormat::ValkeyHelm => redis::valkey_helm::import(&context),
+        SourceFormat::RedisHa => redis::redis_ha::import(&context),
+        SourceFormat::CloudPiratesRedis | SourceFormat::CloudPiratesValkey => {
             redis::cloudpirates::import(&context)
         }
-        Source::CloudPiratesRabbitmq => rabbitmq::cloudpirates::import(&context),
-        Source::RedisConf => redis::plain::import(&context),
+        SourceFormat::CloudPiratesRabbitmq => rabbitmq::cloudpirates::import(&context),
+        SourceFormat::RedisConf => redis::plain::import(&context),
     }?;
     table::finish(&deployment.root);
     let intended = protection::IntendedAuthentication::of(&draft);
@@ -112,7 +122,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
         keys: input
             .documents
             .iter()
-            .flat_map(key::Key::entries)
+            .flat_map(key::InputKey::entries)
             .chain(draft.lost.clone())
             .collect(),
         defaults: draft.defaults(),
@@ -123,7 +133,7 @@ pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<ImportRe
 
 /// Detects the chart, operator or format that a file is for, without importing it.
 #[must_use]
-pub fn recognize(content: &[u8]) -> Option<Source> {
+pub fn recognize(content: &[u8]) -> Option<SourceFormat> {
     let options = Options::default();
     let input = ParsedInput::read(&[(String::new(), content.to_vec())], &options).ok()?;
     Some(input.select(&options).ok()?.source)

@@ -3,7 +3,7 @@
 /// A chart, operator or file format that can be imported.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Source {
+pub enum SourceFormat {
     /// Resources of the Apache RocketMQ Operator.
     RocketmqOperator,
     /// Values of Bitnami's `redis` chart.
@@ -40,7 +40,7 @@ pub enum Source {
     RedisConf,
 }
 
-impl Source {
+impl SourceFormat {
     /// All supported sources.
     pub const ALL: &[Self] = &[
         Self::RocketmqOperator,
@@ -114,7 +114,7 @@ impl Source {
 #[non_exhaustive]
 pub struct Options {
     /// The source to import from. If `None`, it is detected.
-    pub from: Option<Source>,
+    pub from: Option<SourceFormat>,
     /// The server version, or `chart-` and the chart version.
     pub source_version: Option<String>,
     /// The deployment to import: a path in umbrella values, or `KIND/NAME`.

@@ -5,7 +5,7 @@ pub(crate) use serde_json::{Value, json};
 pub(crate) use crate::deployment::ImportContext;
 pub(crate) use crate::draft::ValuesDraft;
 pub(crate) use crate::error::Error;
-pub(crate) use crate::key::Key;
+pub(crate) use crate::key::InputKey;
 pub(crate) use crate::table::MappingRule::{
     Changed, Choice, Group, NotNeeded, Only, Optional, To, Unsupported, With,
 };

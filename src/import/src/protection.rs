@@ -11,7 +11,7 @@ use crate::directives::{self, TEMPLATED};
 use crate::draft::ValuesDraft;
 use crate::error::{Error, IncompleteSnafu};
 use crate::input::ParsedInput;
-use crate::key::{Key, UNKNOWN};
+use crate::key::{InputKey, UNKNOWN};
 use crate::table::is_one_of;
 
 const SOURCE: &str = "authentication.source";
@@ -20,7 +20,7 @@ pub(crate) const SENTINEL_PASSWORD: &str =
     "Sentinels require the servers' password; set it as the Sentinel password in the clients";
 
 /// Whether an unsupported key configures a password or ACL for the servers.
-fn protects(key: &Key, note: &str) -> bool {
+fn protects(key: &InputKey, note: &str) -> bool {
     let (path, text) = (key.path().to_lowercase(), key.text().to_lowercase());
     if is_one_of(&path, "*metrics.* *exporter.* *extradeploy* *extraobjects*") {
         return false;
@@ -42,7 +42,7 @@ fn protects(key: &Key, note: &str) -> bool {
 
 /// Marks the passwords and ACL settings in a section that is not imported as unsupported. `inspect`
 /// later finds them, and so knows that the servers need a password.
-pub(crate) fn point_out(section: &Key, note: &str) {
+pub(crate) fn point_out(section: &InputKey, note: &str) {
     for key in section.leaves().iter().filter(|key| protects(key, "")) {
         // Split multi-line configuration text into directives, so that a password setting in a
         // comment is not counted.
@@ -57,7 +57,7 @@ pub(crate) fn point_out(section: &Key, note: &str) {
 
 /// Whether an unsupported key refers to configuration that could not be read. That configuration
 /// could set a password even if the source's password setting is off.
-fn hides_settings(key: &Key, note: &str) -> bool {
+fn hides_settings(key: &InputKey, note: &str) -> bool {
     let path = key.path().to_lowercase();
     note.contains(NOT_IN_INPUT)
         || (note == TEMPLATED && is_one_of(&path, "*[line-* *[include*"))
@@ -71,7 +71,7 @@ pub(crate) fn inspect(draft: &mut ValuesDraft, deployment: &SourceDeployment, in
     let Some(switch) = open.map(|one| one.key.clone()) else {
         return;
     };
-    let losses: Vec<_> = input.documents.iter().flat_map(Key::losses).collect();
+    let losses: Vec<_> = input.documents.iter().flat_map(InputKey::losses).collect();
     let is_partial = deployment.is_subchart
         || input.has_empty_file
         || losses.iter().any(|loss| loss.1 == TEMPLATED);

@@ -9,9 +9,9 @@ use serde_json::json;
 
 use crate::draft::ValuesDraft;
 use crate::error::{Error, IncompleteSnafu};
-use crate::key::Key;
+use crate::key::InputKey;
 use crate::rabbitmq::definitions::TOO_LARGE;
-use crate::report::Status;
+use crate::report::KeyImportStatus;
 use crate::secrets::InputPasswords;
 use crate::table::{NO_EQUIVALENT, is_one_of};
 use crate::units::{mebibytes, quantity};
@@ -48,7 +48,7 @@ pub(crate) fn remove_unsafe_values(draft: &mut ValuesDraft, passwords: &InputPas
             return true;
         };
         assignment.revise(
-            Status::Unsupported,
+            KeyImportStatus::Unsupported,
             &format!("{note}; set {} yourself", assignment.label()),
         );
         if !assignment.key.is_given() {
@@ -121,7 +121,7 @@ pub(crate) fn until_valid(draft: &mut ValuesDraft) -> Result<(), Error> {
                 "a default of the source"
             };
             assignment.revise(
-                Status::Changed,
+                KeyImportStatus::Changed,
                 &format!("{winner} sets the same field and takes precedence"),
             );
         }
@@ -245,32 +245,33 @@ fn remove(
             // quote input values such as passwords.
             let (status, note) = match finding.rule.as_str() {
                 "no-effect" => (
-                    Status::NotNeeded,
+                    KeyImportStatus::NotNeeded,
                     "has no effect with the other values".to_owned(),
                 ),
-                "labels-are-not-owned" => {
-                    (Status::NotNeeded, "the chart sets this label".to_owned())
-                }
+                "labels-are-not-owned" => (
+                    KeyImportStatus::NotNeeded,
+                    "the chart sets this label".to_owned(),
+                ),
                 "values-fit-config-map" | "values-fit-helm" => {
-                    (Status::Unsupported, TOO_LARGE.to_owned())
+                    (KeyImportStatus::Unsupported, TOO_LARGE.to_owned())
                 }
                 DIRECTIVE_IS_KNOWN => (
-                    Status::Unsupported,
+                    KeyImportStatus::Unsupported,
                     format!(
                         "the server starts only with {}; if the source runs another version, pass --source-version",
                         finding.allowed
                     ),
                 ),
-                "unknown-field" => (Status::Unsupported, NO_EQUIVALENT.to_owned()),
+                "unknown-field" => (KeyImportStatus::Unsupported, NO_EQUIVALENT.to_owned()),
                 _ => (
-                    Status::Unsupported,
+                    KeyImportStatus::Unsupported,
                     format!("{} allows only {}", assignment.label(), finding.allowed),
                 ),
             };
             assignment.revise(status, &note);
-            if status == Status::Unsupported && !assignment.key.is_given() {
+            if status == KeyImportStatus::Unsupported && !assignment.key.is_given() {
                 let label = assignment.label();
-                draft.report_lost(&Key::default(), &label, &note);
+                draft.report_lost(&InputKey::default(), &label, &note);
             }
         }
     }

@@ -9,7 +9,7 @@ use serde_json::Value;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Status {
+pub enum KeyImportStatus {
     /// The generated values have the same setting as the input key.
     Mapped,
     /// The generated values achieve the input key's purpose with another value or in another way.
@@ -24,13 +24,13 @@ pub enum Status {
 /// The report entry for one input key: whether it was imported, and to which field.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
-pub struct KeyEntry {
+pub struct KeyReportEntry {
     /// The file name, followed by the document number if the file has several documents.
     pub file: String,
     /// The path in the document. List indexes and the directives of configuration text are in brackets.
     pub key: String,
     /// Whether and how the key was imported.
-    pub status: Status,
+    pub status: KeyImportStatus,
     /// The field of the chart that the key was mapped to. Empty if there is none.
     pub field: String,
     /// The explanation of the status. May be empty.
@@ -41,7 +41,7 @@ pub struct KeyEntry {
 /// chart or operator.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
-pub struct DefaultEntry {
+pub struct AssumedValueEntry {
     /// The path of the field in the chart's values.
     pub field: String,
     /// The value that the import assigned.
@@ -59,9 +59,9 @@ pub struct Report {
     /// The chart that the values are for.
     pub chart: &'static str,
     /// Every input key, in input order.
-    pub keys: Vec<KeyEntry>,
+    pub keys: Vec<KeyReportEntry>,
     /// The defaults that were carried over from the source, and other assumed values.
-    pub defaults: Vec<DefaultEntry>,
+    pub defaults: Vec<AssumedValueEntry>,
     /// The next steps: actions and checks that are left to the user.
     pub steps: Vec<String>,
 }
@@ -72,16 +72,16 @@ impl Report {
     pub fn is_complete(&self) -> bool {
         self.keys
             .iter()
-            .all(|entry| entry.status != Status::Unsupported)
+            .all(|entry| entry.status != KeyImportStatus::Unsupported)
     }
 }
 
 /// The sections in print order. The most important is last, so that it stays visible in a terminal.
-const SECTIONS: [(Status, &str); 4] = [
-    (Status::NotNeeded, "not needed"),
-    (Status::Mapped, "mapped"),
-    (Status::Changed, "changed"),
-    (Status::Unsupported, "unsupported"),
+const SECTIONS: [(KeyImportStatus, &str); 4] = [
+    (KeyImportStatus::NotNeeded, "not needed"),
+    (KeyImportStatus::Mapped, "mapped"),
+    (KeyImportStatus::Changed, "changed"),
+    (KeyImportStatus::Unsupported, "unsupported"),
 ];
 
 impl fmt::Display for Report {

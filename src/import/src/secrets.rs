@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::directives::unquoted;
-use crate::key::Key;
+use crate::key::InputKey;
 use crate::table::is_one_of;
 
 const SENSITIVE: &str = "requirep* *password* *passwd* *passphrase* *passcode *psw *dsn *webhook *webhookurl *pass *pwd *pw *secret *secretkey *token *cookie *credential *credentials *apikey *accesskey *privatekey *licensekey *auth *authorization \
@@ -92,7 +92,7 @@ fn mentions_credential(text: &str) -> bool {
 pub(crate) struct InputPasswords(BTreeSet<String>);
 
 impl InputPasswords {
-    pub fn of(documents: &[Key]) -> Self {
+    pub fn of(documents: &[InputKey]) -> Self {
         let mut found = BTreeSet::new();
         let mut pending = documents.to_vec();
         while let Some(parent) = pending.pop() {

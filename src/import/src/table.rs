@@ -1,7 +1,7 @@
 //! The format of the mapping tables, and their interpreter.
 
 use crate::draft::ValuesDraft;
-use crate::key::{Key, UNKNOWN};
+use crate::key::{InputKey, UNKNOWN};
 
 /// A mapping table: each row has paths of input keys, and the rule that imports them. The first row
 /// that handles a key wins, and empty values are skipped.
@@ -19,7 +19,7 @@ pub(crate) enum MappingRule {
     /// Set a field by looking up the value in `(source, target)` pairs, ignoring case.
     Choice(&'static str, &'static [(&'static str, &'static str)]),
     /// Call a function with the key and a field.
-    With(fn(&mut ValuesDraft, &Key, &str), &'static str),
+    With(fn(&mut ValuesDraft, &InputKey, &str), &'static str),
     /// Apply a nested mapping table, whose relative fields are below the given path in the chart's
     /// values.
     Group(Table, &'static str),
@@ -51,14 +51,14 @@ pub(crate) fn is_one_of(name: &str, patterns: &str) -> bool {
 }
 
 /// Applies a table to the keys below `root`.
-pub(crate) fn apply(draft: &mut ValuesDraft, root: &Key, table: Table, group: &str) {
+pub(crate) fn apply(draft: &mut ValuesDraft, root: &InputKey, table: Table, group: &str) {
     for (paths, rule) in table {
         for path in paths.split(' ') {
             let mut keys = vec![root.clone()];
             for segment in path.split('.').filter(|segment| !segment.is_empty()) {
                 keys = keys
                     .iter()
-                    .flat_map(Key::children)
+                    .flat_map(InputKey::children)
                     .filter(|child| is_one_of(&child.0, segment))
                     .map(|child| child.1)
                     .collect();
@@ -72,14 +72,19 @@ pub(crate) fn apply(draft: &mut ValuesDraft, root: &Key, table: Table, group: &s
 
 /// Applies the first table row that matches an undivided name, such as that of a `redis.conf` directive. Returns
 /// whether a row matched.
-pub(crate) fn apply_named(draft: &mut ValuesDraft, name: &str, key: &Key, table: Table) -> bool {
+pub(crate) fn apply_named(
+    draft: &mut ValuesDraft,
+    name: &str,
+    key: &InputKey,
+    table: Table,
+) -> bool {
     let row = table.iter().find(|row| is_one_of(name, row.0));
     row.inspect(|row| row.1.apply(draft, key, "")).is_some()
 }
 
 /// Sets the report status of the input keys that no mapping table handled: not needed if empty or
 /// in a disabled section, and unsupported otherwise.
-pub(crate) fn finish(root: &Key) {
+pub(crate) fn finish(root: &InputKey) {
     for (_, key) in root.fields() {
         if key.child("enabled").boolean() == Some(false) {
             key.not_needed(DISABLED);
@@ -91,7 +96,7 @@ pub(crate) fn finish(root: &Key) {
 }
 
 impl MappingRule {
-    fn apply(self, draft: &mut ValuesDraft, key: &Key, group: &str) {
+    fn apply(self, draft: &mut ValuesDraft, key: &InputKey, group: &str) {
         let resolve = |field: &str| {
             let prefix = if field.starts_with('.') { group } else { "" };
             format!("{prefix}{field}").trim_matches('.').to_owned()

@@ -16,8 +16,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::condition::at;
-use crate::description::{Description, is_within};
-use crate::fields::Bytes;
+use crate::description::{ChartDescription, is_within};
+use crate::fields::ByteQuantity;
 use crate::view::{ReleaseValues, User};
 
 /// The name of the operation that expands PVCs. A field that is applied by this operation can only
@@ -29,7 +29,7 @@ const REPLACE_VOLUMES: &str = "replace_volumes";
 /// The effect of changing a field.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "effect", content = "operation")]
-pub enum Effect {
+pub enum ChangeEffect {
     /// The upgrade is refused.
     Refused,
     /// Applied without a restart.
@@ -44,10 +44,14 @@ pub enum Effect {
     Nothing,
 }
 
+/// The former name of [`ChangeEffect`].
+pub use self::ChangeEffect as Effect;
+
 /// A field whose value changes.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Change {
+#[schemars(rename = "Change")]
+pub struct FieldChange {
     /// The field's path.
     pub path: String,
     /// Its title in English.
@@ -58,16 +62,19 @@ pub struct Change {
     pub new: Value,
     /// The effect of the change.
     #[serde(flatten)]
-    pub effect: Effect,
+    pub effect: ChangeEffect,
     /// The effect in English, or the reason for a refusal.
     pub text: String,
     /// The same in Chinese.
     pub text_zh: String,
 }
 
+/// The former name of [`FieldChange`].
+pub use self::FieldChange as Change;
+
 /// The fields that change between two sets of values, defaults included, in the order of the model.
 #[must_use]
-pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Change> {
+pub fn changes(description: &ChartDescription, old: &Value, new: &Value) -> Vec<FieldChange> {
     let fields = description.fields().into_iter().filter_map(|field| {
         let before = at(old, field.path).unwrap_or(field.default);
         let after = at(new, field.path).unwrap_or(field.default);
@@ -91,22 +98,22 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
                 _ => field.schema["x-mutability"].as_str().unwrap_or_default(),
             };
             let (mutability, effect) = match effect(mutability, before, after) {
-                _ if !matters => (mutability, Effect::Nothing),
-                Effect::Refused
+                _ if !matters => (mutability, ChangeEffect::Nothing),
+                ChangeEffect::Refused
                     if [GROW_VOLUMES, REPLACE_VOLUMES].contains(&mutability)
                         && replaces_volumes(field.path, new) =>
                 {
-                    let operation = Effect::Operation(REPLACE_VOLUMES.to_owned());
+                    let operation = ChangeEffect::Operation(REPLACE_VOLUMES.to_owned());
                     (REPLACE_VOLUMES, operation)
                 }
                 effect => (mutability, effect),
             };
             let (text, text_zh) = match effect {
-                Effect::Nothing => NOTHING,
-                Effect::Restart => RESTARTS,
+                ChangeEffect::Nothing => NOTHING,
+                ChangeEffect::Restart => RESTARTS,
                 _ => words(mutability),
             };
-            Change {
+            FieldChange {
                 path: field.path.to_owned(),
                 title: field.schema["title"]
                     .as_str()
@@ -142,7 +149,7 @@ fn is_online(keys: &Value, before: &Value, after: &Value) -> bool {
         .all(|key| keys.iter().any(|online| online == key))
 }
 
-fn effect(mutability: &str, before: &Value, after: &Value) -> Effect {
+fn effect(mutability: &str, before: &Value, after: &Value) -> ChangeEffect {
     if let Some((growing, shrinking)) = mutability.split_once('/') {
         let one = if is_less(after, before) {
             shrinking
@@ -152,19 +159,19 @@ fn effect(mutability: &str, before: &Value, after: &Value) -> Effect {
         return effect(one, before, after);
     }
     match mutability {
-        "create-only" | "while-stopped" | REPLACE_VOLUMES => Effect::Refused,
-        "increase-only" if is_less(after, before) => Effect::Refused,
-        "increase-only" | "online" => Effect::Online,
-        "restart" => Effect::Restart,
-        "rollout" => Effect::Rollout,
-        GROW_VOLUMES if shrinks(before, after) => Effect::Refused,
-        operation => Effect::Operation(operation.to_owned()),
+        "create-only" | "while-stopped" | REPLACE_VOLUMES => ChangeEffect::Refused,
+        "increase-only" if is_less(after, before) => ChangeEffect::Refused,
+        "increase-only" | "online" => ChangeEffect::Online,
+        "restart" => ChangeEffect::Restart,
+        "rollout" => ChangeEffect::Rollout,
+        GROW_VOLUMES if shrinks(before, after) => ChangeEffect::Refused,
+        operation => ChangeEffect::Operation(operation.to_owned()),
     }
 }
 
 /// Whether a storage size decreases.
 fn shrinks(before: &Value, after: &Value) -> bool {
-    let mebibytes = |value: &Value| Bytes(value.as_str()?.to_owned()).mebibytes();
+    let mebibytes = |value: &Value| ByteQuantity(value.as_str()?.to_owned()).mebibytes();
     mebibytes(after) < mebibytes(before)
 }
 

@@ -41,7 +41,7 @@ pub enum ConditionError {
 
 /// One term of a condition: a field, with its possible values split into matching and non-matching ones.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Term {
+pub struct ConditionTerm {
     /// The field's path, such as `brokers.storage.mode`.
     pub path: String,
     /// The values for which the term holds.
@@ -50,14 +50,20 @@ pub struct Term {
     pub others: Vec<Value>,
 }
 
+/// The former name of [`ConditionTerm`].
+pub use self::ConditionTerm as Term;
+
 /// A condition: all of its terms must hold. Without terms it always holds.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Condition {
+pub struct FieldCondition {
     /// The terms, at most one per field.
-    pub terms: Vec<Term>,
+    pub terms: Vec<ConditionTerm>,
 }
 
-impl Condition {
+/// The former name of [`FieldCondition`].
+pub use self::FieldCondition as Condition;
+
+impl FieldCondition {
     /// Parses a condition.
     ///
     /// `beside` is the path of the group that relative paths are resolved in, and is empty for the root. `schema` is the chart's full
@@ -110,8 +116,8 @@ impl Condition {
     }
 }
 
-impl fmt::Display for Condition {
-    /// Writes the condition as [`Condition::read`] reads it.
+impl fmt::Display for FieldCondition {
+    /// Writes the condition as [`FieldCondition::read`] reads it.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, term) in self.terms.iter().enumerate() {
             if index > 0 {
@@ -143,7 +149,7 @@ pub fn word(value: &Value) -> String {
     }
 }
 
-fn read_term(term: &str, beside: &str, schema: &Value) -> Result<Term, ConditionError> {
+fn read_term(term: &str, beside: &str, schema: &Value) -> Result<ConditionTerm, ConditionError> {
     let (path, words, is_meant) = if let Some((path, word)) = term.split_once("==") {
         (path, vec![word], true)
     } else if let Some((path, word)) = term.split_once("!=") {
@@ -180,7 +186,7 @@ fn read_term(term: &str, beside: &str, schema: &Value) -> Result<Term, Condition
     let (values, others) = possible
         .into_iter()
         .partition(|value| words.contains(&word(value).as_str()) == is_meant);
-    Ok(Term {
+    Ok(ConditionTerm {
         path,
         values,
         others,
@@ -222,8 +228,8 @@ mod tests {
         } })
     }
 
-    fn read(text: &str) -> Result<Condition, ConditionError> {
-        Condition::read(text, "store", &schema())
+    fn read(text: &str) -> Result<FieldCondition, ConditionError> {
+        FieldCondition::read(text, "store", &schema())
     }
 
     #[test]
@@ -250,7 +256,7 @@ mod tests {
         assert!(!condition.holds(&json!({"store": {"mode": "Disk", "copies": 0}})));
         assert!(!condition.holds(&json!({"store": {"mode": "Memory", "copies": 2}})));
         assert!(!condition.holds(&json!({})));
-        assert!(Condition::default().holds(&json!({})));
+        assert!(FieldCondition::default().holds(&json!({})));
     }
 
     #[test]

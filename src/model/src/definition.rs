@@ -3,19 +3,19 @@
 use serde_json::{Value, json};
 
 use crate::extension::ValuesExtensions;
-use crate::fields::certificates::Issuance;
-use crate::fields::network::{OperationPolicy, Policy};
-use crate::fields::pod::Security;
-use crate::fields::root::Root;
-use crate::fields::self_healing::HealingRestarts;
-use crate::fields::servers::{ServerChecks, Stop};
-use crate::monitoring::catalog::Catalog;
-use crate::monitoring::forecast::Forecast;
-use crate::monitoring::values::{CertificateThresholds, Robots};
-use crate::risk::Assessment;
+use crate::fields::certificates::CertificateIssuanceFields;
+use crate::fields::network::{NetworkPolicyFields, OperationChartNetworkFields};
+use crate::fields::pod::SecurityContextFields;
+use crate::fields::root::CommonTopLevelFields;
+use crate::fields::self_healing::SelfHealingRestartFields;
+use crate::fields::servers::{ReleaseStopFields, ReplacementCheckField};
+use crate::monitoring::catalog::MonitoringCatalog;
+use crate::monitoring::forecast::VolumeForecastWindows;
+use crate::monitoring::values::{CertificateThresholds, ChatBotFields};
+use crate::risk::UpgradeAssessment;
 use crate::rules::Rule;
 use crate::view::ReleaseValues;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 
 /// A chart's fields, rules and server details that its values struct does not declare. This struct has no defaults, so every chart must set
 /// a newly added field.
@@ -35,11 +35,11 @@ pub(crate) struct ServerDefinition {
     /// The name, English help and Chinese help of each role in `extraServices`.
     pub service_roles: &'static [[&'static str; 3]],
     /// The alerts, dashboard panels and key metrics.
-    pub catalog: &'static Catalog,
+    pub catalog: &'static MonitoringCatalog,
     /// The members that elect leaders by majority, if any do.
-    pub quorum: Option<Quorum>,
+    pub quorum: Option<QuorumMembers>,
     /// Adds the risks of an upgrade that depend on fields outside the values struct, given the old and the new values.
-    pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut Assessment),
+    pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut UpgradeAssessment),
     /// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
     pub restart_refusal: fn(ReleaseValues<'_>) -> Option<&'static str>,
     /// The facts about the product, which are the same for all of its charts.
@@ -54,7 +54,7 @@ pub struct ProductFacts {
     /// The `midships-hook` subcommand that `helm test` runs.
     pub test_command: &'static str,
     /// The time ranges for forecasting volume usage.
-    pub forecast: Forecast,
+    pub forecast: VolumeForecastWindows,
     /// The minor versions (4 for 0.4) in which the startup probe of the server pods changed.
     pub probes_changed_in: &'static [u32],
     /// Whether a running server has all its data in memory, and can write its files again.
@@ -88,9 +88,9 @@ impl ChartDefinition {
             name,
             extensions: || {
                 ValuesExtensions::default()
-                    .add::<Root>(&[""])
-                    .add::<OperationPolicy>(&[""])
-                    .add::<Security>(&["hook"])
+                    .add::<CommonTopLevelFields>(&[""])
+                    .add::<OperationChartNetworkFields>(&[""])
+                    .add::<SecurityContextFields>(&["hook"])
                     .resources(&["hook"])
             },
             rules: Vec::new,
@@ -102,14 +102,14 @@ impl ChartDefinition {
 /// The manifest fields (values declared outside the values struct) that all charts with servers share. Each chart appends its own.
 pub(crate) fn server_extensions() -> ValuesExtensions {
     ValuesExtensions::default()
-        .add::<Root>(&[""])
-        .add::<ServerChecks>(&[""])
-        .add::<Stop>(&[""])
-        .add::<Robots>(&["alerts"])
+        .add::<CommonTopLevelFields>(&[""])
+        .add::<ReplacementCheckField>(&[""])
+        .add::<ReleaseStopFields>(&[""])
+        .add::<ChatBotFields>(&["alerts"])
         .add::<CertificateThresholds>(&["alerts.thresholds"])
-        .add::<Security>(&["hook"])
-        .add::<Policy>(&["networkPolicy"])
-        .add::<HealingRestarts>(&["selfHealing"])
-        .add::<Issuance>(&["tls"])
+        .add::<SecurityContextFields>(&["hook"])
+        .add::<NetworkPolicyFields>(&["networkPolicy"])
+        .add::<SelfHealingRestartFields>(&["selfHealing"])
+        .add::<CertificateIssuanceFields>(&["tls"])
         .resources(&["hook"])
 }

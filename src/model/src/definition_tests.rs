@@ -1,11 +1,11 @@
 //! Tests of the charts' definitions and of the view, which need every chart's description.
 
 use crate::charts::MODELS;
-use crate::description::Description;
+use crate::description::ChartDescription;
 use crate::manifest::{strip, strip_defaults};
 use crate::view::{FromFieldValue, ReleaseValues};
 
-fn descriptions() -> Vec<Description> {
+fn descriptions() -> Vec<ChartDescription> {
     MODELS
         .iter()
         .map(|model| model.description().unwrap())
@@ -54,6 +54,6 @@ fn no_definition_omits_a_group_that_every_chart_extends() {
 #[test]
 fn each_field_of_the_view_is_declared_with_its_type() {
     let descriptions = descriptions();
-    let schemas: Vec<_> = descriptions.iter().map(Description::schema).collect();
+    let schemas: Vec<_> = descriptions.iter().map(ChartDescription::schema).collect();
     ReleaseValues::check("", &schemas);
 }

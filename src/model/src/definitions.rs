@@ -6,10 +6,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition};
-use crate::description::{Description, DescriptionError};
-use crate::monitoring::forecast::Forecast;
+use crate::description::{ChartDescription, DescriptionError};
+use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::view::ReleaseValues;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 use crate::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
     rocketmq, rocketmq_topic_transfer,
@@ -65,7 +65,7 @@ pub fn restart_refusal(chart: &str, values: &Value) -> Option<&'static str> {
     })
 }
 
-impl Forecast {
+impl VolumeForecastWindows {
     /// The forecast time ranges for a product or a chart, by its name. Any other name gets a window of three hours and a horizon of a day.
     #[must_use]
     pub fn of(name: &str) -> Self {
@@ -77,7 +77,7 @@ impl Forecast {
     }
 }
 
-impl Description {
+impl ChartDescription {
     /// The facts about the product that a built-in chart installs, if it has servers.
     #[doc(hidden)]
     #[must_use]
@@ -105,7 +105,7 @@ impl Description {
     }
 }
 
-impl Quorum {
+impl QuorumMembers {
     /// The quorum of a chart, if it has one.
     #[must_use]
     pub fn of(chart: &str) -> Option<Self> {

@@ -30,7 +30,7 @@
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu};
 
-use crate::condition::{Condition, ConditionError, at};
+use crate::condition::{ConditionError, FieldCondition, at};
 
 /// The JSON Schema draft that all supported Helm versions and form renderers understand.
 const DIALECT: &str = "http://json-schema.org/draft-07/schema#";
@@ -41,7 +41,7 @@ pub const GENERAL: &str = "general";
 /// The top-level keys that a parent chart may set in addition to the model's fields.
 pub const OF_PARENTS: [&str; 2] = ["global", "enabled"];
 
-/// A failure to build a [`Description`]. It indicates a bug in the model.
+/// A failure to build a [`ChartDescription`]. It indicates a bug in the model.
 #[derive(Debug, Snafu)]
 pub enum DescriptionError {
     /// The defaults cannot be serialized as JSON.
@@ -62,7 +62,7 @@ pub enum DescriptionError {
 
 /// A leaf of the values tree, as opposed to a group of fields.
 #[derive(Clone, Copy, Debug)]
-pub struct Field<'a> {
+pub struct FieldDescription<'a> {
     /// The dotted path, such as `brokers.groups`.
     pub path: &'a str,
     /// The field's JSON Schema, including the `x-` keys.
@@ -70,10 +70,13 @@ pub struct Field<'a> {
     /// The value that applies if the user sets none.
     pub default: &'a Value,
     /// The condition under which the field applies and is shown in forms.
-    pub visible: &'a Condition,
+    pub visible: &'a FieldCondition,
 }
 
-impl Field<'_> {
+/// The former name of [`FieldDescription`].
+pub use self::FieldDescription as Field;
+
+impl FieldDescription<'_> {
     /// Whether the field must be non-empty while its condition holds.
     #[must_use]
     pub fn is_required(&self) -> bool {
@@ -83,15 +86,18 @@ impl Field<'_> {
 
 /// A chart's JSON Schema, its defaults and the visibility condition of each field.
 #[derive(Clone, Debug)]
-pub struct Description {
+pub struct ChartDescription {
     pub(crate) chart: String,
     schema: Value,
     defaults: Value,
     /// The path and visibility condition of every group and field, in declaration order.
-    places: Vec<(String, Condition)>,
+    places: Vec<(String, FieldCondition)>,
 }
 
-impl Description {
+/// The former name of [`ChartDescription`].
+pub use self::ChartDescription as Description;
+
+impl ChartDescription {
     /// Describes a chart by the schema that `schemars` has derived.
     pub(crate) fn from_schema(
         chart: &str,
@@ -120,7 +126,13 @@ impl Description {
         }
         let mut places = Vec::new();
         let whole = schema.clone();
-        resolve_conditions("", &mut schema, &Condition::default(), &whole, &mut places)?;
+        resolve_conditions(
+            "",
+            &mut schema,
+            &FieldCondition::default(),
+            &whole,
+            &mut places,
+        )?;
         if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
             add_those_of_parents(properties);
         }
@@ -146,12 +158,12 @@ impl Description {
 
     /// The leaf fields in declaration order. Groups are omitted.
     #[must_use]
-    pub fn fields(&self) -> Vec<Field<'_>> {
+    pub fn fields(&self) -> Vec<FieldDescription<'_>> {
         let fields = self.places.iter().filter_map(|(path, visible)| {
             let schema = self.schema_at(path)?;
             let default = at(&self.defaults, path)?;
             let is_group = schema["properties"].is_object();
-            (!is_group).then_some(Field {
+            (!is_group).then_some(FieldDescription {
                 path,
                 schema,
                 default,
@@ -176,16 +188,20 @@ impl Description {
 
     /// The field's `x-mutability-while`: a condition, and the mutability that applies if it holds both before and after a change.
     #[must_use]
-    pub fn mutability_while<'a>(&self, field: &Field<'a>) -> Option<(Condition, &'a str)> {
+    pub fn mutability_while<'a>(
+        &self,
+        field: &FieldDescription<'a>,
+    ) -> Option<(FieldCondition, &'a str)> {
         let other = &field.schema["x-mutability-while"];
-        let condition = Condition::read(other["condition"].as_str()?, "", &self.schema).ok()?;
+        let condition =
+            FieldCondition::read(other["condition"].as_str()?, "", &self.schema).ok()?;
         Some((condition, other["mutability"].as_str()?))
     }
 
     /// The visibility condition of a path, which may name a field, a group or part of a field, such as `nameServers.addresses[0]`.
     #[must_use]
-    pub fn condition(&self, path: &str) -> &Condition {
-        const ALWAYS: &Condition = &Condition { terms: Vec::new() };
+    pub fn condition(&self, path: &str) -> &FieldCondition {
+        const ALWAYS: &FieldCondition = &FieldCondition { terms: Vec::new() };
         self.places
             .iter()
             .filter(|(place, _)| is_within(path, place))
@@ -195,7 +211,7 @@ impl Description {
 
     /// The groups and fields whose condition differs from their parent's, each with that condition.
     #[must_use]
-    pub fn conditions(&self) -> Vec<(&str, &Condition)> {
+    pub fn conditions(&self) -> Vec<(&str, &FieldCondition)> {
         let own = self.places.iter().filter(|(path, condition)| {
             let above = path.rsplit_once('.').map_or("", |(above, _)| above);
             condition != self.condition(above)
@@ -206,7 +222,7 @@ impl Description {
 
     /// The required fields that apply to these values but are empty.
     #[must_use]
-    pub fn missing(&self, values: &Value) -> Vec<Field<'_>> {
+    pub fn missing(&self, values: &Value) -> Vec<FieldDescription<'_>> {
         let mut fields = self.fields();
         fields.retain(|field| {
             field.is_required()
@@ -319,9 +335,9 @@ fn flatten_choices(object: &mut Map<String, Value>) {
 fn resolve_conditions(
     path: &str,
     schema: &mut Value,
-    above: &Condition,
+    above: &FieldCondition,
     whole: &Value,
-    places: &mut Vec<(String, Condition)>,
+    places: &mut Vec<(String, FieldCondition)>,
 ) -> Result<(), DescriptionError> {
     let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) else {
         return Ok(());
@@ -334,13 +350,13 @@ fn resolve_conditions(
         };
         let own = match property["x-visible-if"].as_str() {
             Some(text) => {
-                Condition::read(text, path, whole).context(ConditionSnafu { path: &place })?
+                FieldCondition::read(text, path, whole).context(ConditionSnafu { path: &place })?
             }
-            None => Condition::default(),
+            None => FieldCondition::default(),
         };
         if let Some(text) = property["x-mutability-while"]["condition"].as_str() {
             let condition =
-                Condition::read(text, path, whole).context(ConditionSnafu { path: &place })?;
+                FieldCondition::read(text, path, whole).context(ConditionSnafu { path: &place })?;
             property["x-mutability-while"]["condition"] = json!(condition.to_string());
         }
         let condition = above.and(&own);
@@ -368,7 +384,7 @@ fn resolve_conditions(
 mod tests {
     use super::*;
 
-    fn described() -> Description {
+    fn described() -> ChartDescription {
         let schema = json!({ "properties": {
             "mode": { "type": "string", "oneOf": [
                 { "const": "Disk", "description": "On a disk.", "x-help-zh": "磁盘" },
@@ -380,7 +396,7 @@ mod tests {
             } },
         } });
         let defaults = json!({ "mode": "Disk", "disk": { "shared": false, "hosts": [] } });
-        Description::from_schema("trial", schema, defaults).unwrap()
+        ChartDescription::from_schema("trial", schema, defaults).unwrap()
     }
 
     #[test]
@@ -437,7 +453,8 @@ mod tests {
     fn a_condition_on_nothing_is_refused_with_the_fields_path() {
         let schema =
             json!({ "properties": { "a": { "type": "string", "x-visible-if": "b == C" } } });
-        let refused = Description::from_schema("trial", schema, json!({ "a": "" })).unwrap_err();
+        let refused =
+            ChartDescription::from_schema("trial", schema, json!({ "a": "" })).unwrap_err();
         assert_eq!(
             refused.to_string(),
             "a: `b` is not a boolean, enum or small integer field"

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::description::is_empty;
 
-/// The format of [`Desired`] that this version of the program writes and reads.
+/// The format of [`DesiredRelease`] that this version of the program writes and reads.
 pub const FORMAT: u32 = 1;
 
 /// The pod annotation that holds the desired state for an on-demand operation, in the format of `desired.json`.
@@ -16,7 +16,7 @@ pub const ANNOTATION: &str = "midships/desired";
 /// A release's names and all its values after Helm's merge.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Desired<V> {
+pub struct DesiredRelease<V> {
     /// The version of the file format; see [`FORMAT`].
     pub format: u32,
     /// The chart's name.
@@ -35,7 +35,10 @@ pub struct Desired<V> {
     pub values: V,
 }
 
-impl<V: Serialize> Desired<V> {
+/// The former name of [`DesiredRelease`].
+pub use self::DesiredRelease as Desired;
+
+impl<V: Serialize> DesiredRelease<V> {
     /// The JSON to hash for the fingerprint that decides whether an interrupted operation can
     /// resume. It omits values that no operation depends on, and newer options while they are off.
     /// An operation that an older hook started therefore keeps its fingerprint.

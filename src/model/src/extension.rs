@@ -8,7 +8,7 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::fields::pod::{OtherResources, PodAdditions, Security};
+use crate::fields::pod::{ExtendedResourceFields, ExtraPodFields, SecurityContextFields};
 
 /// The fields of one struct, and the dotted path of the group that they extend.
 struct ValuesExtension {
@@ -93,7 +93,8 @@ impl ValuesExtensions {
 
     /// Adds the security settings and the other fields that every `pod` group has to the `pod` groups at these paths.
     pub(crate) fn pods(self, groups: &[&str]) -> Self {
-        self.add::<Security>(groups).add::<PodAdditions>(groups)
+        self.add::<SecurityContextFields>(groups)
+            .add::<ExtraPodFields>(groups)
     }
 
     /// Extends the requests and limits in `resources` of these top-level groups.
@@ -101,7 +102,7 @@ impl ValuesExtensions {
         sections.iter().fold(self, |all, section| {
             let [requests, limits] =
                 ["requests", "limits"].map(|key| format!("{section}.resources.{key}"));
-            all.add::<OtherResources>(&[&requests, &limits])
+            all.add::<ExtendedResourceFields>(&[&requests, &limits])
         })
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::change::Effect;
+use crate::change::ChangeEffect;
 
 /// Whether a change is refused. Each side lists the values that differ from the defaults.
 fn is_refused(
@@ -20,7 +20,7 @@ fn is_refused(
         values.clone()
     });
     let changes = model.assess(&old, &new, &description).changes;
-    changes.iter().any(|it| it.effect == Effect::Refused)
+    changes.iter().any(|it| it.effect == ChangeEffect::Refused)
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn controllers_are_enabled_alone_and_without_a_rename() {
         let changes = model
             .assess(&values(old), &values(new), &description)
             .changes;
-        let refused = changes.iter().find(|it| it.effect == Effect::Refused);
+        let refused = changes.iter().find(|it| it.effect == ChangeEffect::Refused);
         assert_eq!(
             refused.map(|it| it.path.as_str()),
             expected,

@@ -11,6 +11,8 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
 
+/// The former name of [`ConnectionSecretContent`].
+pub use self::rendering::ConnectionSecretContent as Connection;
 /// The former name of [`LegacyDifferences`].
 pub use self::rendering::LegacyDifferences as Legacy;
 /// The former name of [`ManifestJson`].
@@ -18,9 +20,9 @@ pub use self::rendering::ManifestJson as Manifest;
 /// The former name of [`RenderTimeInput`].
 pub use self::rendering::RenderTimeInput as Rendering;
 pub use self::rendering::{
-    Connection, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
+    ConnectionSecretContent, INIT_PASSWORD, LegacyDifferences, ManifestJson, RenderTimeInput,
 };
-use crate::desired::{Desired, FORMAT};
+use crate::desired::{DesiredRelease, FORMAT};
 
 /// The ConfigMap key of the desired state. Every chart version writes it.
 pub const DESIRED: &str = "desired.json";
@@ -60,9 +62,9 @@ pub enum Error {
 /// The hook's input for one revision of a release, as rendered by the chart.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Input {
+pub struct HookInput {
     /// The release's names and values. Deserialize the values into the chart's values struct.
-    pub desired: Desired<Value>,
+    pub desired: DesiredRelease<Value>,
     /// `desired.json` as it is stored, whose hash identifies the revision.
     pub text: String,
     /// The Helm revision, if known.
@@ -77,7 +79,10 @@ pub struct Input {
     pub published: Value,
 }
 
-impl Input {
+/// The former name of [`HookInput`].
+pub use self::HookInput as Input;
+
+impl HookInput {
     /// Reads the keys of a ConfigMap.
     ///
     /// # Errors
@@ -111,7 +116,7 @@ impl Input {
     }
 }
 
-impl Desired<Value> {
+impl DesiredRelease<Value> {
     /// Whether the chart and the hook image are both at version 0.`minor` or later. A tag that is not a version counts as current.
     #[must_use]
     pub fn has_hook_since(&self, minor: u32) -> bool {

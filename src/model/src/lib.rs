@@ -7,18 +7,18 @@
 //! # Main types
 //!
 //! - [`model::ChartValues`] is implemented by each chart's `Values` struct, such as [`redis::Values`].
-//! - [`model::Model`] exposes a chart without its values type. Look one up by name with [`charts::model`].
-//! - [`description::Description`] holds a chart's JSON Schema, its defaults and the conditions under which fields apply.
+//! - [`model::ChartModel`] exposes a chart without its values type. Look one up by name with [`charts::model`].
+//! - [`description::ChartDescription`] holds a chart's JSON Schema, its defaults and the conditions under which fields apply.
 //! - [`rules::Rule`] is a cross-field check that runs both in Rust and as a Helm template. It reports [`rules::Finding`]s.
-//! - [`risk::Assessment`] lists the changes of an upgrade, with their risks of downtime and data loss.
-//! - [`input::Input`] is the content of a hook ConfigMap, including the desired state, [`desired::Desired`].
+//! - [`risk::UpgradeAssessment`] lists the changes of an upgrade, with their risks of downtime and data loss.
+//! - [`input::HookInput`] is the content of a hook ConfigMap, including the desired state, [`desired::DesiredRelease`].
 //!
 //! # Example
 //!
 //! Validate the values of a chart, and then assess an upgrade:
 //!
 //! ```
-//! use midships_model::change::Effect;
+//! use midships_model::change::ChangeEffect;
 //! use midships_model::charts;
 //! use serde_json::json;
 //!
@@ -40,7 +40,7 @@
 //! upgraded["nfs"]["server"] = json!("other.example");
 //! let assessment = model.assess(&values, &upgraded, &description);
 //! assert_eq!(assessment.changes[0].path, "nfs.server");
-//! assert_eq!(assessment.changes[0].effect, Effect::Refused);
+//! assert_eq!(assessment.changes[0].effect, ChangeEffect::Refused);
 //! # Ok(())
 //! # }
 //! ```

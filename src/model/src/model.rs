@@ -9,11 +9,11 @@ use serde_json::Value;
 
 use crate::change::changes;
 use crate::definitions;
-use crate::description::{Description, DescriptionError};
+use crate::description::{ChartDescription, DescriptionError};
 pub use crate::names::{full_name, release_reference};
-use crate::risk::Assessment;
-use crate::rocketmq::brokers::Naming;
-use crate::rules::{self, Finding, Release, Rule, RuleInput, RuleText, Severity};
+use crate::risk::UpgradeAssessment;
+use crate::rocketmq::brokers::BrokerNamingScheme;
+use crate::rules::{self, Finding, HelmRelease, Rule, RuleInput, RuleText, Severity};
 use crate::view::ReleaseValues;
 
 /// Implemented by each chart's values struct. Its `Default` implementation supplies the chart's defaults.
@@ -34,7 +34,7 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
 
     /// Adds the downtime, data loss and forbidden changes of an upgrade from these values to new
     /// ones.
-    fn assess(&self, _new: &Self, _assessment: &mut Assessment) {}
+    fn assess(&self, _new: &Self, _assessment: &mut UpgradeAssessment) {}
 
     /// Estimates the maximum duration of these operations in seconds. Returns `None` if the chart has no operations.
     fn estimate(&self, _operations: &[String]) -> Option<u32> {
@@ -44,7 +44,10 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
 
 /// If `fullnameOverride` or `nameOverride` is set, returns that field's name and a release named `RELEASE/FULLNAME`, from which the rules
 /// derive the overridden object names.
-fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static str, Release)> {
+fn name_override(
+    values: &Value,
+    release: Option<&HelmRelease>,
+) -> Option<(&'static str, HelmRelease)> {
     let values = ReleaseValues::of(values);
     let (field, prefix) = match (values.fullname_override(), values.name_override()) {
         ("", "") => return None,
@@ -54,7 +57,7 @@ fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static 
     let (name, namespace) = release.map_or(("", ""), |release| (&release.name, &release.namespace));
     Some((
         field,
-        Release {
+        HelmRelease {
             name: format!("{name}/{prefix}"),
             namespace: namespace.to_owned(),
         },
@@ -63,29 +66,32 @@ fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static 
 
 /// A chart's [`ChartValues`] implementation with the type erased. Its methods take values as JSON.
 #[derive(Clone, Copy, Debug)]
-pub struct Model {
+pub struct ChartModel {
     /// The chart's name.
     pub chart: &'static str,
-    describe: fn() -> Result<Description, DescriptionError>,
+    describe: fn() -> Result<ChartDescription, DescriptionError>,
     rules: fn() -> Vec<RuleText>,
     check: CheckFn,
     advisories: fn() -> Vec<RuleText>,
     advise: CheckFn,
     managed_keys: fn() -> Vec<(String, String)>,
-    assess: fn(&Value, &Value, &mut Assessment),
+    assess: fn(&Value, &Value, &mut UpgradeAssessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
 
-type CheckFn =
-    fn(&Value, Option<&Release>, &Description) -> Result<Vec<Finding>, serde_json::Error>;
+/// The former name of [`ChartModel`].
+pub use self::ChartModel as Model;
 
-impl Model {
+type CheckFn =
+    fn(&Value, Option<&HelmRelease>, &ChartDescription) -> Result<Vec<Finding>, serde_json::Error>;
+
+impl ChartModel {
     /// Creates the model of the chart whose values struct is `V`.
     #[must_use]
     pub const fn of<V: ChartValues>() -> Self {
         Self {
             chart: V::CHART,
-            describe: || Description::of::<V>(V::CHART),
+            describe: || ChartDescription::of::<V>(V::CHART),
             rules: || V::RULES.iter().map(Rule::text).collect(),
             check: |values, release, description| check(V::RULES, values, release, description),
             advisories: || V::ADVISORIES.iter().map(Rule::text).collect(),
@@ -106,7 +112,7 @@ impl Model {
     ///
     /// # Errors
     /// When the defaults cannot be serialized or a field's condition is invalid. Both indicate a bug in this crate.
-    pub fn description(&self) -> Result<Description, DescriptionError> {
+    pub fn description(&self) -> Result<ChartDescription, DescriptionError> {
         (self.describe)()
     }
 
@@ -127,15 +133,15 @@ impl Model {
     pub fn check(
         &self,
         values: &Value,
-        release: Option<&Release>,
-        description: &Description,
+        release: Option<&HelmRelease>,
+        description: &ChartDescription,
     ) -> Result<Vec<Finding>, serde_json::Error> {
-        let check = |release: Option<&Release>| {
+        let check = |release: Option<&HelmRelease>| {
             let mut findings = (self.check)(values, release, description)?;
             if ReleaseValues::of(values)
                 .brokers()
                 .naming()
-                .is(Naming::Roles)
+                .is(BrokerNamingScheme::Roles)
             {
                 // The `names-fit` rule cannot read `brokers.naming`, which the values struct lacks. With `Roles`, brokers have the same
                 // names as without controllers, so run that rule again with controllers disabled.
@@ -170,13 +176,13 @@ impl Model {
     fn check_manifest_fields(
         &self,
         values: &Value,
-        release: Option<&Release>,
-        description: &Description,
+        release: Option<&HelmRelease>,
+        description: &ChartDescription,
     ) -> Result<Vec<Finding>, serde_json::Error> {
         let named = name_override(values, release)
             .map(|(_, renamed)| renamed)
             .or_else(|| {
-                release.map(|release| Release {
+                release.map(|release| HelmRelease {
                     name: format!("/{}", full_name(self.chart, &release.name)),
                     namespace: release.namespace.clone(),
                 })
@@ -211,7 +217,7 @@ impl Model {
     /// Returns a warning for each violation of [`ChartValues::ADVISORIES`]. Returns none if the
     /// values do not fit this chart's values struct.
     #[must_use]
-    pub fn advise(&self, values: &Value, description: &Description) -> Vec<Finding> {
+    pub fn advise(&self, values: &Value, description: &ChartDescription) -> Vec<Finding> {
         let mut findings = (self.advise)(values, None, description).unwrap_or_default();
         findings.retain(|finding| finding.rule != rules::REQUIRED);
         for finding in &mut findings {
@@ -227,7 +233,7 @@ impl Model {
         &self,
         old: &Value,
         new: &Value,
-        description: &Description,
+        description: &ChartDescription,
     ) -> Vec<Finding> {
         let existing = self.advise(old, description);
         let mut findings = self.advise(new, description);
@@ -240,8 +246,13 @@ impl Model {
 
     /// The changes between two sets of complete values, with their risks.
     #[must_use]
-    pub fn assess(&self, old: &Value, new: &Value, description: &Description) -> Assessment {
-        Assessment::of(changes(description, old, new), |assessment| {
+    pub fn assess(
+        &self,
+        old: &Value,
+        new: &Value,
+        description: &ChartDescription,
+    ) -> UpgradeAssessment {
+        UpgradeAssessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
             if let Some(servers) = definitions::servers(self.chart) {
                 (servers.assess)(ReleaseValues::of(old), ReleaseValues::of(new), assessment);
@@ -259,8 +270,8 @@ impl Model {
 fn check<V: ChartValues>(
     table: &[Rule<V>],
     values: &Value,
-    release: Option<&Release>,
-    description: &Description,
+    release: Option<&HelmRelease>,
+    description: &ChartDescription,
 ) -> Result<Vec<Finding>, serde_json::Error> {
     let Some(values) = read::<V>(values) else {
         return Ok(Vec::new());

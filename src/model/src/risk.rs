@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::change::{Change, Effect, words};
+use crate::change::{ChangeEffect, FieldChange, words};
 use crate::description::is_within;
 
 /// A message in English and in Chinese.
@@ -24,7 +24,8 @@ pub enum RiskKind {
 /// A consequence of an upgrade to review before running it.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Risk {
+#[schemars(rename = "Risk")]
+pub struct UpgradeRisk {
     /// The kind of risk.
     pub kind: RiskKind,
     /// The changed fields that cause it.
@@ -35,19 +36,25 @@ pub struct Risk {
     pub text_zh: String,
 }
 
+/// The former name of [`UpgradeRisk`].
+pub use self::UpgradeRisk as Risk;
+
 /// The changes of an upgrade with their risks. Its methods select changes by the paths of fields or groups, and do nothing if
 /// none of those changed.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Assessment {
+pub struct UpgradeAssessment {
     /// The changed fields, in the order of the model.
-    pub changes: Vec<Change>,
+    pub changes: Vec<FieldChange>,
     /// The risks, most severe first.
-    pub risks: Vec<Risk>,
+    pub risks: Vec<UpgradeRisk>,
 }
 
-impl Assessment {
+/// The former name of [`UpgradeAssessment`].
+pub use self::UpgradeAssessment as Assessment;
+
+impl UpgradeAssessment {
     /// Builds an assessment of `changes`: runs the chart's own `assess`, then adds the risks of the fields that all charts share.
-    pub(crate) fn of(changes: Vec<Change>, assess: impl FnOnce(&mut Self)) -> Self {
+    pub(crate) fn of(changes: Vec<FieldChange>, assess: impl FnOnce(&mut Self)) -> Self {
         let mut assessment = Self {
             changes,
             risks: Vec::new(),
@@ -64,26 +71,25 @@ impl Assessment {
 
     /// The paths of the changed fields that restart pods, except for the fields within `group`.
     pub(crate) fn restarts_outside(&self, group: &str) -> Vec<String> {
-        let restarts = self
-            .changes
-            .iter()
-            .filter(|change| change.effect == Effect::Restart && !is_within(&change.path, group));
+        let restarts = self.changes.iter().filter(|change| {
+            change.effect == ChangeEffect::Restart && !is_within(&change.path, group)
+        });
         restarts.map(|change| change.path.clone()).collect()
     }
 
     /// Marks changes that the upgrade would refuse.
     pub(crate) fn refuse(&mut self, paths: &[impl AsRef<str>], reason: Text<'_>) {
-        self.replace(paths, &Effect::Refused, reason);
+        self.replace(paths, &ChangeEffect::Refused, reason);
     }
 
     /// Marks the changes at `paths` as restarting pods, for fields that need a restart only in certain configurations.
     pub(crate) fn mark_restart(&mut self, paths: &[&str]) {
-        self.replace(paths, &Effect::Restart, crate::change::RESTARTS);
+        self.replace(paths, &ChangeEffect::Restart, crate::change::RESTARTS);
     }
 
     /// Marks the changes at `paths` as needing no restart, for fields that restart pods only in other configurations.
     pub(crate) fn mark_online(&mut self, paths: &[&str]) {
-        self.replace(paths, &Effect::Online, words("online"));
+        self.replace(paths, &ChangeEffect::Online, words("online"));
     }
 
     /// Records a risk. Each affected change mentions it too, for clients that show only a change's text.
@@ -105,7 +111,7 @@ impl Assessment {
             affected.push(change.path.clone());
         }
         if !affected.is_empty() {
-            self.risks.push(Risk {
+            self.risks.push(UpgradeRisk {
                 kind,
                 paths: affected,
                 text: text.0.to_owned(),
@@ -114,7 +120,7 @@ impl Assessment {
         }
     }
 
-    fn replace(&mut self, paths: &[impl AsRef<str>], effect: &Effect, text: Text<'_>) {
+    fn replace(&mut self, paths: &[impl AsRef<str>], effect: &ChangeEffect, text: Text<'_>) {
         for change in self.select(paths) {
             change.effect = effect.clone();
             text.0.clone_into(&mut change.text);
@@ -122,9 +128,9 @@ impl Assessment {
         }
     }
 
-    fn select(&mut self, paths: &[impl AsRef<str>]) -> impl Iterator<Item = &mut Change> {
+    fn select(&mut self, paths: &[impl AsRef<str>]) -> impl Iterator<Item = &mut FieldChange> {
         self.changes.iter_mut().filter(move |change| {
-            !matches!(change.effect, Effect::Refused | Effect::Nothing)
+            !matches!(change.effect, ChangeEffect::Refused | ChangeEffect::Nothing)
                 && paths
                     .iter()
                     .any(|path| is_within(&change.path, path.as_ref()))
@@ -133,8 +139,8 @@ impl Assessment {
 }
 
 /// The risk of a change to a field that has the same meaning in every chart, such as disabling an endpoint.
-fn shared_risk(change: &Change) -> Option<(RiskKind, Text<'static>)> {
-    let Change { path, old, new, .. } = change;
+fn shared_risk(change: &FieldChange) -> Option<(RiskKind, Text<'static>)> {
+    let FieldChange { path, old, new, .. } = change;
     let (group, name) = path.rsplit_once('.').unwrap_or(("", path));
     let removes_endpoint = match (group, name) {
         ("proxy" | "haproxy" | "ingress" | "route", "enabled")

@@ -24,19 +24,22 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::description::{Description, Field};
+use crate::description::{ChartDescription, FieldDescription};
 
 /// The rule ID reported for a required field that is empty.
 pub const REQUIRED: &str = "required";
 
 /// The Helm release whose values are validated.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Release {
+pub struct HelmRelease {
     /// The release name, `.Release.Name` in templates.
     pub name: String,
     /// The release namespace, `.Release.Namespace` in templates.
     pub namespace: String,
 }
+
+/// The former name of [`HelmRelease`].
+pub use self::HelmRelease as Release;
 
 /// The input of a rule's check.
 #[derive(Debug)]
@@ -44,7 +47,7 @@ pub struct RuleInput<'a, V> {
     /// All values, defaults included.
     pub values: &'a V,
     /// The release, if known. Rules about object names are skipped without it.
-    pub release: Option<&'a Release>,
+    pub release: Option<&'a HelmRelease>,
 }
 
 /// The former name of [`RuleInput`].
@@ -82,7 +85,7 @@ impl Violation {
 
 /// A test case for a rule. Tests run it against both the Rust check and the Helm template.
 #[derive(Clone, Copy, Debug)]
-pub struct Example {
+pub struct RuleTestCase {
     /// The release's name.
     pub release: &'static str,
     /// The values as JSON, to be merged over the defaults.
@@ -90,6 +93,9 @@ pub struct Example {
     /// The paths that the rule must report; empty if it must accept the values.
     pub paths: &'static [&'static str],
 }
+
+/// The former name of [`RuleTestCase`].
+pub use self::RuleTestCase as Example;
 
 /// A cross-field check on values of type `V`, in Rust and as a Helm template, with its messages and test cases.
 #[derive(Debug)]
@@ -110,7 +116,7 @@ pub struct Rule<V> {
     /// has a single empty name.
     pub sections: &'static [&'static str],
     /// Cases that must be accepted or refused.
-    pub examples: &'static [Example],
+    pub examples: &'static [RuleTestCase],
 }
 
 /// A [`Rule`] without its Rust check, and therefore independent of the values type: its messages, template and test cases.
@@ -127,7 +133,7 @@ pub struct RuleText {
     /// The values sections, such as `brokers`, that the rule is applied to.
     pub sections: &'static [&'static str],
     /// Cases that must be accepted or refused.
-    pub examples: &'static [Example],
+    pub examples: &'static [RuleTestCase],
 }
 
 impl<V> Rule<V> {
@@ -238,7 +244,7 @@ impl fmt::Display for Finding {
 impl Finding {
     /// The finding for a required field that is empty while its condition holds.
     #[must_use]
-    pub fn missing(field: &Field<'_>) -> Self {
+    pub fn missing(field: &FieldDescription<'_>) -> Self {
         let hint = match field.visible.terms.last() {
             Some(term) => format!("set the field, or change {}", term.path),
             None => "set the field".to_owned(),
@@ -273,7 +279,7 @@ impl Finding {
 pub fn check<V: Serialize>(
     rules: &[Rule<V>],
     subject: &RuleInput<V>,
-    description: &Description,
+    description: &ChartDescription,
 ) -> Result<Vec<Finding>, serde_json::Error> {
     let values = serde_json::to_value(subject.values)?;
     let missing = description.missing(&values);

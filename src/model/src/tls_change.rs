@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::redis::role::Role;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::rocketmq::name_servers::NameServerSource;
 use crate::view::ReleaseValues;
 
@@ -49,7 +49,7 @@ pub(crate) fn assess(
     old: ReleaseValues<'_>,
     new: ReleaseValues<'_>,
     splits_servers: bool,
-    assessment: &mut Assessment,
+    assessment: &mut UpgradeAssessment,
 ) {
     if old.stopped() || new.stopped() {
         // Only these `tls` fields can be refused. The others only describe the issued certificate, and the hook does not see them.

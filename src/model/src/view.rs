@@ -6,7 +6,7 @@
 //! | Type | Reads as |
 //! | --- | --- |
 //! | `Option<T>` | `None`. Use it wherever a caller must tell missing evidence from an answer. |
-//! | [`Choice<T>`] | [`Choice::Absent`] or [`Choice::Unknown`] |
+//! | [`EnumFieldValue<T>`] | [`EnumFieldValue::Absent`] or [`EnumFieldValue::Unknown`] |
 //! | `bool` | `false`. Use it only for a feature that is off unless it is enabled. |
 //! | `&str`, `Vec<T>` | Empty |
 //!
@@ -16,13 +16,13 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::backup::Location;
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::fields::network::ServiceType;
-use crate::fields::{Retention, StorageMode};
+use crate::fields::{PvcRetention, StorageMode};
 use crate::redis::authentication::PasswordSource;
 use crate::redis::persistence::PersistenceMode;
 use crate::redis::role::Role;
-use crate::rocketmq::brokers::{Naming, Timing};
+use crate::rocketmq::brokers::{BrokerNamingScheme, SyncMode};
 use crate::rocketmq::name_servers::NameServerSource;
 
 /// A Rust type that the view can convert a field's JSON value to.
@@ -37,7 +37,7 @@ pub(crate) trait FromFieldValue<'a> {
 
 /// A field with a fixed set of values.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Choice<T> {
+pub enum EnumFieldValue<T> {
     /// The release does not have the field.
     Absent,
     /// A value that this version knows.
@@ -46,7 +46,10 @@ pub enum Choice<T> {
     Unknown,
 }
 
-impl<T: Copy + PartialEq> Choice<T> {
+/// The former name of [`EnumFieldValue`].
+pub use self::EnumFieldValue as Choice;
+
+impl<T: Copy + PartialEq> EnumFieldValue<T> {
     /// Whether the field has this value.
     #[must_use]
     pub fn is(self, value: T) -> bool {
@@ -91,7 +94,7 @@ leaves! {
     impl[] &'a str as &'a str: |value| value.as_str().unwrap_or_default();
     impl[] &'a Value as Value: |value| value;
     impl[T] Option<T> as T: |value| T::deserialize(value).ok();
-    impl[T] Choice<T> as T: |value| match T::deserialize(value) {
+    impl[T] EnumFieldValue<T> as T: |value| match T::deserialize(value) {
         Ok(known) => Self::Known(known),
         Err(_) if value.is_null() => Self::Absent,
         Err(_) => Self::Unknown,
@@ -179,7 +182,8 @@ groups! {
     Alerts { thresholds: Thresholds<'a> }
     /// `authentication` of Redis and RabbitMQ.
     Authentication {
-        source: Choice<PasswordSource>, secret_name: &'a str, secret_key: Option<&'a str>, username: Option<&'a str>, users: Vec<User<'a>>,
+        source: EnumFieldValue<PasswordSource>, secret_name: &'a str, secret_key: Option<&'a str>, username: Option<&'a str>,
+        users: Vec<User<'a>>,
         users_secret_name: &'a str,
     }
     /// The `backup` values.
@@ -187,7 +191,8 @@ groups! {
     /// `brokers` of RocketMQ.
     Brokers {
         enabled: Option<bool>, allow_restart: Option<bool>, cluster_name: &'a str, configuration: &'a Value, groups: Option<u64>,
-        image: Image<'a>, name_prefix: &'a str, naming: Choice<Naming>, replicas_per_group: Option<u64>, replication: Choice<Timing>,
+        image: Image<'a>, name_prefix: &'a str, naming: EnumFieldValue<BrokerNamingScheme>, replicas_per_group: Option<u64>,
+        replication: EnumFieldValue<SyncMode>,
         storage: Storage<'a>,
     }
     /// `controllers` of RocketMQ.
@@ -206,17 +211,19 @@ groups! {
     Limits { memory: &'a str }
     /// `nameServers` of RocketMQ.
     NameServers {
-        source: Choice<NameServerSource>, addresses: Vec<Option<&'a str>>, count: Option<u64>, extra_addresses: Vec<&'a str>,
+        source: EnumFieldValue<NameServerSource>, addresses: Vec<Option<&'a str>>, count: Option<u64>, extra_addresses: Vec<&'a str>,
         release: OtherRelease<'a>,
     }
     /// `nameServers.release` of RocketMQ.
     OtherRelease { name: &'a str, namespace: &'a str }
     /// The `outside` values, which configure external access.
-    Outside { r#type: Choice<ServiceType>, load_balancers: bool, node_ports: bool }
+    Outside { r#type: EnumFieldValue<ServiceType>, load_balancers: bool, node_ports: bool }
     /// `persistence` of Redis and RabbitMQ. Only Redis has a mode.
-    Persistence { mode: Choice<PersistenceMode>, storage: Storage<'a> }
+    Persistence { mode: EnumFieldValue<PersistenceMode>, storage: Storage<'a> }
     /// `replication` of Redis.
-    Replication { role: Choice<Role>, discard_local_data: bool, force_promotion: bool, primary_host: &'a str, primary_port: Option<u16> }
+    Replication {
+        role: EnumFieldValue<Role>, discard_local_data: bool, force_promotion: bool, primary_host: &'a str, primary_port: Option<u16>,
+    }
     /// A `resources` group.
     Resources { limits: Limits<'a> }
     /// `sentinels` of Redis.
@@ -226,7 +233,7 @@ groups! {
     /// `servers` of Redis with Sentinel.
     Servers { min_replicas: Option<u64>, replicas: Option<u64> }
     /// `haproxy.service` of Redis.
-    Service { r#type: Choice<ServiceType> }
+    Service { r#type: EnumFieldValue<ServiceType> }
     /// `shards` of Redis Cluster.
     Shards { count: Option<u64>, replicas_per_shard: Option<u64> }
     /// An entry of `topology.shovels`.
@@ -236,8 +243,8 @@ groups! {
     }
     /// A `storage` group.
     Storage {
-        mode: Choice<StorageMode>, access_mode: Option<&'a str>, class_name: Option<&'a str>, lost_nodes: Vec<Option<&'a str>>,
-        on_scale_in: Choice<Retention>, size: Option<&'a str>,
+        mode: EnumFieldValue<StorageMode>, access_mode: Option<&'a str>, class_name: Option<&'a str>, lost_nodes: Vec<Option<&'a str>>,
+        on_scale_in: EnumFieldValue<PvcRetention>, size: Option<&'a str>,
     }
     /// A group of which only `enabled` is read, such as `takeover` or `zones`.
     Switch { enabled: bool }
@@ -313,7 +320,7 @@ impl Persistence<'_> {
     }
 }
 
-impl Desired<Value> {
+impl DesiredRelease<Value> {
     /// The typed view of these values.
     #[doc(hidden)]
     #[must_use]
@@ -371,7 +378,7 @@ mod tests {
             let values = ReleaseValues::of(&values);
             assert_eq!(values.brokers().enabled(), None);
             assert_eq!(values.brokers().groups(), None);
-            assert_eq!(values.storage_of("brokers").mode(), Choice::Absent);
+            assert_eq!(values.storage_of("brokers").mode(), EnumFieldValue::Absent);
             assert_eq!(values.tls().secret_name(), None);
             assert!(values.plugins().is_empty());
         }

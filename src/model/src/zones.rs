@@ -32,7 +32,7 @@ impl Default for Zones {
 
 /// The members of a chart that elect leaders by majority.
 #[derive(Clone, Copy, Debug)]
-pub struct Quorum {
+pub struct QuorumMembers {
     /// The path of the values field that sets the number of voting members.
     pub field: &'static str,
     /// The `midships/component` label of the voting pods; `None` if a pod's current role decides
@@ -40,7 +40,10 @@ pub struct Quorum {
     pub component: Option<&'static str>,
 }
 
-impl Quorum {
+/// The former name of [`QuorumMembers`].
+pub use self::QuorumMembers as Quorum;
+
+impl QuorumMembers {
     /// The number of voting members, read from `values`, which must include the defaults.
     #[must_use]
     pub fn size(self, values: &Value) -> Option<usize> {
@@ -69,8 +72,8 @@ const VOTERS: Int = int("{section}");
 const PER_ZONE: Int = VOTERS.div_ceil(&COUNT);
 
 /// Requires that a majority of evenly spread voting members survives the loss of any zone. Charts
-/// apply the rule to their [`Quorum::field`].
-pub(crate) const MAJORITY_SURVIVES: Spec = Spec {
+/// apply the rule to their [`QuorumMembers::field`].
+pub(crate) const MAJORITY_SURVIVES: RuleSpec = RuleSpec {
     id: "majority-survives-zone-loss",
     allowed: "fewer than half of the voting members in any one zone",
     hint: "use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)",

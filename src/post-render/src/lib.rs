@@ -3,7 +3,7 @@
 //!
 //! [`Policy::read`] parses the policy, and [`ImageLockFile::read`] an optional file of image digests.
 //! [`PostRenderer::render`] takes a stream of YAML documents, and returns the new stream or a
-//! [`Refusal`], which lists each [`Violation`] or names an invalid document. The crate does no I/O.
+//! [`StreamRejection`], which lists each [`Violation`] or names an invalid document. The crate does no I/O.
 //!
 //! Changes are text edits, so everything that no rule touches is preserved byte for byte. A
 //! document that cannot be edited in place, such as one with aliases, is first rewritten in an
@@ -48,13 +48,19 @@ pub use policy::DenyRule as Deny;
 pub use policy::DigestPinning as Digests;
 /// The former name of [`FieldCheck`].
 pub use policy::FieldCheck as Check;
+/// The former name of [`ImageRewrites`].
+pub use policy::ImageRewrites as Images;
+/// The former name of [`PodPlacement`].
+pub use policy::PodPlacement as Placement;
 /// The former name of [`UnlockedImagePolicy`].
 pub use policy::UnlockedImagePolicy as Unlocked;
 pub use policy::{
-    Annotations, DenyRule, DigestPinning, FieldCheck, ImageCheck, Images, Labels, Placement,
-    Policy, PolicyError, PullSecrets, Selector, Toleration, UnlockedImagePolicy,
+    Annotations, DenyRule, DigestPinning, FieldCheck, ImageCheck, ImageRewrites, Labels,
+    PodPlacement, Policy, PolicyError, PullSecrets, Selector, Toleration, UnlockedImagePolicy,
 };
 pub use schema::schema;
 /// The former name of [`DocumentError`].
 pub use stream::DocumentError as Faulty;
-pub use stream::{DocumentError, PostRenderer, Refusal};
+/// The former name of [`StreamRejection`].
+pub use stream::StreamRejection as Refusal;
+pub use stream::{DocumentError, PostRenderer, StreamRejection};

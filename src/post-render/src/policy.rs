@@ -94,7 +94,7 @@ pub enum PolicyError {
 #[schemars(title = "midships post-render policy")]
 pub struct Policy {
     /// Image rewrites for pods and pod templates.
-    pub images: Images,
+    pub images: ImageRewrites,
     /// Labels to set on objects. Selectors and volumeClaimTemplates are never changed.
     pub labels: Vec<Labels>,
     /// Annotations to set on objects.
@@ -102,7 +102,7 @@ pub struct Policy {
     /// `imagePullSecrets` to add to pods and pod templates.
     pub pull_secrets: Vec<PullSecrets>,
     /// Node selectors and tolerations to add to pods and pod templates.
-    pub placement: Vec<Placement>,
+    pub placement: Vec<PodPlacement>,
     /// Objects to annotate with `helm.sh/resource-policy: keep`, so that Helm never deletes them.
     pub keep: Vec<Selector>,
     /// Rules that fail the release.
@@ -112,7 +112,8 @@ pub struct Policy {
 /// Container image rewrites.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Images {
+#[schemars(rename = "Images")]
+pub struct ImageRewrites {
     /// Registry mirrors. The longest matching prefix wins.
     pub mirrors: Vec<Mirror>,
     /// Digest pinning from the lock file (`--lock`).
@@ -197,7 +198,8 @@ pub struct PullSecrets {
 /// Pod scheduling constraints.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Placement {
+#[schemars(rename = "Placement")]
+pub struct PodPlacement {
     /// Pods and workloads to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,

@@ -12,7 +12,7 @@ use granit_parser::ScanError;
 
 use self::assembly::{OutputBuilder, RenderedPart};
 use self::position::{DocumentRange, end_of, error_at, syntax_error, template_path};
-pub use self::refusal::{DocumentError, Refusal};
+pub use self::refusal::{DocumentError, StreamRejection};
 use self::split::{chunks, split};
 use crate::canonical::{self, MergePrecedence};
 use crate::change::change;
@@ -73,7 +73,7 @@ impl PostRenderer {
     /// # Errors
     /// When the stream is not valid YAML, with the first error, or when objects break rules, with
     /// all violations.
-    pub fn render(&self, stream: Vec<u8>) -> Result<Vec<u8>, Refusal> {
+    pub fn render(&self, stream: Vec<u8>) -> Result<Vec<u8>, StreamRejection> {
         let text = match String::from_utf8(stream) {
             Ok(text) => text,
             Err(error) => {
@@ -83,7 +83,7 @@ impl PostRenderer {
                     String::from_utf8_lossy(bytes.get(..good).unwrap_or_default()).into_owned();
                 let message = "invalid UTF-8; save all chart files as UTF-8".to_owned();
                 let fault = error_at(&before, before.len(), None, message);
-                return Err(Refusal::Document { fault });
+                return Err(StreamRejection::Document { fault });
             }
         };
         let parts = split(&text);
@@ -107,7 +107,7 @@ impl PostRenderer {
         };
         let mut all = OutputBuilder::new(&text);
         for (result, part) in results.into_iter().zip(&parts) {
-            let fault = |fault| Refusal::Document {
+            let fault = |fault| StreamRejection::Document {
                 fault: all.to_absolute_position(fault),
             };
             let result = result.map_err(fault)?;
@@ -117,7 +117,7 @@ impl PostRenderer {
         if all.violations.is_empty() {
             Ok(all.text.unwrap_or(text).into_bytes())
         } else {
-            Err(Refusal::Denied {
+            Err(StreamRejection::Denied {
                 violations: all.violations,
             })
         }

@@ -132,7 +132,7 @@ pub(crate) struct Authorizer {
 
 /// The authentication scheme that a `WWW-Authenticate` header requests.
 #[derive(Debug, PartialEq, Eq)]
-enum Challenge {
+enum AuthChallenge {
     Basic,
     Bearer {
         realm: String,
@@ -225,18 +225,18 @@ impl Authorizer {
             .context(LoginSnafu { registry })?;
         match (challenge(answer.headers()), credentials) {
             (None, _) => ChallengeSnafu { registry }.fail(),
-            (Some(Challenge::Bearer { realm, service }), credentials) => {
+            (Some(AuthChallenge::Bearer { realm, service }), credentials) => {
                 let realm = self.validate_realm(&realm)?;
                 self.token(realm, service, repository, credentials).await
             }
-            (Some(Challenge::Basic), Credentials::Basic { user, password }) => {
+            (Some(AuthChallenge::Basic), Credentials::Basic { user, password }) => {
                 Ok(RequestAuth::Basic {
                     user: user.clone(),
                     password: password.clone(),
                 })
             }
-            (Some(Challenge::Basic), Credentials::Anonymous) => Ok(RequestAuth::None),
-            (Some(Challenge::Basic), Credentials::Identity { .. }) => {
+            (Some(AuthChallenge::Basic), Credentials::Anonymous) => Ok(RequestAuth::None),
+            (Some(AuthChallenge::Basic), Credentials::Identity { .. }) => {
                 IdentityOnlySnafu { registry }.fail()
             }
         }
@@ -386,7 +386,7 @@ impl Authorizer {
 
 /// Selects the challenge to respond to. Bearer is preferred, because Basic sends the password with
 /// every request.
-fn challenge(headers: &HeaderMap) -> Option<Challenge> {
+fn challenge(headers: &HeaderMap) -> Option<AuthChallenge> {
     let mut basic = false;
     for header in headers.get_all(WWW_AUTHENTICATE) {
         let Ok(text) = header.to_str() else { continue };
@@ -402,12 +402,12 @@ fn challenge(headers: &HeaderMap) -> Option<Challenge> {
             } else if found.scheme.eq_ignore_ascii_case("Bearer")
                 && let Some(realm) = parameter("realm")
             {
-                return Some(Challenge::Bearer {
+                return Some(AuthChallenge::Bearer {
                     realm,
                     service: parameter("service"),
                 });
             }
         }
     }
-    basic.then_some(Challenge::Basic)
+    basic.then_some(AuthChallenge::Basic)
 }

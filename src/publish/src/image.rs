@@ -60,7 +60,7 @@ const USER: &str = "65532:65532";
 
 /// A midships program that is published as a container image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Program {
+pub enum PublishedProgram {
     /// `midships-hook`, which runs in the charts' hook Jobs.
     Hook,
     /// `midships-console`, the web console. It has a separate image to keep the hook image small,
@@ -68,7 +68,7 @@ pub enum Program {
     Console,
 }
 
-impl Program {
+impl PublishedProgram {
     /// The last segment of the image's repository, which is a sibling of the chart repositories.
     #[must_use]
     pub fn repository(self) -> &'static str {
@@ -181,7 +181,7 @@ impl Architecture {
     }
 }
 
-/// A single-architecture container image of a [`Program`].
+/// A single-architecture container image of a [`PublishedProgram`].
 #[derive(Clone, Debug)]
 pub struct Image {
     architecture: Architecture,
@@ -194,9 +194,9 @@ impl Image {
     ///
     /// # Errors
     /// When the binary is not static, its architecture is unsupported, or the image reaches
-    /// [`Program::largest`].
+    /// [`PublishedProgram::largest`].
     pub fn new(
-        program: Program,
+        program: PublishedProgram,
         binary: &[u8],
         version: &str,
         created: Timestamp,
@@ -209,7 +209,7 @@ impl Image {
     /// # Errors
     /// When the binary is not static, its architecture is unsupported, or the image reaches `limit`.
     pub fn with_size_limit(
-        program: Program,
+        program: PublishedProgram,
         binary: &[u8],
         version: &str,
         created: Timestamp,
@@ -398,7 +398,7 @@ mod tests {
     fn knows_the_processor_of_a_static_program() {
         for (machine, name) in [(62, "amd64"), (183, "arm64")] {
             let image = Image::new(
-                Program::Hook,
+                PublishedProgram::Hook,
                 &program(machine, &[1, 2]),
                 "0.1.0",
                 Timestamp::DEFAULT,
@@ -418,7 +418,7 @@ mod tests {
         let mut object = program(62, &[]);
         object[16] = 1;
         let mut large = program(62, &[]);
-        large.resize(Program::Hook.largest(), 0);
+        large.resize(PublishedProgram::Hook.largest(), 0);
         for (binary, expected) in [
             (b"#!/bin/sh\n".to_vec(), "binary: not an ELF file"),
             (
@@ -439,7 +439,7 @@ mod tests {
                 "image: 40003072 bytes unpacked, but the limit is 40000000; use a release build, or pass --allow-large-images",
             ),
         ] {
-            let message = Image::new(Program::Hook, &binary, "0.1.0", Timestamp::DEFAULT)
+            let message = Image::new(PublishedProgram::Hook, &binary, "0.1.0", Timestamp::DEFAULT)
                 .unwrap_err()
                 .to_string();
             assert!(message.starts_with(expected), "{message}");
@@ -449,7 +449,7 @@ mod tests {
     #[test]
     fn the_archive_names_every_blob_by_its_digest() {
         let image = Image::new(
-            Program::Hook,
+            PublishedProgram::Hook,
             &program(62, &[1]),
             "0.1.0+1",
             Timestamp::DEFAULT,

@@ -112,9 +112,9 @@ const MAXIMUM_ARCHIVE_BYTES: u64 = 100 * 1024 * 1024;
 
 /// The base URL under which a web server serves the chart archives.
 #[derive(Clone, Debug)]
-pub struct BaseAddress(Url);
+pub struct RepositoryBaseUrl(Url);
 
-impl BaseAddress {
+impl RepositoryBaseUrl {
     /// Parses `http://HOST[:PORT][/PATH]` or `https://…`.
     ///
     /// # Errors
@@ -228,7 +228,7 @@ impl Index {
     /// changes and `existing` is `Keep`.
     pub fn build(
         archives: &BTreeMap<String, Vec<u8>>,
-        base: &BaseAddress,
+        base: &RepositoryBaseUrl,
         earlier: &[Self],
         existing: OverwritePolicy,
         created: Timestamp,

@@ -48,8 +48,12 @@ pub use crate::credentials::CredentialsSource as Login;
 pub use crate::credentials::{
     Credentials, CredentialsSource, Error as CredentialsError, without_line_end,
 };
-pub use crate::image::{Architecture, Error as ImageError, Image, Program};
-pub use crate::index::{BaseAddress, Error as IndexError, Index};
+/// The former name of [`PublishedProgram`].
+pub use crate::image::PublishedProgram as Program;
+pub use crate::image::{Architecture, Error as ImageError, Image, PublishedProgram};
+/// The former name of [`RepositoryBaseUrl`].
+pub use crate::index::RepositoryBaseUrl as BaseAddress;
+pub use crate::index::{Error as IndexError, Index, RepositoryBaseUrl};
 pub use crate::metadata::{Dependency, Error as MetadataError, Maintainer, Metadata};
 pub use crate::multi_arch::{DuplicateArchitecture, image_artifacts};
 pub use crate::package::{Error as PackageError, Package};
@@ -57,7 +61,9 @@ pub use crate::package::{Error as PackageError, Package};
 pub use crate::progress::ProgressBars as Bars;
 /// The former name of [`ProgressLines`].
 pub use crate::progress::ProgressLines as Lines;
-pub use crate::progress::{Progress, ProgressBars, ProgressLines};
+/// The former name of [`PushProgressReporter`].
+pub use crate::progress::PushProgressReporter as Progress;
+pub use crate::progress::{ProgressBars, ProgressLines, PushProgressReporter};
 /// The former name of [`OverwritePolicy`].
 pub use crate::registry::OverwritePolicy as Existing;
 /// The former name of [`PushOutcome`].

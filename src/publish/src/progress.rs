@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use indicatif::{HumanBytes, ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// Receives the progress of a push. Artifacts are pushed one at a time.
-pub trait Progress: Send + Sync {
+pub trait PushProgressReporter: Send + Sync {
     /// Called before an artifact is pushed to `reference`. `bytes` is the total size of its blobs.
     fn begin(&self, reference: &str, bytes: u64);
 
@@ -30,7 +30,7 @@ impl ProgressBars {
     }
 }
 
-impl Progress for ProgressBars {
+impl PushProgressReporter for ProgressBars {
     fn begin(&self, reference: &str, bytes: u64) {
         let bar = ProgressBar::with_draw_target(Some(bytes), ProgressDrawTarget::stderr());
         if let Ok(style) =
@@ -73,7 +73,7 @@ impl<W: Write + Send> ProgressLines<W> {
     }
 }
 
-impl<W: Write + Send> Progress for ProgressLines<W> {
+impl<W: Write + Send> PushProgressReporter for ProgressLines<W> {
     fn begin(&self, reference: &str, bytes: u64) {
         let mut output = self.output.lock().unwrap_or_else(PoisonError::into_inner);
         // A closed standard error must not abort the push.

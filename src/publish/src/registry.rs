@@ -25,7 +25,7 @@ use crate::authorization::{Authorizer, RequestAuth};
 use crate::connection::NoResponseError;
 use crate::credentials::CredentialsSource;
 use crate::signature::{SigningKey, signatures_tag};
-use crate::{Artifact, Blob, ConnectionSettings, Progress};
+use crate::{Artifact, Blob, ConnectionSettings, PushProgressReporter};
 
 /// The chunk size of an upload stream. Progress is reported once per chunk.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -89,7 +89,7 @@ impl Registry {
         &self,
         artifact: &Artifact,
         existing: OverwritePolicy,
-        progress: &Arc<dyn Progress>,
+        progress: &Arc<dyn PushProgressReporter>,
     ) -> Result<PushResult, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
@@ -135,7 +135,7 @@ impl Registry {
         &self,
         artifact: &Artifact,
         key: &SigningKey,
-        progress: &Arc<dyn Progress>,
+        progress: &Arc<dyn PushProgressReporter>,
     ) -> Result<PushResult, Error> {
         let tag = signatures_tag(artifact);
         let reference = self.destination.tagged(artifact, &tag);
@@ -278,7 +278,7 @@ impl RepositorySession<'_> {
     }
 
     /// Uploads the artifact, then verifies its tag.
-    async fn push(&mut self, progress: &Arc<dyn Progress>) -> Result<(), Error> {
+    async fn push(&mut self, progress: &Arc<dyn PushProgressReporter>) -> Result<(), Error> {
         let artifact = self.artifact;
         let reference = self.registry.destination.reference(artifact);
         let blobs = artifact.blobs();
@@ -309,7 +309,11 @@ impl RepositorySession<'_> {
         .fail()
     }
 
-    async fn send(&mut self, blobs: &[&Blob], progress: &Arc<dyn Progress>) -> Result<(), Error> {
+    async fn send(
+        &mut self,
+        blobs: &[&Blob],
+        progress: &Arc<dyn PushProgressReporter>,
+    ) -> Result<(), Error> {
         for blob in blobs {
             self.refresh().await?;
             let size = blob.bytes().len() as u64;

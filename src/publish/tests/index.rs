@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_publish::{BaseAddress, Index, IndexError, OverwritePolicy, Package, Timestamp};
+use midships_publish::{Index, IndexError, OverwritePolicy, Package, RepositoryBaseUrl, Timestamp};
 
 type Archives = BTreeMap<String, Vec<u8>>;
 
@@ -27,7 +27,7 @@ fn build(
     existing: OverwritePolicy,
     seconds: &str,
 ) -> Result<String, IndexError> {
-    let base = BaseAddress::parse("https://charts.example.org/stable/").unwrap();
+    let base = RepositoryBaseUrl::parse("https://charts.example.org/stable/").unwrap();
     let created = Timestamp::parse(seconds).unwrap();
     let index = Index::build(archives, &base, earlier, existing, created)?;
     Ok(index.to_yaml(created))
@@ -202,7 +202,7 @@ fn refuses_what_is_no_archive_no_index_and_no_address() {
         "https://user:pw@charts.example.org/",
         "https://charts.example.org/?a=b",
     ] {
-        messages.push(BaseAddress::parse(address).unwrap_err().to_string());
+        messages.push(RepositoryBaseUrl::parse(address).unwrap_err().to_string());
     }
     insta::assert_snapshot!(messages.join("\n"), @r"
     `copy.tgz` and `example-1.0.0.tgz` both contain example 1.0.0; remove one of them

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use front::{Asks, Front, ROBOT, Rules, SECRET};
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Outcome, OverwritePolicy, Package, Progress, ProgressLines, Protocol, PushResult, Registry,
-    RegistryError, Timestamp,
+    Outcome, OverwritePolicy, Package, ProgressLines, Protocol, PushProgressReporter, PushResult,
+    Registry, RegistryError, Timestamp,
 };
 
 fn robot() -> Credentials {
@@ -45,7 +45,7 @@ async fn push_over(
         CredentialsSource::Given(credentials),
     )
     .unwrap();
-    let progress: Arc<dyn Progress> = Arc::new(ProgressLines::new(Vec::new()));
+    let progress: Arc<dyn PushProgressReporter> = Arc::new(ProgressLines::new(Vec::new()));
     registry
         .push(&chart("one"), OverwritePolicy::Keep, &progress)
         .await

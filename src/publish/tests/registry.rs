@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex};
 
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Image, Outcome, OverwritePolicy, Package, Program, Progress, Protocol, Registry, RegistryError,
-    TagState, Timestamp,
+    Image, Outcome, OverwritePolicy, Package, Protocol, PublishedProgram, PushProgressReporter,
+    Registry, RegistryError, TagState, Timestamp,
 };
 use server::Server;
 
@@ -34,7 +34,7 @@ fn anonymous(destination: Destination, protocol: Protocol) -> Registry {
 #[derive(Default)]
 struct Record(Mutex<Vec<(String, u64, u64)>>);
 
-impl Progress for Record {
+impl PushProgressReporter for Record {
     fn begin(&self, reference: &str, bytes: u64) {
         self.0
             .lock()
@@ -61,7 +61,13 @@ fn image() -> Image {
     let mut program = fs::read(std::env::current_exe().unwrap()).unwrap();
     program.truncate(16 << 20);
     program[56..58].fill(0);
-    Image::new(Program::Hook, &program, "0.1.0", Timestamp::DEFAULT).unwrap()
+    Image::new(
+        PublishedProgram::Hook,
+        &program,
+        "0.1.0",
+        Timestamp::DEFAULT,
+    )
+    .unwrap()
 }
 
 #[tokio::test(flavor = "current_thread")]
@@ -70,7 +76,8 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
     let server = Server::start();
     let registry = registry(&server);
     let record = Arc::new(Record::default());
-    let progress: Arc<dyn Progress> = Arc::clone(&record) as Arc<dyn Progress>;
+    let progress: Arc<dyn PushProgressReporter> =
+        Arc::clone(&record) as Arc<dyn PushProgressReporter>;
     let first = chart("first");
     let second = chart("second");
 
@@ -131,7 +138,7 @@ async fn pushes_once_and_refuses_other_bytes_under_the_same_tag() {
 async fn what_is_pulled_is_what_was_pushed() {
     let server = Server::start();
     let registry = registry(&server);
-    let progress: Arc<dyn Progress> = Arc::new(Record::default());
+    let progress: Arc<dyn PushProgressReporter> = Arc::new(Record::default());
     for artifact in [chart("one"), Artifact::from(&image())] {
         registry
             .push(&artifact, OverwritePolicy::Keep, &progress)

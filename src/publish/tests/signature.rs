@@ -14,8 +14,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use midships_publish::{
     Artifact, CaCertificates, ConnectionSettings, Credentials, CredentialsSource, Destination,
-    Outcome, OverwritePolicy, Package, Progress, ProgressLines, Protocol, Registry, SigningKey,
-    Timestamp,
+    Outcome, OverwritePolicy, Package, ProgressLines, Protocol, PushProgressReporter, Registry,
+    SigningKey, Timestamp,
 };
 use serde_json::Value;
 use server::Server;
@@ -113,7 +113,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
     let connection = ConnectionSettings::new(Protocol::PlainHttp, CaCertificates::default());
     let login = CredentialsSource::Given(Credentials::Anonymous);
     let registry = Registry::new(destination, connection, login).unwrap();
-    let progress: Arc<dyn Progress> = Arc::new(ProgressLines::new(Vec::new()));
+    let progress: Arc<dyn PushProgressReporter> = Arc::new(ProgressLines::new(Vec::new()));
     let chart = chart();
     let pushed = registry
         .push(&chart, OverwritePolicy::Keep, &progress)

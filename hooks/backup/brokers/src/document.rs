@@ -1,12 +1,12 @@
 //! The single JSON document of a metadata backup.
 
 use midships_backup::Result;
-use midships_backup::metadata::Document;
+use midships_backup::metadata::MetadataFile;
 use midships_engine::step::Problem;
 use serde_json::Value;
 
 /// Returns the backup's document. Fails unless the backup has exactly one.
-pub(crate) fn single(documents: &[Document]) -> Result<&Document> {
+pub(crate) fn single(documents: &[MetadataFile]) -> Result<&MetadataFile> {
     let [document] = documents else {
         return Err(invalid(format!(
             "expected one JSON file, found {}",
@@ -17,7 +17,7 @@ pub(crate) fn single(documents: &[Document]) -> Result<&Document> {
 }
 
 /// Parses the backup's single document as JSON.
-pub(crate) fn parse(documents: &[Document]) -> Result<Value> {
+pub(crate) fn parse(documents: &[MetadataFile]) -> Result<Value> {
     let document = single(documents)?;
     serde_json::from_slice(&document.content)
         .map_err(|error| invalid(format!("{} is not JSON: {error}", document.name)))

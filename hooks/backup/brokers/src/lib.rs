@@ -1,6 +1,6 @@
 //! Backup, restore and migration for the message brokers, RabbitMQ and RocketMQ.
 //!
-//! - [`rabbitmq::Rabbitmq`] and [`rocketmq::Rocketmq`] export and import *metadata*, such as
+//! - [`rabbitmq::RabbitmqDefinitionsClient`] and [`rocketmq::RocketmqMetadataClient`] export and import *metadata*, such as
 //!   queues, topics and users, without messages. Both implement the `MetadataBackupProvider` trait
 //!   of `midships_backup`.
 //! - [`messages`] records RocketMQ's messages continuously, and restores them to a point in time.

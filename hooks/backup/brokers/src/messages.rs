@@ -1,8 +1,8 @@
 //! The continuous backup of RocketMQ: records each broker group's commit log and tables, and
 //! rebuilds its store as of any time.
 //!
-//! [`record`] runs the recorder. To restore, read a [`Recording`], choose a [`RestoreTime`], and
-//! verify it to get a [`Plan`]. The module uses these terms:
+//! [`record`] runs the recorder. To restore, read a [`ContinuousBackup`], choose a [`RestoreTime`], and
+//! verify it to get a [`MessageRestorePlan`]. The module uses these terms:
 //!
 //! - *Tables*: the state that a broker keeps outside its commit log, such as topics and offsets.
 //! - *Tick*: one iteration of the recorder's polling loop.
@@ -37,14 +37,22 @@ mod topic_table;
 mod topics;
 mod watch;
 
-pub use self::group::GroupPlan;
+pub use self::group::BrokerGroupRestorePlan;
+/// The former name of [`BrokerGroupRestorePlan`].
+pub use self::group::BrokerGroupRestorePlan as GroupPlan;
 pub use self::log_copy::{MessageCounts, MessageCounts as Ledger};
+/// The former name of [`ContinuousBackup`].
+pub use self::plan::ContinuousBackup as Recording;
+/// The former name of [`MessageRestorePlan`].
+pub use self::plan::MessageRestorePlan as Plan;
 /// The former name of [`RestoreTime`].
 pub use self::plan::RestoreTime as Point;
-pub use self::plan::{Plan, Recording, RestoreTime};
+pub use self::plan::{ContinuousBackup, MessageRestorePlan, RestoreTime};
 pub use self::recorder::record;
+/// The former name of [`BrokerEndpoints`].
+pub use self::survey::BrokerEndpoints as Brokers;
 pub use self::survey::{
-    BrokerDiscovery as Site, BrokerDiscovery, BrokerStatus as Member, BrokerStatus, Brokers,
+    BrokerDiscovery as Site, BrokerDiscovery, BrokerEndpoints, BrokerStatus as Member, BrokerStatus,
 };
 pub use self::tables::BrokerStateTables;
 /// The former name of [`BrokerStateTables`].

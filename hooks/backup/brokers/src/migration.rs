@@ -25,12 +25,12 @@ use midships_model::rabbitmq::Values;
 
 use self::cluster::ManagementApi;
 use self::record::MigrationState;
-use self::report::Report;
+use self::report::MigrationReport;
 use self::session::MigrationSession;
 use self::source::SourceCluster;
 pub use self::source::{SourceSecretMounts, SourceSecretMounts as Mounts};
 use crate::block_on;
-use crate::rabbitmq::Rabbitmq;
+use crate::rabbitmq::RabbitmqDefinitionsClient;
 
 /// Runs the migration that the Helm values configure, unless it has already finished, and returns a
 /// summary. `publish` receives the report, even after a failure.
@@ -39,7 +39,7 @@ use crate::rabbitmq::Rabbitmq;
 /// When the migration is refused or cancelled, or messages remain on the source.
 pub fn run(
     control: &Control,
-    (target, values): (&Rabbitmq, &Values),
+    (target, values): (&RabbitmqDefinitionsClient, &Values),
     mounts: &SourceSecretMounts,
     deadline: Instant,
     publish: &dyn Fn(&str) -> Result<()>,
@@ -58,7 +58,7 @@ pub fn run(
         source: SourceCluster::new(&values.migration, mounts)?,
         target,
         record,
-        report: Report::default(),
+        report: MigrationReport::default(),
     };
     let result = block_on(async {
         tokio::select! {
@@ -108,7 +108,7 @@ async fn cancellation(control: &Control) -> Result<String> {
 ///
 /// # Errors
 /// When a request fails.
-pub fn clean_up(target: &Rabbitmq, forgets: bool) -> Result<usize> {
+pub fn clean_up(target: &RabbitmqDefinitionsClient, forgets: bool) -> Result<usize> {
     let target = ManagementApi::target(target);
     block_on(async {
         if !MigrationState::exists(&target).await? {

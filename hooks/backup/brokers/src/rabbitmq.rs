@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use midships_backup::Result;
-use midships_backup::metadata::{Document, Export, MetadataBackupProvider};
-use midships_client_rabbitmq::definitions::{Id, remove_internal};
-use midships_client_rabbitmq::export::{self, Export as File, rewrite, without_uris};
+use midships_backup::metadata::{MetadataBackupProvider, MetadataExport, MetadataFile};
+use midships_client_rabbitmq::definitions::{DefinitionId, remove_internal};
+use midships_client_rabbitmq::export::{self, DefinitionsExport as File, rewrite, without_uris};
 use midships_client_rabbitmq::portability::{self, default_queue_type};
 use midships_client_rabbitmq::{Client, Error};
 use midships_engine::journal::hash;
@@ -29,7 +29,7 @@ pub(crate) const SECTIONS: [(&str, &[&str]); 9] = [
 ];
 
 /// Access to the management API of a RabbitMQ release, for exporting and importing its definitions.
-pub struct Rabbitmq {
+pub struct RabbitmqDefinitionsClient {
     /// A client that is logged in as an administrator.
     pub client: Client,
     /// The management address of each node.
@@ -38,7 +38,10 @@ pub struct Rabbitmq {
     pub plugins: Vec<String>,
 }
 
-impl Rabbitmq {
+/// The former name of [`RabbitmqDefinitionsClient`].
+pub use self::RabbitmqDefinitionsClient as Rabbitmq;
+
+impl RabbitmqDefinitionsClient {
     /// Wraps the release so that a restore also grants the administrator `name` access to the
     /// restored virtual hosts.
     #[must_use]
@@ -63,7 +66,11 @@ impl Rabbitmq {
         ))
     }
 
-    async fn restore(&self, documents: &[Document], administrator: Option<&str>) -> Result<String> {
+    async fn restore(
+        &self,
+        documents: &[MetadataFile],
+        administrator: Option<&str>,
+    ) -> Result<String> {
         let json = portability::with_vhosts(&document::single(documents)?.content);
         let mut missing = parse(&json)?;
         check_format(&missing)?;
@@ -109,8 +116,8 @@ impl Rabbitmq {
     }
 }
 
-impl MetadataBackupProvider for Rabbitmq {
-    fn export(&self) -> Result<Export> {
+impl MetadataBackupProvider for RabbitmqDefinitionsClient {
+    fn export(&self) -> Result<MetadataExport> {
         let (_, json) = block_on(self.definitions())?;
         let edit = |file: &mut File<'_>| {
             remove_internal(&mut file.sections);
@@ -120,10 +127,10 @@ impl MetadataBackupProvider for Rabbitmq {
             )
         };
         let (content, (version, items)) = rewrite(json, edit).map_err(invalid)?;
-        Ok(Export {
+        Ok(MetadataExport {
             product: "rabbitmq".to_owned(),
             version,
-            documents: vec![Document {
+            documents: vec![MetadataFile {
                 name: "definitions.json".to_owned(),
                 content: content.into_bytes(),
                 items,
@@ -131,19 +138,19 @@ impl MetadataBackupProvider for Rabbitmq {
         })
     }
 
-    fn import(&self, documents: &[Document]) -> Result<String> {
+    fn import(&self, documents: &[MetadataFile]) -> Result<String> {
         block_on(self.restore(documents, None))
     }
 }
 
-struct RabbitmqWithAdministrator(Rabbitmq, String);
+struct RabbitmqWithAdministrator(RabbitmqDefinitionsClient, String);
 
 impl MetadataBackupProvider for RabbitmqWithAdministrator {
-    fn export(&self) -> Result<Export> {
+    fn export(&self) -> Result<MetadataExport> {
         self.0.export()
     }
 
-    fn import(&self, documents: &[Document]) -> Result<String> {
+    fn import(&self, documents: &[MetadataFile]) -> Result<String> {
         block_on(self.0.restore(documents, Some(&self.1)))
     }
 }
@@ -210,7 +217,7 @@ pub(crate) fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
         let known: BTreeSet<_> = existing.entries(section).iter().map(identity).collect();
         file.remove(section, |entry| known.contains(&identity(entry)));
     }
-    let identity = |fields: Value| hash(&format!("{:?}", Id::of("bindings", &fields)));
+    let identity = |fields: Value| hash(&format!("{:?}", DefinitionId::of("bindings", &fields)));
     let known: BTreeSet<_> = existing
         .bindings
         .iter()

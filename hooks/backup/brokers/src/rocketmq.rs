@@ -8,12 +8,12 @@ pub mod users;
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
-use midships_backup::metadata::{Document, Export, MetadataBackupProvider};
+use midships_backup::metadata::{MetadataBackupProvider, MetadataExport, MetadataFile};
 use midships_client_rocketmq::{Answer, Client, Credentials, ProductVersion, Reply, Request};
 use midships_engine::step::Problem;
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_rocketmq::view::BrokerSettings;
-use midships_operations_rocketmq::{Broker, Desired, metadata};
+use midships_operations_rocketmq::{Broker, DesiredRelease, metadata};
 use serde_json::json;
 
 use self::accounts::AccountStore;
@@ -21,14 +21,17 @@ use self::snapshot::{BrokerGroupMetadata, FORMAT, MetadataSnapshot};
 use crate::{block_on, document};
 
 /// Access to the servers of a RocketMQ release, for exporting and importing its metadata.
-pub struct Rocketmq {
+pub struct RocketmqMetadataClient {
     /// A client with the release's credentials and TLS settings.
     pub client: Client,
     /// The administrator's credentials, if the release has access control.
     pub credentials: Option<Credentials>,
     /// The release's brokers and name servers.
-    pub desired: Desired,
+    pub desired: DesiredRelease,
 }
+
+/// The former name of [`RocketmqMetadataClient`].
+pub use self::RocketmqMetadataClient as Rocketmq;
 
 /// The current master of a group.
 struct Master<'a> {
@@ -37,7 +40,7 @@ struct Master<'a> {
     has_accounts: bool,
 }
 
-impl Rocketmq {
+impl RocketmqMetadataClient {
     async fn call(&self, address: &str, request: &Request) -> Result<Answer> {
         let answer = self.client.call(address, request).await;
         answer.map_err(|error| unavailable(address, &error.after_address(address)))
@@ -257,7 +260,7 @@ impl Rocketmq {
     }
 }
 
-impl Rocketmq {
+impl RocketmqMetadataClient {
     /// Exports a metadata document with only the users, ACLs and name server values. Restoring a
     /// broker's store does not restore these.
     ///
@@ -277,20 +280,20 @@ impl Rocketmq {
     ///
     /// # Errors
     /// When the brokers have no user store, or a master does not respond.
-    pub fn check_accounts(&self, documents: &[Document]) -> Result<()> {
+    pub fn check_accounts(&self, documents: &[MetadataFile]) -> Result<()> {
         let snapshot = MetadataSnapshot::read(document::parse(documents)?)?;
         self.require_user_store(&snapshot, &block_on(self.groups())?.0)
     }
 }
 
-impl MetadataBackupProvider for Rocketmq {
-    fn export(&self) -> Result<Export> {
+impl MetadataBackupProvider for RocketmqMetadataClient {
+    fn export(&self) -> Result<MetadataExport> {
         let snapshot = block_on(self.snapshot())?;
         let versions = snapshot.broker_groups.iter().map(|group| group.version);
-        Ok(Export {
+        Ok(MetadataExport {
             product: "rocketmq".to_owned(),
             version: versions.max().unwrap_or_default().to_string(),
-            documents: vec![Document {
+            documents: vec![MetadataFile {
                 name: "metadata.json".to_owned(),
                 content: json!(snapshot).to_string().into_bytes(),
                 items: snapshot.items() as u64,
@@ -298,7 +301,7 @@ impl MetadataBackupProvider for Rocketmq {
         })
     }
 
-    fn import(&self, documents: &[Document]) -> Result<String> {
+    fn import(&self, documents: &[MetadataFile]) -> Result<String> {
         let snapshot = MetadataSnapshot::read(document::parse(documents)?)?;
         let created = block_on(self.restore(&snapshot))?;
         Ok(format!(

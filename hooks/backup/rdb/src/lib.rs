@@ -42,7 +42,9 @@ pub use payload::DumpPayloadWriter;
 pub use payload::DumpPayloadWriter as Payload;
 /// The former name of [`FileMetadata`].
 pub use reader::FileMetadata as Origin;
-pub use reader::{FileMetadata, Item, Key, Reader};
+/// The former name of [`KeyAttributes`].
+pub use reader::KeyAttributes as Key;
+pub use reader::{FileMetadata, Item, KeyAttributes, Reader};
 /// The former name of [`ValueSummary`].
 pub use value::ValueSummary as Value;
 pub use value::{ValueSummary, allocation};

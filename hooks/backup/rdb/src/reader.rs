@@ -30,7 +30,7 @@ const MARKER: usize = 40;
 
 /// The attributes of a key. [`Reader::name`] returns its name.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub struct Key {
+pub struct KeyAttributes {
     /// Its database number.
     pub database: u64,
     /// The RDB type of its value; 0 is a string.
@@ -47,7 +47,7 @@ pub struct Key {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Item {
     /// A key. Its value is skipped unless it is read next.
-    Key(Key),
+    Key(KeyAttributes),
     /// The source code of a function library.
     Function(Vec<u8>),
     /// Data of the named module type that belongs to no key.
@@ -163,7 +163,7 @@ impl<'a> Reader<'a> {
         if !format.is_known() {
             return Err(input.unsupported(format!("{format} is newer than this program")));
         }
-        let mut key = Key::default();
+        let mut key = KeyAttributes::default();
         loop {
             match input.byte()? {
                 END => return self.verify_checksum().map(|()| None),
@@ -196,7 +196,7 @@ impl<'a> Reader<'a> {
                 kind if value::is_known(format, kind) => {
                     input.string(&mut self.name)?;
                     self.pending = Some(kind);
-                    return Ok(Some(Item::Key(Key {
+                    return Ok(Some(Item::Key(KeyAttributes {
                         database: self.database,
                         kind,
                         ..key

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::draft::{BackupWriter, Destination, ObjectWriter};
-use midships_backup::manifest::{Contents, Manifest, Object};
+use midships_backup::draft::{BackupDestination, BackupWriter, ObjectWriter};
+use midships_backup::manifest::{BackupContents, BackupFile, Manifest};
 use midships_client_redis::size::Size;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -29,7 +29,7 @@ const ATTEMPTS: u32 = 3;
 pub fn create(
     control: &Control,
     servers: &ServerEndpoints,
-    destination: &Destination,
+    destination: &BackupDestination,
     write_pause: Duration,
 ) -> Result<Manifest> {
     let mut attempt = 1;
@@ -73,7 +73,7 @@ pub(crate) fn capture(
     draft: &BackupWriter,
     (write_pause, streams): (Duration, usize),
     request: &(dyn Fn(&Shard) -> Result<SnapshotRequest> + Sync),
-) -> Result<Contents> {
+) -> Result<BackupContents> {
     control.begin("streaming snapshots", 0);
     let store = |index: usize, snapshot| store(control, draft, index, &shards[index], snapshot);
     let (objects, consistent) = if write_pause.is_zero() || shards.len() == 1 {
@@ -99,7 +99,7 @@ pub(crate) fn capture(
         return Err(unavailable("the cluster", "slots moved during the backup"));
     }
     let (product, version) = shards[0].head.product();
-    Ok(Contents {
+    Ok(BackupContents {
         product: product.to_owned(),
         version: version.to_owned(),
         consistent,
@@ -154,7 +154,7 @@ pub(crate) fn store(
     index: usize,
     shard: &Shard,
     snapshot: Snapshot,
-) -> Result<Object> {
+) -> Result<BackupFile> {
     let name = format!("shard-{index}.rdb");
     let server = snapshot.server.clone();
     let role = if server.is_master() {
@@ -207,7 +207,7 @@ pub(crate) fn store(
         .chain(usage.details())
         .filter_map(|(key, value)| Some((key.to_owned(), value?)))
         .collect();
-    Ok(Object {
+    Ok(BackupFile {
         items,
         details,
         ..tee.writer.finish()?
@@ -235,12 +235,12 @@ fn inspect(
 ///
 /// # Errors
 /// When the content is damaged or unsupported, or the key count differs.
-pub fn verify(object: &Object, content: &mut dyn Read) -> Result<()> {
+pub fn verify(object: &BackupFile, content: &mut dyn Read) -> Result<()> {
     let keys = Reader::new(content).and_then(|mut reader| reader.count_keys());
     check_count(object, keys.map_err(|error| unreadable(object, &error))?)
 }
 
-pub(crate) fn check_count(object: &Object, keys: u64) -> Result<()> {
+pub(crate) fn check_count(object: &BackupFile, keys: u64) -> Result<()> {
     match object.items {
         Some(items) if items != keys => Err(damaged(
             &object.file,
@@ -250,7 +250,7 @@ pub(crate) fn check_count(object: &Object, keys: u64) -> Result<()> {
     }
 }
 
-pub(crate) fn unreadable(object: &Object, error: &Error) -> Problem {
+pub(crate) fn unreadable(object: &BackupFile, error: &Error) -> Problem {
     match error {
         Error::Unsupported { .. } => Problem::new(
             &object.file,

@@ -3,7 +3,7 @@
 //! A recording consists of chains. A chain is a log of the replication streams without gaps, plus the full snapshots (bases) from
 //! which the log can be replayed. Its window is the period that can be restored.
 //!
-//! [`recorder`] writes chains, [`Recording`] searches and replays them, and [`standby`] feeds them to another Redis Cluster.
+//! [`recorder`] writes chains, [`ContinuousBackup`] searches and replays them, and [`standby`] feeds them to another Redis Cluster.
 
 mod commands;
 pub mod feeder;
@@ -19,19 +19,22 @@ pub mod standby;
 use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
-use midships_backup::continuous::{RecordingDirectory, Timeline};
+use midships_backup::continuous::{RecordingDirectory, RecordingTimeline};
 use midships_backup::store::Store;
 use midships_engine::task::Control;
 
 /// The recorded chains of a release, and the keys to decrypt them.
 #[derive(Clone)]
-pub struct Recording {
-    timeline: Timeline,
+pub struct ContinuousBackup {
+    timeline: RecordingTimeline,
     identities: DecryptionKeys,
     release: Store,
 }
 
-impl Recording {
+/// The former name of [`ContinuousBackup`].
+pub use self::ContinuousBackup as Recording;
+
+impl ContinuousBackup {
     /// Reads the chains (uninterrupted recordings) that belong to a release's backup directory.
     ///
     /// # Errors
@@ -61,7 +64,7 @@ impl Recording {
 
     /// The chains (uninterrupted recordings) as they were when they were read from the store.
     #[must_use]
-    pub fn timeline(&self) -> &Timeline {
+    pub fn timeline(&self) -> &RecordingTimeline {
         &self.timeline
     }
 }

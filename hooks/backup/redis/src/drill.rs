@@ -4,8 +4,8 @@ use std::path::Path;
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::manifest::Object;
-use midships_backup::source::Source;
+use midships_backup::manifest::BackupFile;
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
@@ -34,12 +34,15 @@ const LIMITS: [&str; 12] = [
 
 /// The release whose configuration and shard count a backup is tested against.
 #[derive(Clone, Copy, Debug)]
-pub struct Release<'a> {
+pub struct RestoreDrillTarget<'a> {
     configuration: &'a str,
     shards: u64,
 }
 
-impl<'a> Release<'a> {
+/// The former name of [`RestoreDrillTarget`].
+pub use self::RestoreDrillTarget as Release;
+
+impl<'a> RestoreDrillTarget<'a> {
     /// A release with this `redis.conf` and this number of shards.
     #[must_use]
     pub fn new(configuration: &'a str, shards: u64) -> Self {
@@ -73,7 +76,7 @@ impl<'a> Release<'a> {
     }
 
     /// Checks the total memory. After a scale-in, each file can fit into one shard although all files together do not fit.
-    fn require_room(self, source: &Source, limit: u64) -> Result<()> {
+    fn require_room(self, source: &RestoreSource, limit: u64) -> Result<()> {
         let needed: u64 = source
             .objects
             .iter()
@@ -109,7 +112,7 @@ pub(crate) fn bundled_modules() -> impl Iterator<Item = String> {
 }
 
 /// The limits of the server that was backed up, as far as the manifest has them.
-pub(crate) fn recorded_limits(object: &Object) -> [String; 3] {
+pub(crate) fn recorded_limits(object: &BackupFile) -> [String; 3] {
     [
         format!(
             "databases {}",
@@ -123,7 +126,7 @@ pub(crate) fn recorded_limits(object: &Object) -> [String; 3] {
     ]
 }
 
-fn recorded_settings(object: &Object) -> Vec<String> {
+fn recorded_settings(object: &BackupFile) -> Vec<String> {
     recorded_limits(object)
         .into_iter()
         .chain(bundled_modules())
@@ -135,7 +138,7 @@ fn recorded_settings(object: &Object) -> Vec<String> {
 ///
 /// # Errors
 /// When the server does not start, the restore fails, or a key count differs.
-pub fn run(control: &Control, source: &Source, program: &Path) -> Result<u64> {
+pub fn run(control: &Control, source: &RestoreSource, program: &Path) -> Result<u64> {
     run_for(control, source, program, None)
 }
 
@@ -145,13 +148,14 @@ pub fn run(control: &Control, source: &Source, program: &Path) -> Result<u64> {
 /// When the backup could not be restored into that release.
 pub fn run_for(
     control: &Control,
-    source: &Source,
+    source: &RestoreSource,
     program: &Path,
-    release: Option<Release>,
+    release: Option<RestoreDrillTarget>,
 ) -> Result<u64> {
     let mut total = 0;
     for object in &source.objects {
-        let settings = release.map_or_else(|| recorded_settings(object), Release::settings);
+        let settings =
+            release.map_or_else(|| recorded_settings(object), RestoreDrillTarget::settings);
         let server =
             TemporaryServer::start(control, ServerLaunchMethod::Program(program), &settings)?;
         if let Some(release) = release {

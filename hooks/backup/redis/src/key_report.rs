@@ -6,7 +6,7 @@ use std::io::Read;
 
 use midships_answers::printable;
 use midships_backup::Result;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::{DecodableType, Item, Reader};
@@ -29,7 +29,7 @@ const TYPES: [&str; 8] = [
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Report {
+pub struct KeyMemoryReport {
     /// The backup's ID, or the names of the files.
     pub id: String,
     /// The totals of all keys.
@@ -42,6 +42,9 @@ pub struct Report {
     /// The keys with the most memory.
     pub largest: Vec<LargeKey>,
 }
+
+/// The former name of [`KeyMemoryReport`].
+pub use self::KeyMemoryReport as Report;
 
 /// The totals of all keys of one type, or of one type and prefix.
 #[derive(Clone, Debug, Serialize)]
@@ -93,7 +96,7 @@ pub struct LargeKey {
 // Keeps the released name available.
 pub use self::LargeKey as Large;
 
-impl Report {
+impl KeyMemoryReport {
     /// Reads every key, and lists at most `limit` keys and prefixes. A prefix ends at the `depth`th of any of the `separators` in a
     /// name, or at the last one if there are fewer.
     ///
@@ -101,7 +104,7 @@ impl Report {
     /// When the source is not a Redis or Valkey backup, cannot be decrypted, or is damaged.
     pub fn read(
         control: &Control,
-        source: &Source,
+        source: &RestoreSource,
         limit: usize,
         separators: &[u8],
         depth: usize,

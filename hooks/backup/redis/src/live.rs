@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding};
-use midships_backup::draft::Destination;
-use midships_backup::source::Source;
+use midships_backup::draft::BackupDestination;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_client_redis::{Client, Information};
 use midships_engine::step::Problem;
@@ -116,9 +116,9 @@ impl LiveSource {
     ///
     /// # Errors
     /// When a master or the store fails.
-    pub fn capture(&self, control: &Control, scratch: &Store) -> Result<Source> {
+    pub fn capture(&self, control: &Control, scratch: &Store) -> Result<RestoreSource> {
         let shards = self.0.shards(control)?;
-        let destination = Destination {
+        let destination = BackupDestination {
             store: scratch.clone(),
             encoding: Encoding::default(),
             installation: String::new(),
@@ -134,6 +134,6 @@ impl LiveSource {
                 &|shard| SnapshotRequest::read_only(&self.0, &shard.head),
             )
         })?;
-        Source::backup(scratch, &manifest.id, DecryptionKeys::default())
+        RestoreSource::backup(scratch, &manifest.id, DecryptionKeys::default())
     }
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use midships_backup::Result;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ use self::memory::{MaxmemoryOverride, MemoryBudget};
 pub(crate) use self::pieces::TEMPORARY_PREFIX;
 pub(crate) use self::tally::MemoryOverhead;
 pub use self::target::KEEP_DATA;
-use self::target::{MORE_MEMORY, Target};
+use self::target::{MORE_MEMORY, RestoreTarget};
 use crate::threads::{self, STREAMS, locked};
 use crate::{PRODUCTS, ServerEndpoints};
 
@@ -136,7 +136,7 @@ pub use self::RestoreCounts as Restored;
 /// The result of a restore, with the age of its source.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-pub struct Report {
+pub struct RestoreReport {
     /// The numbers of keys and function libraries.
     pub restored: RestoreCounts,
     /// When the oldest file was saved, if the files record that.
@@ -144,7 +144,10 @@ pub struct Report {
     evicted: u64,
 }
 
-impl Report {
+/// The former name of [`RestoreReport`].
+pub use self::RestoreReport as Report;
+
+impl RestoreReport {
     /// The number of keys that full servers evicted, under their eviction policy, when their `maxmemory` was reset.
     #[must_use]
     pub fn evicted(&self) -> u64 {
@@ -159,7 +162,7 @@ pub struct Restore<'a> {
     /// The servers to restore into.
     pub servers: &'a ServerEndpoints,
     /// The RDB files to restore.
-    pub source: &'a Source,
+    pub source: &'a RestoreSource,
     /// The policy for data that already exists in the target.
     pub overwrite: OverwritePolicy,
     /// Stores a position durably. The first call precedes the first write.
@@ -183,7 +186,7 @@ impl Restore<'_> {
         &self,
         resumed: Option<RestoreCheckpoint>,
         options: RestoreOptions,
-    ) -> Result<Report> {
+    ) -> Result<RestoreReport> {
         self.source.require_product(&PRODUCTS)?;
         self.overwrite.check(options.keys)?;
         let (mut resumed, mut attempt) = (resumed, 1);
@@ -222,7 +225,7 @@ impl Restore<'_> {
                     attempt += 1;
                 }
                 result => {
-                    return result.map(|(restored, evicted)| Report {
+                    return result.map(|(restored, evicted)| RestoreReport {
                         evicted,
                         restored,
                         created: inspection.created,
@@ -237,9 +240,9 @@ impl Restore<'_> {
         &self,
         resumed: Option<&RestoreCheckpoint>,
         options: RestoreOptions,
-    ) -> Result<(Target<'_>, SourceInspection, MemoryBudget)> {
+    ) -> Result<(RestoreTarget<'_>, SourceInspection, MemoryBudget)> {
         let raised = resumed.map_or(&[][..], |position| &position.raised);
-        let mut target = Target::observe(self.control, self.servers)?;
+        let mut target = RestoreTarget::observe(self.control, self.servers)?;
         let is_protected = self.overwrite == OverwritePolicy::Never;
         let is_partial = !options.keys.is_empty();
         target.patterns = options.keys.to_vec();
@@ -286,7 +289,7 @@ impl Restore<'_> {
     /// Deletes the data of a failed attempt that the next attempt cannot reuse.
     fn clean_up(
         &self,
-        target: &Target,
+        target: &RestoreTarget,
         inspection: &SourceInspection,
         problem: &Problem,
         position: &mut RestoreCheckpoint,
@@ -302,7 +305,7 @@ impl Restore<'_> {
         self.discard_pieces(target, inspection)
     }
 
-    fn discard_pieces(&self, target: &Target, inspection: &SourceInspection) -> Result<()> {
+    fn discard_pieces(&self, target: &RestoreTarget, inspection: &SourceInspection) -> Result<()> {
         inspection.files.iter().try_for_each(|file| {
             replay::discard_pieces(self.control, target, file, file.checksum.unwrap_or(0))
         })
@@ -311,7 +314,7 @@ impl Restore<'_> {
     /// The second pass: writes the keys, and then verifies their counts.
     fn write(
         &self,
-        target: &Target,
+        target: &RestoreTarget,
         inspection: &SourceInspection,
         budget: &MemoryBudget,
         position: &Mutex<RestoreCheckpoint>,
@@ -356,7 +359,7 @@ impl Restore<'_> {
     /// loads the functions. Returns the keys to skip in each file.
     fn prepare(
         &self,
-        target: &Target,
+        target: &RestoreTarget,
         inspection: &SourceInspection,
         budget: &MemoryBudget,
         position: &mut RestoreCheckpoint,

@@ -4,7 +4,7 @@
 
 use midships_backup::Result;
 use midships_backup::draft::{BackupWriter, ObjectWriter};
-use midships_backup::manifest::{Contents, Object};
+use midships_backup::manifest::{BackupContents, BackupFile};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
@@ -197,7 +197,7 @@ pub(crate) fn capture(
     servers: &ServerEndpoints,
     server: &Server,
     draft: &BackupWriter,
-) -> Result<Contents> {
+) -> Result<BackupContents> {
     control.log(&format!(
         "WARNING: {} is disconnected from its primary, so its data may be out of date",
         server.address
@@ -244,11 +244,11 @@ pub(crate) fn capture(
         .into_iter()
         .chain(MemoryUsage::of(&server.info).details());
     let (product, version) = server.product();
-    Ok(Contents {
+    Ok(BackupContents {
         product: product.to_owned(),
         version: version.to_owned(),
         consistent: true,
-        objects: vec![Object {
+        objects: vec![BackupFile {
             items: Some(scan.keys),
             details: details
                 .filter_map(|(key, value)| Some((key.to_owned(), value?)))

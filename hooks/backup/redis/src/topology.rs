@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_client_redis::{Client, Health, Information, Nodes, SLOTS, Slots};
+use midships_client_redis::{Client, ClusterNodes, Health, Information, SLOTS, Slots};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::{FEEDER_PORT, FEEDER_SERVICE, FIRST_FENCE};
@@ -54,7 +54,7 @@ pub struct ServerEndpoints {
 pub(crate) struct Server {
     pub address: String,
     pub info: Information,
-    nodes: Option<Nodes>,
+    nodes: Option<ClusterNodes>,
 }
 
 #[derive(Clone, Debug)]
@@ -186,7 +186,9 @@ impl ServerEndpoints {
         let server = self.probe(address)?;
         let peers = server.info.replication_peers();
         let own = match (&server.nodes, peers.first()) {
-            (Some(Nodes { myself, .. }), _) => Some(format!("{}:{}", myself.host, myself.port)),
+            (Some(ClusterNodes { myself, .. }), _) => {
+                Some(format!("{}:{}", myself.host, myself.port))
+            }
             (None, Some(master)) if !server.is_master() => return Ok(master.clone()),
             (None, replica) => {
                 replica.and_then(|replica| self.probe(replica).ok()?.info.replication_peers().pop())
@@ -218,7 +220,9 @@ impl ServerEndpoints {
         }
         let mut nodes = None;
         if info.truth("cluster_enabled") == Some(true) {
-            let parsed = connection.call(&["CLUSTER", "NODES"])?.parse::<Nodes>();
+            let parsed = connection
+                .call(&["CLUSTER", "NODES"])?
+                .parse::<ClusterNodes>();
             nodes = Some(parsed.map_err(|error| connection.problem(error))?);
         }
         Ok(Server {

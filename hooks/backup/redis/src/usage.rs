@@ -1,6 +1,6 @@
 //! The memory that a shard used when it was backed up, as the manifest records it.
 
-use midships_backup::manifest::Object;
+use midships_backup::manifest::BackupFile;
 use midships_client_redis::Information;
 
 /// The manifest's `trigger` for data that was rebuilt for point-in-time recovery. Such a backup
@@ -41,7 +41,7 @@ impl MemoryUsage {
 
     /// Reads the memory usage of a backup's file from its manifest. Returns `None` for RDB files
     /// without a manifest, and for older backups that lack these details.
-    pub fn recorded(object: &Object) -> Option<Self> {
+    pub fn recorded(object: &BackupFile) -> Option<Self> {
         Some(Self {
             data: detail(object, DATA)?,
             limit: detail(object, LIMIT)?,
@@ -57,7 +57,7 @@ impl MemoryUsage {
 /// Copies the base backup's `maxmemory` to the manifest of data that was rebuilt from it. If the
 /// data far exceeds it, the limit must have been raised after the base, so a higher one is derived
 /// from the data's size.
-pub(crate) fn inherit_limit(replayed: &mut Object, base: &Object) {
+pub(crate) fn inherit_limit(replayed: &mut BackupFile, base: &BackupFile) {
     if let (Some(usage), Some(limit @ 1..)) = (MemoryUsage::recorded(replayed), detail(base, LIMIT))
     {
         let limit = limit.max(usage.data - usage.data / 10);
@@ -66,7 +66,7 @@ pub(crate) fn inherit_limit(replayed: &mut Object, base: &Object) {
 }
 
 /// A number from the manifest. The bound keeps sums from overflowing.
-pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
+pub(crate) fn detail(object: &BackupFile, key: &str) -> Option<u64> {
     object
         .details
         .get(key)?
@@ -76,7 +76,7 @@ pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
 }
 
 /// The best known size of a file's data in the server that wrote it.
-pub(crate) fn calibrated(object: &Object, estimate: u64) -> u64 {
+pub(crate) fn calibrated(object: &BackupFile, estimate: u64) -> u64 {
     // Older backups record only `usedMemory`. It includes buffers, so use it only as an upper bound
     // for the estimate.
     let bounded = || detail(object, "usedMemory").map_or(estimate, |total| total.min(estimate));

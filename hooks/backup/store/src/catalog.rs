@@ -15,12 +15,15 @@ const MAX_MANIFEST: u64 = 4 << 20;
 
 /// A listing of a release's directory.
 #[derive(Debug)]
-pub struct Catalog<'a> {
+pub struct BackupCatalog<'a> {
     store: &'a Store,
     sizes: BTreeMap<String, u64>,
 }
 
-impl<'a> Catalog<'a> {
+/// The former name of [`BackupCatalog`].
+pub use self::BackupCatalog as Catalog;
+
+impl<'a> BackupCatalog<'a> {
     /// Lists the directory.
     ///
     /// # Errors

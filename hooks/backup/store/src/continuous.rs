@@ -40,16 +40,18 @@ use midships_engine::step::Problem;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+/// The former name of [`ReplicationFrame`].
+pub use self::segment::ReplicationFrame as Frame;
 /// The former name of [`SegmentBuffer`].
 pub use self::segment::SegmentBuffer as Buffer;
-pub use self::segment::{Frame, SegmentBuffer};
+pub use self::segment::{ReplicationFrame, SegmentBuffer};
 /// The former name of [`FrameLocation`].
 pub use self::verified::FrameLocation as FramePlace;
 pub use self::verified::{FrameLocation, VerifiedSegment};
 use crate::Result;
-use crate::catalog::Catalog;
+use crate::catalog::BackupCatalog;
 use crate::codec::damaged;
-use crate::manifest::{Contents, Manifest, new_id, time_of};
+use crate::manifest::{BackupContents, Manifest, new_id, time_of};
 use crate::store::Store;
 
 const FORMAT: u32 = 1;
@@ -118,7 +120,7 @@ pub struct RecordingMetadata {
     peak: Option<(i64, u64)>,
     /// The state that the standby of a Redis Cluster needs for a role change.
     #[serde(skip_serializing_if = "is_default")]
-    site: SiteState,
+    site: CrossSiteRecordingState,
     /// For RocketMQ, the index of each broker group's commit log, in the order of `cursors`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     logs: Vec<LogIndex>,
@@ -176,7 +178,7 @@ pub struct LogIndex {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct SiteState {
+pub struct CrossSiteRecordingState {
     /// The ID of the other site's recording, if the servers had applied all of its writes when they
     /// were promoted.
     pub origin: String,
@@ -187,7 +189,10 @@ pub struct SiteState {
     pub is_standby: bool,
 }
 
-impl SiteState {
+/// The former name of [`CrossSiteRecordingState`].
+pub use self::CrossSiteRecordingState as SiteState;
+
+impl CrossSiteRecordingState {
     /// Whether the chain has every write that the servers accepted before they became a standby.
     #[must_use]
     pub fn is_complete(&self) -> bool {
@@ -198,12 +203,12 @@ impl SiteState {
 impl RecordingMetadata {
     /// The chain's relation to the other site of a Redis Cluster.
     #[must_use]
-    pub fn site(&self) -> &SiteState {
+    pub fn site(&self) -> &CrossSiteRecordingState {
         &self.site
     }
 
     /// Mutable access to the site state, for the recorder.
-    pub fn site_mut(&mut self) -> &mut SiteState {
+    pub fn site_mut(&mut self) -> &mut CrossSiteRecordingState {
         &mut self.site
     }
 
@@ -266,7 +271,7 @@ impl BaseBackup {
 
     /// Records in a new base backup's manifest its earliest restorable time and the log segment at
     /// which replay starts.
-    pub fn mark(contents: &mut Contents, ready: i64, first_segment: u64) {
+    pub fn mark(contents: &mut BackupContents, ready: i64, first_segment: u64) {
         for object in &mut contents.objects {
             object.details.extend([
                 (READY.to_owned(), ready.to_string()),
@@ -288,7 +293,7 @@ impl BaseBackup {
 /// An unbroken log of all shards, with the base backups from which it can be replayed.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Chain {
+pub struct LogChain {
     /// The name of its directory. IDs sort by time.
     pub id: String,
     /// Its state when it was read.
@@ -298,7 +303,10 @@ pub struct Chain {
     store: Store,
 }
 
-impl Chain {
+/// The former name of [`LogChain`].
+pub use self::LogChain as Chain;
+
+impl LogChain {
     /// The first and the last time that can be restored.
     #[must_use]
     pub fn window(&self) -> Option<(i64, i64)> {
@@ -325,7 +333,7 @@ fn read_json<T: DeserializeOwned>(store: &Store, name: &str) -> Result<Option<T>
 /// A period that cannot be restored.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Gap {
+pub struct UnrestorablePeriod {
     /// The end of the recovery window before the gap.
     pub from: i64,
     /// The start of the recovery window after the gap, if there is one yet.
@@ -334,20 +342,26 @@ pub struct Gap {
     pub cause: String,
 }
 
+/// The former name of [`UnrestorablePeriod`].
+pub use self::UnrestorablePeriod as Gap;
+
 /// All chains (uninterrupted recordings) of a release.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Timeline {
+pub struct RecordingTimeline {
     /// The readable chains, oldest first.
-    pub chains: Vec<Chain>,
+    pub chains: Vec<LogChain>,
     /// The chains and bases that could not be read.
     pub problems: Vec<Problem>,
 }
 
-impl Timeline {
+/// The former name of [`RecordingTimeline`].
+pub use self::RecordingTimeline as Timeline;
+
+impl RecordingTimeline {
     /// The chains that have a recovery window, with its first and last time, oldest first.
     #[must_use]
-    pub fn windows(&self) -> impl DoubleEndedIterator<Item = (&Chain, (i64, i64))> {
+    pub fn windows(&self) -> impl DoubleEndedIterator<Item = (&LogChain, (i64, i64))> {
         self.chains
             .iter()
             .filter_map(|chain| Some((chain, chain.window()?)))
@@ -355,15 +369,15 @@ impl Timeline {
 
     /// The periods between or after the recovery windows, which cannot be restored, oldest first.
     #[must_use]
-    pub fn gaps(&self) -> Vec<Gap> {
+    pub fn gaps(&self) -> Vec<UnrestorablePeriod> {
         let starts = self.windows().skip(1).map(|(_, (from, _))| Some(from));
-        let gap = |((chain, (_, from)), to): ((&Chain, (i64, i64)), Option<i64>)| {
+        let gap = |((chain, (_, from)), to): ((&LogChain, (i64, i64)), Option<i64>)| {
             let cause = match (chain.head.ended.as_str(), to) {
                 ("", None) => return None,
                 ("", Some(_)) => "the recorder was not running",
                 (cause, _) => cause,
             };
-            to.is_none_or(|to| from < to).then(|| Gap {
+            to.is_none_or(|to| from < to).then(|| UnrestorablePeriod {
                 from,
                 to,
                 cause: cause.to_owned(),
@@ -407,8 +421,8 @@ impl RecordingDirectory {
     /// A handle for writing to the chain with this ID. It reads nothing, so its head and bases are
     /// empty.
     #[must_use]
-    pub fn chain(&self, id: &str) -> Chain {
-        Chain {
+    pub fn chain(&self, id: &str) -> LogChain {
+        LogChain {
             id: id.to_owned(),
             head: RecordingMetadata::default(),
             bases: Vec::new(),
@@ -420,7 +434,7 @@ impl RecordingDirectory {
     ///
     /// # Errors
     /// When the directory cannot be listed.
-    pub fn timeline(&self) -> Result<Timeline> {
+    pub fn timeline(&self) -> Result<RecordingTimeline> {
         let mut ids = if self.0.is_absent() {
             Vec::new()
         } else {
@@ -428,7 +442,7 @@ impl RecordingDirectory {
         };
         ids.retain(|id| time_of(id).is_some());
         ids.sort();
-        let mut timeline = Timeline::default();
+        let mut timeline = RecordingTimeline::default();
         for id in ids {
             match self.read(&id, &mut timeline.problems) {
                 Ok(chain) => timeline.chains.extend(chain),
@@ -438,13 +452,13 @@ impl RecordingDirectory {
         Ok(timeline)
     }
 
-    fn read(&self, id: &str, problems: &mut Vec<Problem>) -> Result<Option<Chain>> {
+    fn read(&self, id: &str, problems: &mut Vec<Problem>) -> Result<Option<LogChain>> {
         let mut chain = self.chain(id);
         let Some(head) = chain.read_head()? else {
             return Ok(None);
         };
         chain.head = head;
-        for backup in Catalog::read(&chain.base_store())?.backups() {
+        for backup in BackupCatalog::read(&chain.base_store())?.backups() {
             match backup {
                 Ok(manifest) => chain.bases.extend(BaseBackup::of(manifest)),
                 Err(problem) => problems.push(problem),

@@ -30,12 +30,12 @@ pub enum Credentials {
     /// A static access key ID and secret access key.
     Keys(Arc<StaticCredentialProvider<AwsCredential>>),
     /// A role that is assumed with a token.
-    WebIdentity(Role),
+    WebIdentity(WebIdentityRole),
 }
 
 /// The arguments of `AssumeRoleWithWebIdentity`.
 #[derive(Clone, Debug)]
-pub struct Role {
+pub struct WebIdentityRole {
     /// The role's ARN.
     pub arn: String,
     /// The path of the projected ServiceAccount token, which the kubelet rotates.
@@ -43,6 +43,9 @@ pub struct Role {
     /// The URL of the token service.
     pub endpoint: String,
 }
+
+/// The former name of [`WebIdentityRole`].
+pub use self::WebIdentityRole as Role;
 
 impl Credentials {
     /// Reads access keys from a mounted Secret.
@@ -101,7 +104,7 @@ impl Credentials {
 /// available as part of a discovery chain that ends at the instance metadata service.
 #[derive(Debug)]
 struct TokenExchange {
-    role: Role,
+    role: WebIdentityRole,
     client: reqwest::Client,
     cached: Mutex<Option<TemporaryKeys>>,
 }
@@ -141,7 +144,7 @@ struct SessionCredentials {
 impl TokenExchange {
     /// Retries a transient failure after each of the delays.
     async fn assume(&self, delays: &[u64]) -> std::result::Result<TemporaryKeys, BoxedError> {
-        let Role {
+        let WebIdentityRole {
             arn,
             token_file,
             endpoint,

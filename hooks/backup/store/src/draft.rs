@@ -8,13 +8,13 @@ use midships_engine::task::Control;
 
 use crate::Result;
 use crate::codec::{EncoderStage, Encoding, damaged};
-use crate::manifest::{self, Contents, Manifest, Object};
+use crate::manifest::{self, BackupContents, BackupFile, Manifest};
 use crate::store::Store;
 use crate::upload::Upload;
 
 /// Where and how a release's backups are written.
 #[derive(Clone)]
-pub struct Destination {
+pub struct BackupDestination {
     /// The release's directory.
     pub store: Store,
     /// How the backup's objects are compressed and encrypted.
@@ -25,7 +25,10 @@ pub struct Destination {
     pub trigger: &'static str,
 }
 
-impl Destination {
+/// The former name of [`BackupDestination`].
+pub use self::BackupDestination as Destination;
+
+impl BackupDestination {
     /// Creates a backup of the objects that `produce` writes. Each call uses a directory of its own.
     ///
     /// # Errors
@@ -33,7 +36,7 @@ impl Destination {
     pub fn create(
         &self,
         control: &Control,
-        produce: &dyn Fn(&BackupWriter) -> Result<Contents>,
+        produce: &dyn Fn(&BackupWriter) -> Result<BackupContents>,
     ) -> Result<Manifest> {
         let now = Timestamp::now();
         let id = manifest::new_id(now);
@@ -122,7 +125,7 @@ impl ObjectWriter<'_> {
     ///
     /// # Errors
     /// When the store fails.
-    pub fn finish(self) -> Result<Object> {
+    pub fn finish(self) -> Result<BackupFile> {
         let Self {
             control,
             directory,
@@ -140,12 +143,12 @@ impl ObjectWriter<'_> {
                 "the stored size differs from the upload",
             )));
         }
-        Ok(Object {
+        Ok(BackupFile {
             name,
             file,
             size_bytes,
             sha256,
-            ..Object::default()
+            ..BackupFile::default()
         })
     }
 }

@@ -5,12 +5,12 @@
 //! [`midships_engine::task`].
 //!
 //! - [`store::Store`] is a directory in a bucket or on a volume.
-//! - [`draft::Destination`] writes a backup, which a [`manifest::Manifest`] describes.
-//! - [`catalog::Catalog`] lists the backups, and [`source::Source`] reads and verifies one.
+//! - [`draft::BackupDestination`] writes a backup, which a [`manifest::Manifest`] describes.
+//! - [`catalog::BackupCatalog`] lists the backups, and [`source::RestoreSource`] reads and verifies one.
 //! - [`retention::Retention`] deletes old backups.
 //! - [`continuous`] stores the logs for point-in-time recovery.
 //!
-//! Start with [`draft::Destination::create`] and [`source::Source::read`]. `latest.rs` decides what
+//! Start with [`draft::BackupDestination::create`] and [`source::RestoreSource::read`]. `latest.rs` decides what
 //! `latest` may select.
 
 pub mod catalog;

@@ -39,12 +39,12 @@ pub struct Manifest {
     pub encrypted: bool,
     /// The product, the server version and the files of the backup.
     #[serde(flatten)]
-    pub contents: Contents,
+    pub contents: BackupContents,
 }
 
 /// The part of a manifest that the product-specific backup code provides.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Contents {
+pub struct BackupContents {
     /// `redis`, `valkey`, `rocketmq` or `rabbitmq`.
     pub product: String,
     /// The server version.
@@ -52,13 +52,16 @@ pub struct Contents {
     /// Whether all objects show the same instant.
     pub consistent: bool,
     /// The backup's files, such as one RDB file per shard.
-    pub objects: Vec<Object>,
+    pub objects: Vec<BackupFile>,
 }
+
+/// The former name of [`BackupContents`].
+pub use self::BackupContents as Contents;
 
 /// One file of a backup.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Object {
+pub struct BackupFile {
     /// Its name when decoded, such as `shard-0.rdb`.
     pub name: String,
     /// Its name in the store, such as `shard-0.rdb.zst.age`.
@@ -73,6 +76,9 @@ pub struct Object {
     #[serde(default)]
     pub details: BTreeMap<String, String>,
 }
+
+/// The former name of [`BackupFile`].
+pub use self::BackupFile as Object;
 
 impl Manifest {
     /// Parses and validates a manifest.
@@ -101,7 +107,7 @@ impl Manifest {
         let is_name =
             |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\']);
         let is_valid =
-            |it: &Object| is_name(&it.name) && is_name(&it.file) && it.sha256.len() == 64;
+            |it: &BackupFile| is_name(&it.name) && is_name(&it.file) && it.sha256.len() == 64;
         let objects = &manifest.contents.objects;
         if objects.is_empty() || !objects.iter().all(is_valid) {
             return Err(damaged(origin, "invalid manifest: bad list of objects"));

@@ -8,15 +8,15 @@ use midships_engine::task::Control;
 use crate::Result;
 use crate::codec::damaged;
 use crate::draft::BackupWriter;
-use crate::manifest::{Contents, Object};
-use crate::source::Source;
+use crate::manifest::{BackupContents, BackupFile};
+use crate::source::RestoreSource;
 
 /// Documents are held in memory, so their total size is limited.
 const MAX_BYTES: u64 = 64 << 20;
 
 /// One file of a metadata backup.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Document {
+pub struct MetadataFile {
     /// Its file name, such as `topics.json`.
     pub name: String,
     /// The document's bytes, before compression and encryption.
@@ -25,16 +25,22 @@ pub struct Document {
     pub items: u64,
 }
 
+/// The former name of [`MetadataFile`].
+pub use self::MetadataFile as Document;
+
 /// The metadata of a running release.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Export {
+pub struct MetadataExport {
     /// The product, such as `rocketmq`.
     pub product: String,
     /// The server version.
     pub version: String,
     /// The exported documents, of which there must be at least one.
-    pub documents: Vec<Document>,
+    pub documents: Vec<MetadataFile>,
 }
+
+/// The former name of [`MetadataExport`].
+pub use self::MetadataExport as Export;
 
 /// A product whose backups hold metadata only.
 pub trait MetadataBackupProvider: Send + Sync {
@@ -42,13 +48,13 @@ pub trait MetadataBackupProvider: Send + Sync {
     ///
     /// # Errors
     /// When it cannot be read completely.
-    fn export(&self) -> Result<Export>;
+    fn export(&self) -> Result<MetadataExport>;
 
     /// Applies verified documents, and returns a one-line summary. It must validate before its first write, and be idempotent.
     ///
     /// # Errors
     /// When the documents are invalid or a server refuses them.
-    fn import(&self, documents: &[Document]) -> Result<String>;
+    fn import(&self, documents: &[MetadataFile]) -> Result<String>;
 }
 
 /// The former name of [`MetadataBackupProvider`].
@@ -58,19 +64,19 @@ pub use self::MetadataBackupProvider as Metadata;
 ///
 /// # Errors
 /// When the store fails, or the export is too large to be restored.
-pub fn write(draft: &BackupWriter, export: Export) -> Result<Contents> {
+pub fn write(draft: &BackupWriter, export: MetadataExport) -> Result<BackupContents> {
     let mut room = MAX_BYTES;
     let mut objects = Vec::new();
     for document in &export.documents {
         room = reserve(room, document)?;
         let mut writer = draft.object(&document.name, 0)?;
         writer.append(&document.content)?;
-        objects.push(Object {
+        objects.push(BackupFile {
             items: Some(document.items),
             ..writer.finish()?
         });
     }
-    Ok(Contents {
+    Ok(BackupContents {
         product: export.product,
         version: export.version,
         consistent: objects.len() == 1,
@@ -82,16 +88,16 @@ pub fn write(draft: &BackupWriter, export: Export) -> Result<Contents> {
 ///
 /// # Errors
 /// When one cannot be read, or they are too large.
-pub fn read(control: &Control, source: &Source) -> Result<Vec<Document>> {
+pub fn read(control: &Control, source: &RestoreSource) -> Result<Vec<MetadataFile>> {
     let mut room = MAX_BYTES;
-    let document = |object: &Object| {
+    let document = |object: &BackupFile| {
         source.read(control, object, |reader| {
             let mut content = Vec::new();
             reader
                 .take(room + 1)
                 .read_to_end(&mut content)
                 .map_err(|error| damaged(&object.file, error))?;
-            let document = Document {
+            let document = MetadataFile {
                 name: object.name.clone(),
                 content,
                 items: object.items.unwrap_or(0),
@@ -103,7 +109,7 @@ pub fn read(control: &Control, source: &Source) -> Result<Vec<Document>> {
     source.objects.iter().map(document).collect()
 }
 
-fn reserve(room: u64, document: &Document) -> Result<u64> {
+fn reserve(room: u64, document: &MetadataFile) -> Result<u64> {
     room.checked_sub(document.content.len() as u64)
         .ok_or_else(|| {
             let why = format!("the metadata exceeds {} MiB", MAX_BYTES >> 20);

@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use midships_engine::task::Control;
 
 use crate::Result;
-use crate::catalog::Catalog;
+use crate::catalog::BackupCatalog;
 use crate::manifest::{BEFORE_RESTORE, DURING_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
@@ -35,7 +35,7 @@ impl Retention {
     /// # Errors
     /// When the store fails, or `newest` cannot be read back.
     pub fn apply(&self, control: &Control, store: &Store, newest: &Manifest) -> Result<()> {
-        let catalog = Catalog::read(store)?;
+        let catalog = BackupCatalog::read(store)?;
         catalog.find(&newest.id)?;
         let age = |id: &str| Some(time_of(&newest.id)?.duration_since(time_of(id)?));
         let window = SignedDuration::from_hours(24 * i64::from(self.keep_days));

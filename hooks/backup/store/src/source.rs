@@ -10,19 +10,19 @@ use midships_engine::task::Control;
 use ring::digest::{Context, SHA256};
 
 use crate::Result;
-use crate::catalog::Catalog;
+use crate::catalog::BackupCatalog;
 use crate::codec::{DecryptionKeys, damaged};
 use crate::copy::{CopyingReader, LocalCopy};
-use crate::manifest::{Manifest, Object};
-use crate::store::{Entry, Store};
+use crate::manifest::{BackupFile, Manifest};
+use crate::store::{DirectoryEntry, Store};
 
 /// The objects to restore or verify.
 #[derive(Clone)]
-pub struct Source {
+pub struct RestoreSource {
     /// The manifest; `None` for plain files.
     pub manifest: Option<Manifest>,
     /// The objects. Those of plain files have no checksum.
-    pub objects: Vec<Object>,
+    pub objects: Vec<BackupFile>,
     directory: Store,
     identities: DecryptionKeys,
     /// The local copy of each object, by file name. The first successful read sets the entry, to
@@ -30,13 +30,16 @@ pub struct Source {
     copies: Arc<BTreeMap<String, OnceLock<Option<LocalCopy>>>>,
 }
 
-impl Source {
+/// The former name of [`RestoreSource`].
+pub use self::RestoreSource as Source;
+
+impl RestoreSource {
     /// A backup in a release's directory, by ID or `latest`.
     ///
     /// # Errors
     /// When it does not exist or is incomplete.
     pub fn backup(store: &Store, id: &str, identities: DecryptionKeys) -> Result<Self> {
-        let manifest = Catalog::read(store)?.find(id)?;
+        let manifest = BackupCatalog::read(store)?.find(id)?;
         Ok(Self {
             directory: store.child(&manifest.id),
             objects: manifest.contents.objects.clone(),
@@ -56,11 +59,11 @@ impl Source {
             let name = [".age", ".zst", ".gz"]
                 .iter()
                 .fold(name, |name, suffix| name.trim_end_matches(suffix));
-            Ok(Object {
+            Ok(BackupFile {
                 name: name.to_owned(),
                 file: file.clone(),
                 size_bytes: store.size(file)?,
-                ..Object::default()
+                ..BackupFile::default()
             })
         };
         Ok(Self {
@@ -105,7 +108,7 @@ impl Source {
     ///
     /// # Errors
     /// When it cannot be read.
-    pub fn list(&self, directory: &str) -> Result<Vec<Entry>> {
+    pub fn list(&self, directory: &str) -> Result<Vec<DirectoryEntry>> {
         self.directory.child(directory).entries()
     }
 
@@ -147,7 +150,7 @@ impl Source {
     pub fn read<T>(
         &self,
         control: &Control,
-        object: &Object,
+        object: &BackupFile,
         consume: impl FnOnce(&mut dyn Read) -> Result<T>,
     ) -> Result<T> {
         let slot = self.copies.get(&object.file);
@@ -200,14 +203,14 @@ impl Source {
     ///
     /// # Errors
     /// When the store fails or the object is damaged.
-    pub fn verify_checksum(&self, control: &Control, object: &Object) -> Result<()> {
+    pub fn verify_checksum(&self, control: &Control, object: &BackupFile) -> Result<()> {
         self.read_stored(control, object, |_| Ok(()))
     }
 
     fn read_stored<T>(
         &self,
         control: &Control,
-        object: &Object,
+        object: &BackupFile,
         consume: impl FnOnce(&mut dyn Read) -> Result<T>,
     ) -> Result<T> {
         let mut stored = MeteredReader {

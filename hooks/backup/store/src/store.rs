@@ -29,12 +29,15 @@ const READ_AHEAD: usize = 12;
 /// A file or subdirectory in a listing.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Entry {
+pub struct DirectoryEntry {
     /// Its name, without the path.
     pub name: String,
     /// A file's size and modification time; `None` for a directory.
     pub file: Option<(u64, SystemTime)>,
 }
+
+/// The former name of [`DirectoryEntry`].
+pub use self::DirectoryEntry as Entry;
 
 /// A directory of a storage backend.
 #[derive(Clone, Debug)]
@@ -116,7 +119,7 @@ impl Store {
     }
 
     /// Allows up to `limit` bytes in a local directory, for uploads while the store is slower than the writer, and for
-    /// [copies](crate::source::Source::keeping_copies).
+    /// [copies](crate::source::RestoreSource::keeping_copies).
     #[must_use]
     pub fn spooling(self, directory: PathBuf, limit: u64) -> Self {
         Self {
@@ -185,14 +188,14 @@ impl Store {
     }
 
     /// Lists the files and subdirectories directly in this directory.
-    pub(crate) fn entries(&self) -> Result<Vec<Entry>> {
+    pub(crate) fn entries(&self) -> Result<Vec<DirectoryEntry>> {
         if let Some(volume) = &self.volume {
             // Read the directory through the file system. The `object_store` backend would also
             // open subdirectories, and `lost+found` is not readable.
             let entry = |found: io::Result<std::fs::DirEntry>| {
                 let found = found?;
                 let metadata = found.metadata()?;
-                Ok(Entry {
+                Ok(DirectoryEntry {
                     name: found.file_name().to_string_lossy().into_owned(),
                     file: (!metadata.is_dir()).then_some((metadata.len(), metadata.modified()?)),
                 })
@@ -205,7 +208,7 @@ impl Store {
             .runtime
             .block_on(self.backend.list_with_delimiter(Some(&self.root)));
         let listed = listed.map_err(|error| self.problem("", &error))?;
-        let entry = |path: &Path, file| Entry {
+        let entry = |path: &Path, file| DirectoryEntry {
             name: path.filename().unwrap_or_default().to_owned(),
             file,
         };

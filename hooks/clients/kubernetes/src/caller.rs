@@ -9,7 +9,7 @@ use snafu::Snafu;
 
 use crate::client::Client;
 use crate::error::Error;
-use crate::resources::{Resources, Transport, TransportError};
+use crate::resources::{ResourceApi, Transport, TransportError};
 
 /// The Kubernetes API, with the caller's RBAC permissions.
 pub trait Api: Sync {
@@ -104,8 +104,8 @@ impl<A: Api> DynApi for A {
 pub fn resources<'a, K: Resource<DynamicType = ()>>(
     api: &'a dyn DynApi,
     namespace: Option<&str>,
-) -> Resources<'a, K, UserFacingError> {
-    Resources::of(api, namespace)
+) -> ResourceApi<'a, K, UserFacingError> {
+    ResourceApi::of(api, namespace)
 }
 
 /// A failed request, in a form that the CLI and the console can show to the user.

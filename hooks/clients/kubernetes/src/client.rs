@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use crate::error::{Error, Result};
 use crate::kubeconfig::ContextSelection;
 use crate::objects::{CLUSTER_LABEL, ConfigMap};
-use crate::resources::{Resources, Transport, read};
+use crate::resources::{ResourceApi, Transport, read};
 use crate::{login, transport};
 
 /// The timeout of a request, including the connection. The engine that runs operations assumes that
@@ -156,8 +156,8 @@ impl Client {
     /// The objects of a kind in the namespace. The API server records this program as the manager of the fields that it writes, so that
     /// Helm's server-side apply leaves them alone.
     #[must_use]
-    pub fn resources<K: NamespacedResource>(&self) -> Resources<'_, K> {
-        Resources::of(self, Some(&self.namespace)).managed_by(FIELD_MANAGER)
+    pub fn resources<K: NamespacedResource>(&self) -> ResourceApi<'_, K> {
+        ResourceApi::of(self, Some(&self.namespace)).managed_by(FIELD_MANAGER)
     }
 
     /// Applies the timeout to one request and classifies its errors.

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use crate::client::{Client, TIMEOUT};
 use crate::error::{Error, Result};
-use crate::objects::{Answer, CLUSTER_LABEL, Claim, Command, ConfigMap, Query};
+use crate::objects::{Answer, CLUSTER_LABEL, Command, ConfigMap, Pvc, Query};
 use crate::resources::{ApplyMode, preconditions};
 
 impl Client {
@@ -212,9 +212,9 @@ impl Client {
         &self,
         name: &str,
         data: &BTreeMap<&str, String>,
-        owners: &[Claim],
+        owners: &[Pvc],
     ) -> Result<()> {
-        let owner = |claim: &Claim| json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": claim.name, "uid": claim.uid});
+        let owner = |claim: &Pvc| json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": claim.name, "uid": claim.uid});
         let mut map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data});
         if !owners.is_empty() {
             map["metadata"]["ownerReferences"] = owners.iter().map(owner).collect();

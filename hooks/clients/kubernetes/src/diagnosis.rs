@@ -28,7 +28,7 @@ const STATEFUL_SET: &str = "StatefulSet";
 
 /// One reason why a pod does not start.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Finding {
+pub struct PodStartProblem {
     /// The kind and name of the affected object.
     pub object: String,
     /// The reason as Kubernetes spells it, such as `Unschedulable` or `OOMKilled`.
@@ -37,7 +37,10 @@ pub struct Finding {
     pub message: String,
 }
 
-impl Finding {
+/// The former name of [`PodStartProblem`].
+pub use self::PodStartProblem as Finding;
+
+impl PodStartProblem {
     fn new(kind: &str, name: &str, reason: &str, message: &str) -> Self {
         let message = message.split_whitespace().collect::<Vec<_>>().join(" ");
         Self {
@@ -119,7 +122,7 @@ impl Finding {
     }
 }
 
-impl fmt::Display for Finding {
+impl fmt::Display for PodStartProblem {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
@@ -140,7 +143,7 @@ struct SuspectObject<'a> {
 
 impl SuspectObject<'_> {
     /// Builds a finding from the newest relevant Event of this object.
-    fn finding(&self, events: &[core::Event]) -> Option<Finding> {
+    fn finding(&self, events: &[core::Event]) -> Option<PodStartProblem> {
         let relevant = events.iter().filter(|event| {
             event
                 .reason
@@ -153,7 +156,7 @@ impl SuspectObject<'_> {
             let time = event.last_timestamp.as_ref().map(|time| time.0);
             (event.type_.as_deref() == Some("Warning"), time)
         })?;
-        Some(Finding::new(
+        Some(PodStartProblem::new(
             self.kind,
             self.metadata.name.as_deref()?,
             event.reason.as_deref()?,
@@ -251,14 +254,14 @@ fn mounts(pod: &core::Pod, claim: &core::PersistentVolumeClaim) -> bool {
 }
 
 /// The reason recorded in a pod's status, if any.
-fn pod_finding(pod: &core::Pod) -> Option<Finding> {
+fn pod_finding(pod: &core::Pod) -> Option<PodStartProblem> {
     if pod.metadata.deletion_timestamp.is_some() {
         return None;
     }
     let name = pod.metadata.name.as_deref()?;
     if let Some(scheduling) = condition(pod, "PodScheduled").filter(|it| it.status == "False") {
         let message = scheduling.message.as_deref().unwrap_or_default();
-        return Some(Finding::new(
+        return Some(PodStartProblem::new(
             POD,
             name,
             scheduling.reason.as_deref()?,
@@ -274,7 +277,7 @@ fn pod_finding(pod: &core::Pod) -> Option<Finding> {
         .flatten()
         .filter(|container| !container.ready)
         .find_map(container_error)?;
-    Some(Finding::new(POD, name, reason, &message))
+    Some(PodStartProblem::new(POD, name, reason, &message))
 }
 
 /// The prefix of a message about a container.
@@ -322,7 +325,7 @@ fn container_error(container: &core::ContainerStatus) -> Option<(&str, String)> 
 
 /// Adds a finding, unless the list already has one with the same Kubernetes reason, such as
 /// `Unschedulable`.
-fn add(findings: &mut Vec<Finding>, finding: Option<Finding>) {
+fn add(findings: &mut Vec<PodStartProblem>, finding: Option<PodStartProblem>) {
     if let Some(finding) = finding
         && findings.len() < MAX_FINDINGS
         && findings.iter().all(|known| known.reason != finding.reason)
@@ -335,7 +338,7 @@ impl Client {
     /// Why pods of a cluster do not start, with one example for each reason.
     ///
     /// Best effort: returns what was found within [`TIMEOUT`], and skips objects that cannot be listed.
-    pub async fn diagnose(&self, cluster: &str) -> Vec<Finding> {
+    pub async fn diagnose(&self, cluster: &str) -> Vec<PodStartProblem> {
         let mut findings = Vec::new();
         let _ = tokio::time::timeout(TIMEOUT, self.collect_findings(cluster, &mut findings)).await;
         findings
@@ -353,7 +356,7 @@ impl Client {
         log.is_ok_and(|log| phrases.iter().any(|phrase| log.contains(phrase)))
     }
 
-    async fn collect_findings(&self, cluster: &str, findings: &mut Vec<Finding>) {
+    async fn collect_findings(&self, cluster: &str, findings: &mut Vec<PodStartProblem>) {
         let (pods, sets, claims) = tokio::join!(
             self.of_cluster::<core::Pod, _>("pods", cluster),
             self.of_cluster::<apps::StatefulSet, _>("StatefulSets", cluster),

@@ -1,21 +1,24 @@
 //! Access to Kubernetes objects as untyped JSON, for kinds that are chosen at run time. These are
-//! wrappers around [`Resources`], which new code uses directly.
+//! wrappers around [`ResourceApi`], which new code uses directly.
 
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::client::{Client, FIELD_MANAGER};
 use crate::error::Result;
-use crate::resources::{ApplyMode, Resources};
+use crate::resources::{ApplyMode, ResourceApi};
 
 /// A kind of namespaced Kubernetes object, such as Pod or Secret.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Kind {
+pub struct ResourceKind {
     api: &'static str,
     name: &'static str,
 }
 
-impl Kind {
+/// The former name of [`ResourceKind`].
+pub use self::ResourceKind as Kind;
+
+impl ResourceKind {
     /// The `v1` `PersistentVolumeClaim` kind.
     pub const CLAIM: Self = Self::new("api/v1", "PersistentVolumeClaim");
     /// The `v1` ConfigMap kind.
@@ -51,7 +54,7 @@ impl Kind {
 #[derive(Clone, Copy, Debug)]
 pub struct DynamicObjectApi<'a> {
     client: &'a Client,
-    kind: Kind,
+    kind: ResourceKind,
 }
 
 /// The former name of [`DynamicObjectApi`].
@@ -60,7 +63,7 @@ pub use self::DynamicObjectApi as Objects;
 impl Client {
     /// The objects of a kind.
     #[must_use]
-    pub fn objects(&self, kind: Kind) -> DynamicObjectApi<'_> {
+    pub fn objects(&self, kind: ResourceKind) -> DynamicObjectApi<'_> {
         DynamicObjectApi { client: self, kind }
     }
 
@@ -69,7 +72,7 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn warnings(&self) -> Result<Vec<Value>> {
-        self.objects(Kind::EVENT)
+        self.objects(ResourceKind::EVENT)
             .select(ListParams::default().fields("type=Warning"))
             .await
     }
@@ -80,17 +83,17 @@ impl Client {
     /// When the request fails.
     pub async fn events_of(&self, object: &Value) -> Result<Vec<Value>> {
         let uid = object["metadata"]["uid"].as_str().unwrap_or_default();
-        self.objects(Kind::EVENT)
+        self.objects(ResourceKind::EVENT)
             .select(ListParams::default().fields(&format!("involvedObject.uid={uid}")))
             .await
     }
 }
 
 impl<'a> DynamicObjectApi<'a> {
-    fn resources(self) -> Resources<'a, Value> {
-        let (Kind { api, name }, namespace) = (self.kind, self.client.namespace());
+    fn resources(self) -> ResourceApi<'a, Value> {
+        let (ResourceKind { api, name }, namespace) = (self.kind, self.client.namespace());
         let path = format!("/{api}/namespaces/{namespace}/{}s", name.to_lowercase());
-        Resources::at(self.client, &path, name).managed_by(FIELD_MANAGER)
+        ResourceApi::at(self.client, &path, name).managed_by(FIELD_MANAGER)
     }
 
     async fn select(self, selector: ListParams) -> Result<Vec<Value>> {

@@ -5,7 +5,7 @@ use midships_engine::step::Problem;
 use midships_model::input::{self, Rendering};
 use serde::{Deserialize, Serialize};
 
-use crate::objects::{Claim, Command, ConfigMap, Pod, StatefulSet};
+use crate::objects::{Command, ConfigMap, Pod, Pvc, StatefulSet};
 
 const MEBIBYTE: u64 = 1 << 20;
 
@@ -36,7 +36,7 @@ impl DesiredClaimSize {
 
     /// Whether the PVC requests at least the desired size.
     #[must_use]
-    pub fn is_asked(&self, claim: &Claim) -> bool {
+    pub fn is_asked(&self, claim: &Pvc) -> bool {
         claim
             .requested
             .is_some_and(|bytes| bytes >= self.mebibytes * MEBIBYTE)
@@ -44,7 +44,7 @@ impl DesiredClaimSize {
 
     /// Whether the PVC's capacity has reached the desired size.
     #[must_use]
-    pub fn is_there(&self, claim: &Claim) -> bool {
+    pub fn is_there(&self, claim: &Pvc) -> bool {
         claim
             .capacity
             .is_some_and(|bytes| bytes >= self.mebibytes * MEBIBYTE)
@@ -98,7 +98,7 @@ pub use self::ClaimExpansionProgress as Growth;
 /// When one of the PVCs no longer exists.
 pub fn growth(
     grown: &[DesiredClaimSize],
-    claims: &[Claim],
+    claims: &[Pvc],
 ) -> Result<ClaimExpansionProgress, Problem> {
     let mut growth = ClaimExpansionProgress::default();
     for wanted in grown {
@@ -162,7 +162,7 @@ pub fn clear_room(
     set: &StatefulSet,
     mebibytes: u64,
     pods: &[Pod],
-    claims: &[Claim],
+    claims: &[Pvc],
 ) -> Result<OrphanPermit, String> {
     for ordinal in 0..set.replicas {
         let name = format!("{}-{ordinal}", set.name);
@@ -226,7 +226,7 @@ impl ResizedStatefulSet<'_> {
 
     /// The PVCs of the StatefulSet that need expansion.
     #[must_use]
-    pub fn growing(&self, claims: &[Claim]) -> Vec<DesiredClaimSize> {
+    pub fn growing(&self, claims: &[Pvc]) -> Vec<DesiredClaimSize> {
         let pods = (0..self.set.replicas).map(|ordinal| format!("{}-{ordinal}", self.set.name));
         let wanted = pods.map(|pod| DesiredClaimSize::of(&pod, self.after));
         let mut wanted: Vec<DesiredClaimSize> = wanted.collect();

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::error::Result;
-use crate::objects::{Claim, Command, DataVolume, Pod, StatefulSet};
+use crate::objects::{Command, DataVolume, Pod, Pvc, StatefulSet};
 use crate::resources::preconditions;
 
 /// The container variable that records which node holds each pod's HostPath data, as `pod=node` words.
@@ -47,7 +47,7 @@ const RECENT: Moment = 3_600_000;
 
 /// The objects of one release.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Inventory {
+pub struct ReleaseInventory {
     /// The StatefulSets that have the release's label.
     pub workloads: Vec<ObservedStatefulSet>,
     /// The pods that have the release's label.
@@ -57,6 +57,9 @@ pub struct Inventory {
     /// When these objects were listed.
     pub observed: Moment,
 }
+
+/// The former name of [`ReleaseInventory`].
+pub use self::ReleaseInventory as Inventory;
 
 /// A StatefulSet with its creation time, generation and node affinity.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -113,7 +116,7 @@ pub use self::ObservedPod as Member;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ObservedClaim {
     /// The PVC's identity and size.
-    pub claim: Claim,
+    pub claim: Pvc,
     /// When the PVC was created.
     pub created: Moment,
     /// Whether the PVC refers to no volume and no data source, so that deleting it loses nothing.
@@ -125,7 +128,7 @@ pub struct ObservedClaim {
 /// The former name of [`ObservedClaim`].
 pub use self::ObservedClaim as Volume;
 
-/// A write to Kubernetes that is decided from an [`Inventory`]. Each has a precondition, so a
+/// A write to Kubernetes that is decided from a [`ReleaseInventory`]. Each has a precondition, so a
 /// repeated or late write is harmless.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum WorkloadChange {
@@ -134,9 +137,9 @@ pub enum WorkloadChange {
     /// Deletes a StatefulSet and leaves its pods running.
     OrphanPods(StatefulSet),
     /// Deletes a PVC, unless it has changed since it was observed.
-    DeleteClaim(Claim),
+    DeleteClaim(Pvc),
     /// Records when a PVC was found unused, or removes that record.
-    SetUnused(Claim, Option<Moment>),
+    SetUnused(Pvc, Option<Moment>),
     /// Pins pods to nodes: writes into the pod template which node holds each pod's `hostPath`
     /// data, and a matching node affinity.
     Pin {
@@ -163,7 +166,7 @@ impl ObservedStatefulSet {
     }
 }
 
-impl Inventory {
+impl ReleaseInventory {
     /// The StatefulSet of this name.
     #[must_use]
     pub fn workload(&self, set: &str) -> Option<&ObservedStatefulSet> {
@@ -381,13 +384,13 @@ impl Client {
     ///
     /// # Errors
     /// When one of the three requests fails.
-    pub async fn inventory(&self, cluster: &str) -> Result<Inventory> {
+    pub async fn inventory(&self, cluster: &str) -> Result<ReleaseInventory> {
         let (workloads, members, volumes) = tokio::try_join!(
             self.of_cluster::<apps::StatefulSet, _>("statefulsets", cluster),
             self.of_cluster::<core::Pod, _>("pods", cluster),
             self.of_cluster::<core::PersistentVolumeClaim, _>("persistentvolumeclaims", cluster),
         )?;
-        Ok(Inventory {
+        Ok(ReleaseInventory {
             workloads,
             members,
             volumes,
@@ -445,7 +448,7 @@ mod tests {
     use super::*;
 
     /// One StatefulSet and its bound PVC, both created at time 0, and a pod created later that has never been ready.
-    fn down(pod_created: Moment) -> Inventory {
+    fn down(pod_created: Moment) -> ReleaseInventory {
         let mut workload = ObservedStatefulSet {
             generation: 1,
             ..ObservedStatefulSet::default()
@@ -464,7 +467,7 @@ mod tests {
         member.pod.name = "s-0".to_owned();
         let mut volume = ObservedClaim::default();
         volume.claim.name = "data-s-0".to_owned();
-        Inventory {
+        ReleaseInventory {
             workloads: vec![workload],
             members: vec![member],
             volumes: vec![volume],

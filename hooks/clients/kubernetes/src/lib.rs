@@ -1,8 +1,7 @@
 //! The Kubernetes API client of the hook Jobs, the CLI and the console.
 //!
-//! Every request for an object is made by [`Resources`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with those
-//! of a user. [`JournalAndLeaseStore`] holds the journal and the lease, and [`release`] reads
-//! Helm's record of a release.
+//! Every request for an object is made by [`ResourceApi`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with
+//! those of a user. [`JournalAndLeaseStore`] holds the journal and the lease, and [`release`] reads Helm's record of a release.
 //!
 //! Operations send a [`Query`] or a [`Command`], and see the simplified types of [`objects`].
 //! [`diagnosis`] explains why a pod does not start, [`nodes`] decides when a node counts as lost,
@@ -46,14 +45,18 @@ pub use event::Reason;
 pub use kubeconfig::ContextSelection;
 /// The former name of [`ContextSelection`].
 pub use kubeconfig::ContextSelection as Selection;
-pub use objects::{Answer, Claim, Command, ConfigMap, DataVolume, Pod, Query, StatefulSet};
+/// The former name of [`Pvc`].
+pub use objects::Pvc as Claim;
+pub use objects::{Answer, Command, ConfigMap, DataVolume, Pod, Pvc, Query, StatefulSet};
 pub use place::ReleaseRef;
 /// The former name of [`ReleaseRef`].
 pub use place::ReleaseRef as Place;
 pub use release::Revision;
 /// The former name of [`ApplyMode`].
 pub use resources::ApplyMode as Apply;
-pub use resources::{ApplyMode, Resources};
+/// The former name of [`ResourceApi`].
+pub use resources::ResourceApi as Resources;
+pub use resources::{ApplyMode, ResourceApi};
 pub use store::JournalAndLeaseStore;
 /// The former name of [`JournalAndLeaseStore`].
 pub use store::JournalAndLeaseStore as Store;

@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use crate::client::Client;
 use crate::error::Result;
 use crate::fields::{condition, has_condition};
-use crate::resources::Resources;
+use crate::resources::ResourceApi;
 
 /// The taint with which an administrator declares that a node is powered off.
 pub const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
@@ -169,12 +169,12 @@ impl Client {
             else {
                 continue;
             };
-            let volumes = Resources::<PersistentVolume>::of(self, None);
+            let volumes = ResourceApi::<PersistentVolume>::of(self, None);
             let volume = volumes.about(format!("PV {name}")).find(name).await?;
             let Some((key, value)) = volume.as_ref().and_then(node_label) else {
                 continue;
             };
-            let nodes = || Resources::<Node>::of(self, None).about("Nodes");
+            let nodes = || ResourceApi::<Node>::of(self, None).about("Nodes");
             let mut holders = nodes().list(&format!("{key}={value}")).await?;
             if holders.is_empty() {
                 // Fall back to matching by name, because a node that has just registered again may

@@ -59,7 +59,7 @@ pub enum Answer {
     /// The ConfigMap, or `None` if it does not exist.
     ConfigMap(Option<ConfigMap>),
     /// The PVCs, sorted by name.
-    Claims(Vec<Claim>),
+    Claims(Vec<Pvc>),
 }
 
 /// The fields of a pod that operations use.
@@ -197,7 +197,7 @@ pub struct ConfigMap {
 
 /// The fields of a PVC that operations use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Claim {
+pub struct Pvc {
     /// The PVC's name: the claim template's name, followed by the pod's name.
     pub name: String,
     /// The object's UID, which changes if it is deleted and recreated.
@@ -211,6 +211,9 @@ pub struct Claim {
     /// The condition that Kubernetes reports for a running or failed expansion.
     pub growth: Option<String>,
 }
+
+/// The former name of [`Pvc`].
+pub use self::Pvc as Claim;
 
 /// A write request. Each is safe to repeat or to deliver late, because it carries the observed UID
 /// or `resourceVersion` as a precondition.
@@ -405,7 +408,7 @@ fn data_volume(spec: &apps::StatefulSetSpec) -> DataVolume {
     }
 }
 
-impl From<core::PersistentVolumeClaim> for Claim {
+impl From<core::PersistentVolumeClaim> for Pvc {
     fn from(claim: core::PersistentVolumeClaim) -> Self {
         let status = claim.status.unwrap_or_default();
         let amount = |amounts: Option<BTreeMap<String, Quantity>>| {
@@ -580,7 +583,7 @@ mod tests {
             }
         }))
         .unwrap();
-        let expected = Claim {
+        let expected = Pvc {
             name: "data-a-0".to_owned(),
             uid: "u".to_owned(),
             version: "7".to_owned(),
@@ -588,7 +591,7 @@ mod tests {
             capacity: Some(1 << 30),
             growth: Some("FileSystemResizePending: waits for a pod".to_owned()),
         };
-        assert_eq!(Claim::from(claim), expected);
+        assert_eq!(Pvc::from(claim), expected);
     }
 
     #[test]

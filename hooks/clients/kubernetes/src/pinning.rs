@@ -10,7 +10,7 @@ use midships_engine::step::{Memory, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::inventory::{
-    Affinity, DATA_NODES_VARIABLE, Inventory, ObservedStatefulSet, WorkloadChange,
+    Affinity, DATA_NODES_VARIABLE, ObservedStatefulSet, ReleaseInventory, WorkloadChange,
 };
 use crate::objects::{DataVolume, Pod};
 
@@ -74,7 +74,7 @@ pub fn absent_from(pod: &Pod) -> Option<&str> {
 fn data_nodes<'a>(
     policy: &NodePinningPolicy,
     workload: &'a ObservedStatefulSet,
-    inventory: &'a Inventory,
+    inventory: &'a ReleaseInventory,
 ) -> BTreeMap<String, &'a str> {
     let known = policy.pods().filter_map(|name| {
         let member = inventory.member(&name);
@@ -108,7 +108,7 @@ fn wait(why: String) -> Verdict<WorkloadChange> {
 fn relabelling(
     workload: &ObservedStatefulSet,
     revision: &str,
-    inventory: &Inventory,
+    inventory: &ReleaseInventory,
 ) -> Vec<WorkloadChange> {
     let Some(before) = workload
         .revision_before_pin
@@ -130,7 +130,7 @@ fn relabelling(
 /// The next change that ties a StatefulSet's pods to the nodes with their data. Returns `Done` once
 /// that holds for every pod whose node is known.
 #[must_use]
-pub fn next(policy: &NodePinningPolicy, inventory: &Inventory) -> Verdict<WorkloadChange> {
+pub fn next(policy: &NodePinningPolicy, inventory: &ReleaseInventory) -> Verdict<WorkloadChange> {
     let name = &policy.set;
     let Some(workload) = inventory
         .workload(name)
@@ -226,7 +226,7 @@ mod tests {
     use crate::inventory::ObservedPod;
 
     /// A StatefulSet whose pods are ready on these nodes, after the hook has pinned it.
-    fn pinned(nodes: &[&str]) -> (NodePinningPolicy, Inventory) {
+    fn pinned(nodes: &[&str]) -> (NodePinningPolicy, ReleaseInventory) {
         let policy = NodePinningPolicy {
             set: "s".to_owned(),
             replicas: nodes.len().try_into().unwrap(),
@@ -239,9 +239,9 @@ mod tests {
         workload.set.data = DataVolume::HostPath {
             path: "/srv".to_owned(),
         };
-        let mut inventory = Inventory {
+        let mut inventory = ReleaseInventory {
             workloads: vec![workload],
-            ..Inventory::default()
+            ..ReleaseInventory::default()
         };
         for (pod, node) in policy.pods().zip(nodes) {
             recreate(&mut inventory, &pod, node);
@@ -250,7 +250,7 @@ mod tests {
         (policy, inventory)
     }
 
-    fn recreate(inventory: &mut Inventory, name: &str, node: &str) {
+    fn recreate(inventory: &mut ReleaseInventory, name: &str, node: &str) {
         let set = &inventory.workloads[0].set;
         let pod = Pod {
             name: name.to_owned(),
@@ -268,7 +268,7 @@ mod tests {
     }
 
     /// Applies changes as Kubernetes would, with a scheduler that always takes the last allowed node. Returns the evictions.
-    fn settle(policy: &NodePinningPolicy, inventory: &mut Inventory) -> usize {
+    fn settle(policy: &NodePinningPolicy, inventory: &mut ReleaseInventory) -> usize {
         let mut evictions = 0;
         for _ in 0..20 {
             let commands = match next(policy, inventory) {
@@ -313,7 +313,7 @@ mod tests {
         panic!("pinning does not converge: {inventory:?}");
     }
 
-    fn is_current(inventory: &Inventory) -> bool {
+    fn is_current(inventory: &ReleaseInventory) -> bool {
         let set = &inventory.workloads[0].set;
         inventory
             .members

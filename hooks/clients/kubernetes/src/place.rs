@@ -2,12 +2,12 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Resource, ResourceExt};
-use midships_model::input::Input;
+use midships_model::input::HookInput;
 use serde::de::DeserializeOwned;
 
 use crate::caller::{DynApi, Result, UserFacingError, resources};
 use crate::objects::CLUSTER_LABEL;
-use crate::resources::Resources;
+use crate::resources::ResourceApi;
 
 /// The label selector of the hook's Jobs and `ConfigMap`s.
 pub const OF_HOOKS: &str = "midships/component=hook";
@@ -39,7 +39,7 @@ impl ReleaseRef {
     pub fn resources<'a, K: Resource<DynamicType = ()>>(
         &self,
         api: &'a dyn DynApi,
-    ) -> Resources<'a, K, UserFacingError> {
+    ) -> ResourceApi<'a, K, UserFacingError> {
         resources(api, Some(&self.namespace))
     }
 
@@ -78,7 +78,7 @@ impl ReleaseRef {
     }
 
     /// Reads the hook's input, including the desired state, for the release's deployed revision.
-    pub async fn applied(&self, api: &dyn DynApi) -> Result<Input> {
+    pub async fn applied(&self, api: &dyn DynApi) -> Result<HookInput> {
         input_of(self.applied_map(&self.hook_objects(api).await?)?)
     }
 
@@ -111,8 +111,8 @@ impl ReleaseRef {
 ///
 /// # Errors
 /// When this version cannot parse it.
-pub fn input_of(map: &ConfigMap) -> Result<Input> {
-    Input::read(&|key| map.data.as_ref()?.get(key).cloned()).map_err(|error| {
+pub fn input_of(map: &ConfigMap) -> Result<HookInput> {
+    HookInput::read(&|key| map.data.as_ref()?.get(key).cloned()).map_err(|error| {
         UserFacingError::unusable(format!(
             "ConfigMap {}: cannot parse desired.json: {error}; to rewrite it, run `helm upgrade` with a chart version that \
              matches this program",

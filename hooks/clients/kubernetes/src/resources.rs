@@ -46,7 +46,7 @@ impl TransportError for Error {
 }
 
 /// The objects of one kind. `K` is their `k8s-openapi` type, or [`Value`] to keep the fields of newer Kubernetes versions.
-pub struct Resources<'a, K, E = Error> {
+pub struct ResourceApi<'a, K, E = Error> {
     transport: &'a dyn Transport<E>,
     requests: kube::core::Request,
     kind: String,
@@ -55,7 +55,10 @@ pub struct Resources<'a, K, E = Error> {
     objects: PhantomData<fn() -> K>,
 }
 
-impl<K, E> fmt::Debug for Resources<'_, K, E> {
+/// The former name of [`ResourceApi`].
+pub use self::ResourceApi as Resources;
+
+impl<K, E> fmt::Debug for ResourceApi<'_, K, E> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.requests.url_path)
     }
@@ -73,7 +76,7 @@ struct ListPage<K> {
     clippy::missing_errors_doc,
     reason = "each method fails when its request does"
 )]
-impl<'a, K, E: TransportError> Resources<'a, K, E> {
+impl<'a, K, E: TransportError> ResourceApi<'a, K, E> {
     /// The objects in a namespace, or in the whole cluster.
     pub fn of(transport: &'a dyn Transport<E>, namespace: Option<&str>) -> Self
     where
@@ -109,11 +112,11 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
 
     /// The same Kubernetes objects, deserialized as another Rust type.
     #[must_use]
-    pub fn cast<T>(self) -> Resources<'a, T, E> {
-        Resources {
+    pub fn cast<T>(self) -> ResourceApi<'a, T, E> {
+        ResourceApi {
             label: self.label,
             field_manager: self.field_manager,
-            ..Resources::at(self.transport, &self.requests.url_path, &self.kind)
+            ..ResourceApi::at(self.transport, &self.requests.url_path, &self.kind)
         }
     }
 
@@ -300,7 +303,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
     }
 }
 
-impl<E: TransportError> Resources<'_, Pod, E> {
+impl<E: TransportError> ResourceApi<'_, Pod, E> {
     /// Evicts the pod with this name and UID, within its `PodDisruptionBudget`.
     ///
     /// # Errors
@@ -329,7 +332,7 @@ impl<E: TransportError> Resources<'_, Pod, E> {
     }
 }
 
-impl Resources<'_, Pod> {
+impl ResourceApi<'_, Pod> {
     /// The log of a container.
     pub(crate) async fn log(self, name: &str, options: &LogParams) -> Result<String, Error> {
         let request = self.requests.logs(name, options);

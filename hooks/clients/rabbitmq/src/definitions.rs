@@ -21,7 +21,7 @@ pub const MIGRATION_PREFIX: &str = "midships-migration-";
 /// variant sorts after those that it depends on.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Id {
+pub enum DefinitionId {
     /// A global runtime parameter.
     Parameter(String),
     /// A virtual host, by name.
@@ -46,6 +46,9 @@ pub enum Id {
     Shovel(String, String),
 }
 
+/// The former name of [`DefinitionId`].
+pub use self::DefinitionId as Id;
+
 /// A binding has no name: all its properties identify it.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 pub struct Binding {
@@ -66,24 +69,24 @@ pub struct Binding {
 impl Binding {
     /// The queue or exchange that the binding routes to.
     #[must_use]
-    pub fn target(&self) -> Id {
+    pub fn target(&self) -> DefinitionId {
         let kind = if self.to_queue {
-            Id::Queue
+            DefinitionId::Queue
         } else {
-            Id::Exchange
+            DefinitionId::Exchange
         };
         kind(self.vhost.clone(), self.destination.clone())
     }
 }
 
 /// Definitions with their fields, in the format of a definitions export.
-pub type Definitions = BTreeMap<Id, Value>;
+pub type Definitions = BTreeMap<DefinitionId, Value>;
 
 fn text(fields: &Value, key: &str) -> String {
     fields[key].as_str().unwrap_or_default().to_owned()
 }
 
-impl Id {
+impl DefinitionId {
     /// Identifies an entry in a section of a definitions export. Returns `None` for other kinds of entries.
     #[must_use]
     pub fn of(section: &str, fields: &Value) -> Option<Self> {
@@ -145,7 +148,7 @@ impl Id {
     }
 }
 
-impl fmt::Display for Id {
+impl fmt::Display for DefinitionId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (kind, vhost, name) = match self {
             Self::Parameter(name) => return write!(formatter, "global parameter {name:?}"),
@@ -176,7 +179,7 @@ pub fn index(mut export: Value) -> Definitions {
     let mut definitions = Definitions::new();
     for (section, entries) in export.as_object_mut().into_iter().flatten() {
         for fields in entries.as_array_mut().into_iter().flatten() {
-            definitions.extend(Id::of(section, fields).map(|id| (id, fields.take())));
+            definitions.extend(DefinitionId::of(section, fields).map(|id| (id, fields.take())));
         }
     }
     definitions
@@ -189,15 +192,15 @@ pub fn remove_internal(export: &mut Value) {
         let Some(entries) = entries.as_array_mut() else {
             continue;
         };
-        entries.retain(|fields| match Id::of(section, fields) {
-            Some(Id::User(name)) => name != INTERNAL_USER,
+        entries.retain(|fields| match DefinitionId::of(section, fields) {
+            Some(DefinitionId::User(name)) => name != INTERNAL_USER,
             // Drop the shovels and exchanges of a running migration. Otherwise a backup would
             // contain the source cluster's password, and restoring it would drain that cluster's
             // queues.
-            Some(Id::Shovel(_, name) | Id::Exchange(_, name)) => {
+            Some(DefinitionId::Shovel(_, name) | DefinitionId::Exchange(_, name)) => {
                 !name.starts_with(MIGRATION_PREFIX)
             }
-            Some(Id::Parameter(name)) => {
+            Some(DefinitionId::Parameter(name)) => {
                 !name.starts_with("midships-")
                     && name != "internal_cluster_id"
                     && name != "cluster_name"
@@ -227,15 +230,20 @@ impl Client {
     ///
     /// # Errors
     /// When the request fails, for example because a queue exists with other arguments.
-    pub async fn declare(&self, address: &str, id: &Id, fields: &Value) -> Result<(), Error> {
+    pub async fn declare(
+        &self,
+        address: &str,
+        id: &DefinitionId,
+        fields: &Value,
+    ) -> Result<(), Error> {
         let request = |method| self.request(method, address, &id.path());
         let request = match id {
-            Id::Binding(binding) if fields.is_null() => {
+            DefinitionId::Binding(binding) if fields.is_null() => {
                 let arguments: Value = serde_json::from_str(&binding.arguments)?;
                 request(Method::POST)?
                     .json(&json!({"routing_key": binding.routing_key, "arguments": arguments}))
             }
-            Id::Binding(_) => request(Method::POST)?.json(fields),
+            DefinitionId::Binding(_) => request(Method::POST)?.json(fields),
             _ => request(Method::PUT)?.json(fields),
         };
         send(request).await.map(drop)
@@ -245,19 +253,19 @@ impl Client {
     ///
     /// # Errors
     /// When the request fails.
-    pub async fn delete(&self, address: &str, id: &Id) -> Result<(), Error> {
+    pub async fn delete(&self, address: &str, id: &DefinitionId) -> Result<(), Error> {
         let key;
         let mut path = id.path();
-        if let Id::TopicPermission(.., exchange) = id {
+        if let DefinitionId::TopicPermission(.., exchange) = id {
             path.push(exchange);
         }
-        if matches!(id, Id::Binding(_)) {
+        if matches!(id, DefinitionId::Binding(_)) {
             // Look up the binding on the server, because its URL ends in a hash that only the
             // server can compute.
             let bindings: Vec<Value> = self.get(address, &path, &[]).await?;
             let Some(binding) = bindings
                 .iter()
-                .find(|fields| Id::of("bindings", fields).as_ref() == Some(id))
+                .find(|fields| DefinitionId::of("bindings", fields).as_ref() == Some(id))
             else {
                 return Ok(());
             };
@@ -276,7 +284,9 @@ mod tests {
 
     #[test]
     fn argument_order_does_not_distinguish_bindings() {
-        let id = |arguments| Id::of("bindings", &json!({"source": "x", "arguments": arguments}));
+        let id = |arguments| {
+            DefinitionId::of("bindings", &json!({"source": "x", "arguments": arguments}))
+        };
         assert_eq!(id(json!({"a": 1, "b": 2})), id(json!({"b": 2, "a": 1})));
         assert_ne!(id(json!({"a": 1})), id(json!({"a": 2})));
     }
@@ -291,7 +301,7 @@ mod tests {
         remove_internal(&mut export);
         assert_eq!(
             index(export).into_keys().collect::<Vec<_>>(),
-            [Id::User("app".into())]
+            [DefinitionId::User("app".into())]
         );
     }
 }

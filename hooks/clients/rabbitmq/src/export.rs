@@ -9,7 +9,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 
 use crate::client::send;
-use crate::definitions::{Id, remove_internal};
+use crate::definitions::{DefinitionId, remove_internal};
 use crate::{Client, Error, passwords, portability};
 
 /// The maximum numbers of queues and bindings per import request. Imports are batched because the
@@ -21,7 +21,7 @@ const GUEST: &str = "guest";
 /// A definitions file. Its bindings stay unparsed, because there can be very many.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
-pub struct Export<'a> {
+pub struct DefinitionsExport<'a> {
     /// An object with everything except the bindings.
     #[serde(flatten)]
     pub sections: Value,
@@ -29,7 +29,10 @@ pub struct Export<'a> {
     pub bindings: Vec<&'a RawValue>,
 }
 
-/// Parses one of [`Export::bindings`].
+/// The former name of [`DefinitionsExport`].
+pub use self::DefinitionsExport as Export;
+
+/// Parses one of [`DefinitionsExport::bindings`].
 #[must_use]
 pub fn fields(binding: &RawValue) -> Value {
     serde_json::from_str(binding.get()).unwrap_or_default()
@@ -46,7 +49,7 @@ fn is_default_guest(user: &Value) -> bool {
         }
 }
 
-impl<'a> Export<'a> {
+impl<'a> DefinitionsExport<'a> {
     /// Parses a file.
     ///
     /// # Errors
@@ -104,28 +107,31 @@ impl<'a> Export<'a> {
     }
 
     /// The queues and exchanges that bindings refer to, but that the file does not have.
-    fn external_ends(&self) -> BTreeSet<Id> {
-        let mut ends: BTreeSet<Id> = self.bindings.iter().flat_map(|raw| ends(raw)).collect();
+    fn external_ends(&self) -> BTreeSet<DefinitionId> {
+        let mut ends: BTreeSet<DefinitionId> =
+            self.bindings.iter().flat_map(|raw| ends(raw)).collect();
         for section in ["queues", "exchanges"] {
             for id in self
                 .entries(section)
                 .iter()
-                .filter_map(|entry| Id::of(section, entry))
+                .filter_map(|entry| DefinitionId::of(section, entry))
             {
                 ends.remove(&id);
             }
         }
         // Every new virtual host has the built-in exchanges.
-        ends.retain(|id| !matches!(id, Id::Exchange(_, name) if name.starts_with("amq.")));
+        ends.retain(
+            |id| !matches!(id, DefinitionId::Exchange(_, name) if name.starts_with("amq.")),
+        );
         ends
     }
 }
 
-fn ends(binding: &RawValue) -> Vec<Id> {
-    match Id::of("bindings", &fields(binding)) {
-        Some(Id::Binding(binding)) => vec![
+fn ends(binding: &RawValue) -> Vec<DefinitionId> {
+    match DefinitionId::of("bindings", &fields(binding)) {
+        Some(DefinitionId::Binding(binding)) => vec![
             binding.target(),
-            Id::Exchange(binding.vhost, binding.source),
+            DefinitionId::Exchange(binding.vhost, binding.source),
         ],
         _ => Vec::new(),
     }
@@ -144,9 +150,9 @@ fn span(text: &str, value: &RawValue) -> Range<usize> {
 /// When the text is not an export.
 pub fn rewrite<T>(
     mut json: String,
-    edit: impl FnOnce(&mut Export<'_>) -> T,
+    edit: impl FnOnce(&mut DefinitionsExport<'_>) -> T,
 ) -> Result<(String, T), serde_json::Error> {
-    let mut export = Export::parse(json.as_bytes())?;
+    let mut export = DefinitionsExport::parse(json.as_bytes())?;
     let ends = export.bindings.first().zip(export.bindings.last());
     let bindings = ends.map_or(0..0, |(first, last)| {
         span(&json, first).start..span(&json, last).end
@@ -197,7 +203,7 @@ impl Client {
     /// When a request fails. The import is not atomic.
     pub async fn import_definitions(&self, address: &str, definitions: Value) -> Result<(), Error> {
         let text = definitions.to_string();
-        let mut export = Export::parse(text.as_bytes())?;
+        let mut export = DefinitionsExport::parse(text.as_bytes())?;
         self.prepare_import(address, &mut export).await?;
         self.import(address, export).await
     }
@@ -210,7 +216,7 @@ impl Client {
     pub async fn prepare_import(
         &self,
         address: &str,
-        export: &mut Export<'_>,
+        export: &mut DefinitionsExport<'_>,
     ) -> Result<Vec<String>, Error> {
         self.prepare_import_with(address, export, false).await
     }
@@ -222,7 +228,7 @@ impl Client {
     pub async fn prepare_import_with(
         &self,
         address: &str,
-        export: &mut Export<'_>,
+        export: &mut DefinitionsExport<'_>,
         permits_transient: bool,
     ) -> Result<Vec<String>, Error> {
         remove_internal(&mut export.sections);
@@ -268,7 +274,11 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails. The import is not atomic.
-    pub async fn import(&self, address: &str, mut export: Export<'_>) -> Result<(), Error> {
+    pub async fn import(
+        &self,
+        address: &str,
+        mut export: DefinitionsExport<'_>,
+    ) -> Result<(), Error> {
         let queues = export.remove("queues", |_| true);
         // Import shovels last. A shovel starts at once, and would drop messages that have no
         // binding yet.
@@ -342,7 +352,7 @@ mod tests {
             (hashed("changed"), 1),
         ] {
             let text = json!({"users": [user], "permissions": [{"user": GUEST}]}).to_string();
-            let mut export = Export::parse(text.as_bytes()).unwrap();
+            let mut export = DefinitionsExport::parse(text.as_bytes()).unwrap();
             export.remove_guest();
             assert_eq!(
                 ["users", "permissions"].map(|name| export.entries(name).len()),
@@ -357,10 +367,10 @@ mod tests {
         let binding = |queue| json!({"vhost": "/", "source": "amq.topic", "destination": queue, "destination_type": "queue"});
         let file = json!({"queues": [{"vhost": "/", "name": "work"}], "bindings": [binding("work"), binding("reply")]});
         let text = file.to_string();
-        let export = Export::parse(text.as_bytes()).unwrap();
+        let export = DefinitionsExport::parse(text.as_bytes()).unwrap();
         assert_eq!(
             export.external_ends(),
-            [Id::Queue("/".into(), "reply".into())].into()
+            [DefinitionId::Queue("/".into(), "reply".into())].into()
         );
         assert_eq!(
             serde_json::from_slice::<Value>(&serde_json::to_vec(&export).unwrap()).unwrap(),

@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use crate::client::{send, send_if_present};
-use crate::definitions::Id;
+use crate::definitions::DefinitionId;
 use crate::{Client, Error, INTERNAL_USER};
 
 impl Client {
@@ -39,7 +39,7 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn admit_internal_user(&self, address: &str, vhost: &str) -> Result<(), Error> {
-        let id = Id::Permission(vhost.to_owned(), INTERNAL_USER.to_owned());
+        let id = DefinitionId::Permission(vhost.to_owned(), INTERNAL_USER.to_owned());
         let everything = json!({"configure": ".*", "write": ".*", "read": ".*"});
         self.declare(address, &id, &everything).await
     }

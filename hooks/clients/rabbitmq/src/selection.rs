@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::definitions::{Definitions, Id};
+use crate::definitions::{DefinitionId, Definitions};
 use crate::{Client, Error, INTERNAL_USER};
 
 /// Up to this many objects are read with one request each, which costs the node less than listing
@@ -12,26 +12,26 @@ use crate::{Client, Error, INTERNAL_USER};
 const FEW: usize = 200;
 
 /// The name of the section of a definitions export that lists objects of this kind.
-fn section(id: &Id) -> &'static str {
+fn section(id: &DefinitionId) -> &'static str {
     match id {
-        Id::Parameter(_) => "global_parameters",
-        Id::Vhost(_) => "vhosts",
-        Id::User(_) => "users",
-        Id::Permission(..) => "permissions",
-        Id::TopicPermission(..) => "topic_permissions",
-        Id::Upstream(..) | Id::Shovel(..) => "parameters",
-        Id::Policy(..) => "policies",
-        Id::Exchange(..) => "exchanges",
-        Id::Queue(..) => "queues",
-        Id::Binding(_) => "bindings",
+        DefinitionId::Parameter(_) => "global_parameters",
+        DefinitionId::Vhost(_) => "vhosts",
+        DefinitionId::User(_) => "users",
+        DefinitionId::Permission(..) => "permissions",
+        DefinitionId::TopicPermission(..) => "topic_permissions",
+        DefinitionId::Upstream(..) | DefinitionId::Shovel(..) => "parameters",
+        DefinitionId::Policy(..) => "policies",
+        DefinitionId::Exchange(..) => "exchanges",
+        DefinitionId::Queue(..) => "queues",
+        DefinitionId::Binding(_) => "bindings",
     }
 }
 
 /// Keeps the fields that are needed to declare an object.
-fn compact(id: &Id, mut fields: Value) -> Value {
+fn compact(id: &DefinitionId, mut fields: Value) -> Value {
     match id {
-        Id::Binding(_) => Value::Null,
-        Id::Queue(..) => {
+        DefinitionId::Binding(_) => Value::Null,
+        DefinitionId::Queue(..) => {
             let kind = fields["type"].take();
             let mut arguments = fields["arguments"].as_object().cloned().unwrap_or_default();
             arguments.entry("x-queue-type").or_insert(kind);
@@ -47,7 +47,7 @@ impl Client {
         address: &str,
         section: &str,
         path: &[&str],
-        keep: impl Fn(&Id) -> bool,
+        keep: impl Fn(&DefinitionId) -> bool,
     ) -> Result<Definitions, Error> {
         let mut query = vec![("disable_stats", "true")];
         if section == "queues" {
@@ -55,7 +55,7 @@ impl Client {
         }
         let mut found = Definitions::new();
         self.for_each(address, path, &query, |fields| {
-            if let Some(id) = Id::of(section, &fields).filter(&keep) {
+            if let Some(id) = DefinitionId::of(section, &fields).filter(&keep) {
                 let fields = compact(&id, fields);
                 found.insert(id, fields);
             }
@@ -68,7 +68,7 @@ impl Client {
         &self,
         address: &str,
         sections: &[&str],
-        keep: impl Fn(&Id) -> bool,
+        keep: impl Fn(&DefinitionId) -> bool,
     ) -> Result<Definitions, Error> {
         let mut found = Definitions::new();
         for section in sections {
@@ -88,8 +88,8 @@ impl Client {
     pub async fn bookkeeping(&self, address: &str) -> Result<Definitions, Error> {
         let sections = ["global_parameters", "vhosts", "permissions"];
         self.select_sections(address, &sections, |id| match id {
-            Id::Parameter(name) => name.starts_with("midships-"),
-            Id::Permission(_, user) => user == INTERNAL_USER,
+            DefinitionId::Parameter(name) => name.starts_with("midships-"),
+            DefinitionId::Permission(_, user) => user == INTERNAL_USER,
             _ => true,
         })
         .await
@@ -100,15 +100,19 @@ impl Client {
     ///
     /// # Errors
     /// When a request fails.
-    pub async fn objects(&self, address: &str, ids: &BTreeSet<Id>) -> Result<Definitions, Error> {
+    pub async fn objects(
+        &self,
+        address: &str,
+        ids: &BTreeSet<DefinitionId>,
+    ) -> Result<Definitions, Error> {
         let (mut sections, mut targets) = (BTreeSet::new(), BTreeSet::new());
         for id in ids {
             match id {
-                Id::Binding(binding) => targets.insert(binding.target()),
+                DefinitionId::Binding(binding) => targets.insert(binding.target()),
                 _ => sections.insert(section(id)),
             };
         }
-        let keep = |id: &Id| ids.contains(id);
+        let keep = |id: &DefinitionId| ids.contains(id);
         let mut found = self.bindings_to(address, &targets, keep).await?;
         found.extend(
             self.select_sections(address, &Vec::from_iter(sections), keep)
@@ -125,11 +129,11 @@ impl Client {
     pub async fn bindings_to(
         &self,
         address: &str,
-        targets: &BTreeSet<Id>,
-        keep: impl Fn(&Id) -> bool,
+        targets: &BTreeSet<DefinitionId>,
+        keep: impl Fn(&DefinitionId) -> bool,
     ) -> Result<Definitions, Error> {
-        let keep = |id: &Id| match id {
-            Id::Binding(binding) => {
+        let keep = |id: &DefinitionId| match id {
+            DefinitionId::Binding(binding) => {
                 !binding.source.is_empty() && targets.contains(&binding.target()) && keep(id)
             }
             _ => false,
@@ -140,8 +144,8 @@ impl Client {
         let mut found = Definitions::new();
         for target in targets {
             let path = match target {
-                Id::Queue(vhost, name) => vec!["queues", vhost, name, "bindings"],
-                Id::Exchange(vhost, name) => {
+                DefinitionId::Queue(vhost, name) => vec!["queues", vhost, name, "bindings"],
+                DefinitionId::Exchange(vhost, name) => {
                     vec!["exchanges", vhost, name, "bindings", "destination"]
                 }
                 _ => continue,

@@ -3,7 +3,7 @@
 use redis::{Pipeline, Value};
 
 use crate::connection::{CallError, Connection, add};
-use crate::nodes::Nodes;
+use crate::nodes::ClusterNodes;
 use crate::replies::bytes;
 use crate::slots::{Slot, Slots};
 
@@ -12,7 +12,7 @@ use crate::slots::{Slot, Slots};
 const COUNTS_AT_ONCE: usize = 512;
 
 /// Queries and parses `CLUSTER NODES`.
-pub(crate) async fn nodes(server: &mut Connection) -> Result<Nodes, CallError> {
+pub(crate) async fn nodes(server: &mut Connection) -> Result<ClusterNodes, CallError> {
     let text = server.text(&["CLUSTER", "NODES"]).await?;
     text.parse()
         .map_err(|_| server.malformed("a CLUSTER NODES response"))

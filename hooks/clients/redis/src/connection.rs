@@ -4,7 +4,7 @@ use std::fmt;
 use std::io;
 use std::time::Duration;
 
-use midships_client_tls::Encryption;
+use midships_client_tls::TlsClientConfig;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Pipeline, RedisConnectionInfo, RedisError, Value};
 use secrecy::{ExposeSecret, SecretString};
@@ -169,7 +169,7 @@ pub struct Client {
     /// The credentials, or `None` to connect without authentication.
     pub credentials: Option<Credentials>,
     /// The TLS settings, or `None` for plaintext.
-    pub encryption: Option<Encryption>,
+    pub encryption: Option<TlsClientConfig>,
     /// The maximum number of bytes to read from one connection, or `None` for no limit. Without a
     /// limit, an untrusted server could exhaust this process's memory.
     pub most_bytes: Option<u64>,

@@ -2,7 +2,7 @@
 //!
 //! [`Client`] holds the credentials, timeouts and TLS settings. [`Client::call`] sends one typed
 //! [`Request`] and returns an [`Answer`]; [`Client::connect`] opens a [`Connection`] for raw
-//! commands. [`Nodes`] and [`InfoFields`] are the parsed responses to `CLUSTER NODES` and `INFO`,
+//! commands. [`ClusterNodes`] and [`InfoFields`] are the parsed responses to `CLUSTER NODES` and `INFO`,
 //! and [`Slots`] is a set of hash slots.
 //!
 //! Start with [`request`], which lists the supported requests. Slots move key by key in
@@ -34,13 +34,21 @@ pub use connection::{CallError, Client, Connection, Credentials, ErrorReply, Tim
 pub use information::InfoFields;
 /// The former name of [`InfoFields`].
 pub use information::InfoFields as Information;
-pub use midships_client_tls::{Authorities, Encryption, Identity, TlsError};
+/// The former name of [`ClientCertificate`].
+pub use midships_client_tls::ClientCertificate as Identity;
+/// The former name of [`TlsClientConfig`].
+pub use midships_client_tls::TlsClientConfig as Encryption;
+/// The former name of [`TrustedCas`].
+pub use midships_client_tls::TrustedCas as Authorities;
+pub use midships_client_tls::{ClientCertificate, TlsClientConfig, TlsError, TrustedCas};
 /// The former name of [`ClusterBusLinkState`].
 pub use nodes::ClusterBusLinkState as Link;
+/// The former name of [`ClusterNodes`].
+pub use nodes::ClusterNodes as Nodes;
 /// The former name of [`MigrationDirection`].
 pub use nodes::MigrationDirection as Migration;
 pub use nodes::{
-    ClusterBusLinkState, Health, MigrationDirection, Node, NodeId, Nodes, NodesError, Role,
+    ClusterBusLinkState, ClusterNodes, Health, MigrationDirection, Node, NodeId, NodesError, Role,
 };
 /// The former name of [`PasswordHolder`].
 pub use passwords::PasswordHolder as Holder;
@@ -49,7 +57,9 @@ pub use passwords::PasswordMatch as Password;
 /// The former name of [`PasswordRotationState`].
 pub use passwords::PasswordRotationState as Passwords;
 pub use passwords::{PasswordHolder, PasswordMatch, PasswordRotationState};
-pub use request::{Answer, Failover, Request};
+/// The former name of [`FailoverMode`].
+pub use request::FailoverMode as Failover;
+pub use request::{Answer, FailoverMode, Request};
 /// The former name of [`SlotMigrationState`].
 pub use slot_migrations::SlotMigrationState as Stage;
 pub use slot_migrations::{SlotMigration, SlotMigrationState};

@@ -70,7 +70,7 @@ pub use self::MigrationPeer as Party;
 
 /// A set of slots to migrate from one master to another.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Task {
+pub struct SlotMigrationTask {
     /// The source master.
     pub from: MigrationPeer,
     /// The target master.
@@ -84,6 +84,9 @@ pub struct Task {
     /// The addresses of the other masters, which are notified of the new owner.
     pub others: Vec<String>,
 }
+
+/// The former name of [`SlotMigrationTask`].
+pub use self::SlotMigrationTask as Task;
 
 /// The progress of a slot migration.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -176,7 +179,7 @@ pub enum MoveError {
 /// migrated before the error.
 pub async fn carry(
     client: &Client,
-    tasks: &[Task],
+    tasks: &[SlotMigrationTask],
     time: Duration,
     tally: &LiveProgress,
 ) -> Result<MigrationProgress, MoveError> {
@@ -206,7 +209,7 @@ pub async fn carry(
 
 async fn migrate_task(
     client: &Client,
-    task: &Task,
+    task: &SlotMigrationTask,
     turn: &Mutex<()>,
     end: Instant,
     tally: &LiveProgress,
@@ -291,7 +294,7 @@ async fn announce_owner(
 /// Migrates a set of slots from one master to another. It holds the connections to both, and size
 /// limits that adapt to how fast the keys move.
 struct SlotMigrator<'a> {
-    task: &'a Task,
+    task: &'a SlotMigrationTask,
     credentials: Option<&'a Credentials>,
     tally: &'a LiveProgress,
     from: Connection,
@@ -307,7 +310,7 @@ struct SlotMigrator<'a> {
 impl<'a> SlotMigrator<'a> {
     async fn new(
         client: &'a Client,
-        task: &'a Task,
+        task: &'a SlotMigrationTask,
         tally: &'a LiveProgress,
     ) -> Result<Self, CallError> {
         let mut from = client.connect(&task.from.address).await?;

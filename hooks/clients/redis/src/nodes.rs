@@ -195,14 +195,17 @@ impl Node {
 
 /// One server's view of the cluster: the parsed response to `CLUSTER NODES`.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Nodes {
+pub struct ClusterNodes {
     /// The queried server.
     pub myself: Node,
     /// The other nodes, by ID.
     pub others: BTreeMap<NodeId, Node>,
 }
 
-impl Nodes {
+/// The former name of [`ClusterNodes`].
+pub use self::ClusterNodes as Nodes;
+
+impl ClusterNodes {
     /// Iterates over all nodes, starting with the queried server.
     pub fn all(&self) -> impl Iterator<Item = &Node> {
         std::iter::once(&self.myself).chain(self.others.values())
@@ -219,7 +222,7 @@ impl Nodes {
     }
 }
 
-impl FromStr for Nodes {
+impl FromStr for ClusterNodes {
     type Err = NodesError;
 
     fn from_str(answer: &str) -> Result<Self, NodesError> {

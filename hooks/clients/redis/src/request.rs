@@ -7,7 +7,7 @@ use redis::{Pipeline, Value};
 use crate::cluster::{counts, nodes, set};
 use crate::connection::{CallError, Client, Connection, Credentials, ErrorReply, add};
 use crate::information::InfoFields;
-use crate::nodes::{NodeId, Nodes};
+use crate::nodes::{ClusterNodes, NodeId};
 use crate::passwords::{self, PasswordHolder, PasswordRotationState};
 use crate::replies::pairs;
 use crate::role::{self, RoleChange};
@@ -18,7 +18,7 @@ use crate::{definitions, slot_sizes};
 
 /// How a replica becomes the master of its shard.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Failover {
+pub enum FailoverMode {
     /// `CLUSTER FAILOVER`: the master pauses its clients until the replica has caught up, so no
     /// writes are lost.
     Agreed,
@@ -27,6 +27,9 @@ pub enum Failover {
     /// `CLUSTER FAILOVER TAKEOVER`: no election, because most masters are permanently lost.
     Takeover,
 }
+
+/// The former name of [`FailoverMode`].
+pub use self::FailoverMode as Failover;
 
 /// A query or a command for one server.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -71,7 +74,7 @@ pub enum Request {
     /// Remove a node, and ignore gossip about it for one minute (`CLUSTER FORGET`).
     Forget(NodeId),
     /// Promote a replica to master of its shard.
-    Failover(Failover),
+    Failover(FailoverMode),
     /// Mark slots as migrating, so that clients are redirected (`ASK`) for missing keys.
     Open {
         /// The slots to mark.
@@ -154,7 +157,7 @@ pub enum Request {
 #[derive(Clone, Debug)]
 pub enum Answer {
     /// The response to [`Request::Nodes`]: the server's view of the cluster.
-    Nodes(Nodes),
+    Nodes(ClusterNodes),
     /// The response to [`Request::Cluster`], [`Request::Information`] and [`Request::RoleStatus`].
     Information(InfoFields),
     /// The response to [`Request::Keys`]: the number of keys.
@@ -199,7 +202,7 @@ impl Client {
         match request {
             Request::Nodes => nodes(&mut server).await.map(Answer::Nodes),
             Request::Recognize { slots, master } => {
-                let Nodes { myself, .. } = nodes(&mut server).await?;
+                let ClusterNodes { myself, .. } = nodes(&mut server).await?;
                 let expected = slots.and(&myself.expected()).without(&myself.slots);
                 let told = set(&expected, &["NODE", master.as_str()]);
                 server.send_all(&told).await?;
@@ -380,11 +383,11 @@ fn commands(request: &Request) -> Pipeline {
         }
         Request::Replicate(id) => add(&mut commands, &["CLUSTER", "REPLICATE", id.as_str()]),
         Request::Forget(id) => add(&mut commands, &["CLUSTER", "FORGET", id.as_str()]),
-        Request::Failover(Failover::Agreed) => add(&mut commands, &["CLUSTER", "FAILOVER"]),
-        Request::Failover(Failover::Forced) => {
+        Request::Failover(FailoverMode::Agreed) => add(&mut commands, &["CLUSTER", "FAILOVER"]),
+        Request::Failover(FailoverMode::Forced) => {
             add(&mut commands, &["CLUSTER", "FAILOVER", "FORCE"]);
         }
-        Request::Failover(Failover::Takeover) => {
+        Request::Failover(FailoverMode::Takeover) => {
             add(&mut commands, &["CLUSTER", "FAILOVER", "TAKEOVER"]);
         }
         Request::Open { slots, to } => commands = set(slots, &["MIGRATING", to.as_str()]),

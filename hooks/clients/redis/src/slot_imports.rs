@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::connection::{CallError, Client, Connection, add};
 use crate::information::InfoFields;
-use crate::migration::Task;
+use crate::migration::SlotMigrationTask;
 use crate::replies::pairs;
 use crate::slot_migrations::{SlotMigration, SlotMigrationState, is_unknown};
 
@@ -99,13 +99,17 @@ fn parse(responses: &[Value]) -> Option<SlotImports> {
 ///
 /// # Errors
 /// When a server is unreachable or rejects an import.
-pub async fn run(client: &Client, tasks: &[Task], time: Duration) -> Result<(), CallError> {
+pub async fn run(
+    client: &Client,
+    tasks: &[SlotMigrationTask],
+    time: Duration,
+) -> Result<(), CallError> {
     let end = Instant::now() + time;
-    let mut pending: Vec<&Task> = tasks.iter().collect();
+    let mut pending: Vec<&SlotMigrationTask> = tasks.iter().collect();
     let mut running: Vec<[Connection; 2]> = Vec::new();
     while Instant::now() < end && !(pending.is_empty() && running.is_empty()) {
         let busy: BTreeSet<&str> = running.iter().flatten().map(Connection::address).collect();
-        let is_free = |task: &&Task| {
+        let is_free = |task: &&SlotMigrationTask| {
             !busy.contains(task.from.address.as_str()) && !busy.contains(task.to.address.as_str())
         };
         if let Some(index) = pending.iter().position(is_free) {
@@ -124,7 +128,7 @@ pub async fn run(client: &Client, tasks: &[Task], time: Duration) -> Result<(), 
     Ok(())
 }
 
-async fn start(client: &Client, task: &Task) -> Result<[Connection; 2], CallError> {
+async fn start(client: &Client, task: &SlotMigrationTask) -> Result<[Connection; 2], CallError> {
     let source = client.connect(&task.from.address).await?;
     let target = client.connect(&task.to.address).await?;
     let mut commands = Pipeline::new();

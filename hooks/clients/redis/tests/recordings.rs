@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{
-    ClusterBusLinkState, Health, InfoFields, MigrationDirection, Nodes, Role, Slot, Slots,
+    ClusterBusLinkState, ClusterNodes, Health, InfoFields, MigrationDirection, Role, Slot, Slots,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -39,7 +39,7 @@ fn versions() -> impl Iterator<Item = (&'static str, BTreeMap<String, Recorded>)
         .map(|(version, text)| (version, serde_json::from_str(text).unwrap()))
 }
 
-fn nodes(answers: &BTreeMap<String, Recorded>, state: &str) -> Nodes {
+fn nodes(answers: &BTreeMap<String, Recorded>, state: &str) -> ClusterNodes {
     answers[state].answer.as_str().unwrap().parse().unwrap()
 }
 
@@ -50,7 +50,7 @@ fn slots(text: &str) -> Slots {
 #[test]
 fn a_server_alone_knows_itself_and_not_its_address() {
     for (version, answers) in versions() {
-        let Nodes { myself, others } = nodes(&answers, "nodes of a server alone");
+        let ClusterNodes { myself, others } = nodes(&answers, "nodes of a server alone");
         assert_eq!(
             (myself.host.as_str(), myself.port, myself.bus_port),
             ("", 7600, 17600),
@@ -74,7 +74,7 @@ fn a_server_alone_knows_itself_and_not_its_address() {
 #[test]
 fn who_is_met_has_no_role_yet() {
     for (version, answers) in versions() {
-        let Nodes { myself, others } = nodes(&answers, "nodes while one is met");
+        let ClusterNodes { myself, others } = nodes(&answers, "nodes while one is met");
         assert_eq!(myself.slots, slots("0-5460"), "{version}");
         let [met] = others.values().collect::<Vec<_>>()[..] else {
             panic!("{version}: {others:?}");
@@ -197,7 +197,7 @@ fn what_servers_tell_of_themselves_is_read() {
 #[test]
 fn what_is_no_answer_of_a_cluster_is_refused() {
     let line = "874b99036737710df9e81796c9c9c446d277a850 127.0.0.1:7600@17600 myself,master - 0 0 1 connected 0-5460";
-    assert!(line.parse::<Nodes>().is_ok());
+    assert!(line.parse::<ClusterNodes>().is_ok());
     for (wrong, expected) in [
         (String::new(), "0 lines have the flag `myself`"),
         (
@@ -229,7 +229,7 @@ fn what_is_no_answer_of_a_cluster_is_refused() {
         ),
         (line.replace(" 1 connected", " x connected"), "a number"),
     ] {
-        let error = wrong.parse::<Nodes>().unwrap_err().to_string();
+        let error = wrong.parse::<ClusterNodes>().unwrap_err().to_string();
         assert!(error.contains(expected), "{wrong}: {error}");
     }
 }

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use midships_client_redis::{
-    Authorities, CallError, Client, Credentials, Encryption, Identity, Timeouts, TlsError,
+    CallError, Client, ClientCertificate, Credentials, Timeouts, TlsClientConfig, TlsError,
+    TrustedCas,
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, Issuer, KeyPair};
 use rustls::ServerConfig;
@@ -25,19 +26,22 @@ fn authority() -> Authority {
     CertifiedIssuer::self_signed(parameters, KeyPair::generate().unwrap()).unwrap()
 }
 
-fn identity(authority: &Authority) -> Identity {
+fn identity(authority: &Authority) -> ClientCertificate {
     let issuer: &Issuer<_> = authority;
     let key = KeyPair::generate().unwrap();
     let parameters = CertificateParams::new(vec!["another.name".to_owned()]).unwrap();
     let own = parameters.signed_by(&key, issuer).unwrap();
-    Identity {
+    ClientCertificate {
         chain: vec![own.der().clone()],
         key: PrivatePkcs8KeyDer::from(key.serialize_der()).into(),
     }
 }
 
-fn trusting(authority: &Authority, identity: Option<Identity>) -> Result<Encryption, TlsError> {
-    Encryption::trusting(&Authorities::new(vec![der(authority)])?, identity)
+fn trusting(
+    authority: &Authority,
+    identity: Option<ClientCertificate>,
+) -> Result<TlsClientConfig, TlsError> {
+    TlsClientConfig::trusting(&TrustedCas::new(vec![der(authority)])?, identity)
 }
 
 fn der(authority: &Authority) -> CertificateDer<'static> {
@@ -50,7 +54,7 @@ async fn server(authority: &Authority) -> String {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(der(authority)).unwrap();
     let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
-    let Identity { chain, key } = identity(authority);
+    let ClientCertificate { chain, key } = identity(authority);
     let configuration = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -213,7 +217,7 @@ async fn a_server_that_waits_for_plain_text_speaks_no_tls() {
 #[test]
 fn a_private_key_of_another_certificate_is_refused() {
     let authority = authority();
-    let mixed = Identity {
+    let mixed = ClientCertificate {
         chain: identity(&authority).chain,
         key: identity(&authority).key,
     };

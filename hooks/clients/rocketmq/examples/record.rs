@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use midships_client_rocketmq::recording::{self, Wire};
 use midships_client_rocketmq::{
-    Answer, CallError, Client, ClusterInfo, Frame, FrameError, ProductVersion, Recording, Reply,
-    Request, SubscriptionGroup, Timeouts, TopicConfiguration, encode,
+    Answer, CallError, Client, ClusterInfo, Frame, FrameError, ProductVersion, RecordedExchange,
+    Reply, Request, SubscriptionGroup, Timeouts, TopicConfiguration, encode,
 };
 use snafu::{ResultExt, Snafu, ensure};
 
@@ -599,7 +599,7 @@ impl Recorder {
             .exchange_bytes(address, &sent, 1, name)
             .await
             .context(CallSnafu)?;
-        let recording = Recording {
+        let recording = RecordedExchange {
             server: self.version.clone(),
             command: format!("recordings/record JARS {}", self.version),
             request,

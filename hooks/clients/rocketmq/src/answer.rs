@@ -16,7 +16,7 @@ use crate::decoding::{
     PropertiesSnafu, json, with_other,
 };
 use crate::election::{self, Elections};
-use crate::fastjson::{Key, Value};
+use crate::fastjson::{ObjectKey, Value};
 use crate::frame::Frame;
 use crate::message;
 pub use crate::message::Message;
@@ -534,7 +534,7 @@ fn group_value(name: &str, group: &BrokerGroup) -> Value {
     let addresses = group
         .addresses
         .iter()
-        .map(|(id, address)| (Key::Integer(*id), Value::Text(address.clone())))
+        .map(|(id, address)| (ObjectKey::Integer(*id), Value::Text(address.clone())))
         .collect();
     Value::object([
         ("brokerAddrs", Value::Object(addresses)),

@@ -20,7 +20,7 @@ use crate::credentials::Credentials;
 use crate::frame::{Frame, FrameError, LARGEST_FRAME};
 use crate::message_requests::{MessageReply, MessageRequest};
 use crate::request::{self, Request};
-use crate::tls::{Connection, Encryption, presents_any};
+use crate::tls::{Connection, TlsSettings, presents_any};
 use crate::version::ProductVersion;
 
 /// The timeouts of a call.
@@ -186,7 +186,7 @@ pub struct Client {
     /// The credentials that sign requests to brokers, or `None` if ACL is disabled.
     credentials: Option<Credentials>,
     /// The TLS settings, or `None` for plaintext.
-    encryption: Option<Encryption>,
+    encryption: Option<TlsSettings>,
     /// The pool of idle connections, or `None` if each call opens its own connection.
     waiting: Option<Mutex<IdleConnections>>,
 }
@@ -215,7 +215,7 @@ impl Client {
 
     /// Sets the TLS settings. `None` selects plaintext.
     #[must_use]
-    pub fn encrypting_with(self, encryption: Option<Encryption>) -> Self {
+    pub fn encrypting_with(self, encryption: Option<TlsSettings>) -> Self {
         Self { encryption, ..self }
     }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
-pub use crate::message::Record;
+pub use crate::message::CommitLogRecord;
+/// The former name of [`CommitLogRecord`].
+pub use crate::message::CommitLogRecord as Record;
 
 /// The magic number that marks the unused end of a commit log file.
 const BLANK: [u8; 4] = 0xcbd4_3194_u32.to_be_bytes();
@@ -118,7 +120,7 @@ impl RecordSplitter {
     ///
     /// # Errors
     /// When the bytes are not a valid record for the current offset.
-    pub fn take(&mut self, limit: u64) -> io::Result<Option<(&[u8], Option<Record<'_>>)>> {
+    pub fn take(&mut self, limit: u64) -> io::Result<Option<(&[u8], Option<CommitLogRecord<'_>>)>> {
         let (rest, position) = (&self.buffer[self.taken..], self.position);
         let invalid = || {
             io::Error::new(
@@ -139,7 +141,7 @@ impl RecordSplitter {
         let Some(bytes) = rest.get(..length).filter(|_| end <= limit) else {
             return Ok(None);
         };
-        let record = Record::parse(bytes).filter(|record| record.log_offset == position);
+        let record = CommitLogRecord::parse(bytes).filter(|record| record.log_offset == position);
         if record.is_none() && bytes[4..8] != BLANK {
             return Err(invalid());
         }

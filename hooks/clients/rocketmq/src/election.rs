@@ -19,12 +19,12 @@ const NOT_IN_SYNC: &str = "notInSyncReplicas";
 
 /// The election state of broker groups, by broker name (`BrokerReplicasInfo` in RocketMQ). Groups
 /// that the controller does not know are absent.
-pub type Elections = BTreeMap<String, Election>;
+pub type Elections = BTreeMap<String, MasterElectionState>;
 
 /// The election state of one broker group.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Election {
+pub struct MasterElectionState {
     /// The master's ID, or `None` while the group has no master.
     pub master: Option<i64>,
     /// The in-sync set: the master, and the replicas that have every message that it acknowledged.
@@ -34,6 +34,9 @@ pub struct Election {
     /// All other fields of the response, unchanged.
     pub other: Map<String, serde_json::Value>,
 }
+
+/// The former name of [`MasterElectionState`].
+pub use self::MasterElectionState as Election;
 
 /// A broker that is registered with the controller.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -57,7 +60,7 @@ pub(crate) fn read(root: &JsonNode) -> Result<Elections, DecodeError> {
     root.field(GROUPS)
         .entries()?
         .into_iter()
-        .map(|(name, node)| Ok((name, Election::read(&node)?)))
+        .map(|(name, node)| Ok((name, MasterElectionState::read(&node)?)))
         .collect()
 }
 
@@ -68,7 +71,7 @@ pub(crate) fn to_value(elections: &Elections) -> Value {
     Value::object([(GROUPS, Value::object(groups))])
 }
 
-impl Election {
+impl MasterElectionState {
     /// All brokers of the group that the controller knows.
     pub fn brokers(&self) -> impl Iterator<Item = &RegisteredBroker> {
         self.in_sync.iter().chain(&self.not_in_sync)

@@ -33,19 +33,22 @@ pub enum Value {
     /// A JSON array, with its items in input order.
     Array(Vec<Value>),
     /// An object's entries in input order. If a key repeats, the last entry wins.
-    Object(Vec<(Key, Value)>),
+    Object(Vec<(ObjectKey, Value)>),
 }
 
 /// A key of an object.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub enum Key {
+pub enum ObjectKey {
     /// A quoted string.
     Text(String),
     /// An unquoted integer.
     Integer(i64),
     /// An object used as a key, such as a message queue.
-    Object(Vec<(Key, Value)>),
+    Object(Vec<(ObjectKey, Value)>),
 }
+
+/// The former name of [`ObjectKey`].
+pub use self::ObjectKey as Key;
 
 /// Why the input cannot be parsed.
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
@@ -80,7 +83,7 @@ impl Value {
     /// Builds an object with string keys.
     #[must_use]
     pub fn object<'a>(entries: impl IntoIterator<Item = (&'a str, Value)>) -> Self {
-        let entry = |(key, value): (&str, Value)| (Key::Text(key.to_owned()), value);
+        let entry = |(key, value): (&str, Value)| (ObjectKey::Text(key.to_owned()), value);
         Self::Object(entries.into_iter().map(entry).collect())
     }
 
@@ -93,7 +96,7 @@ impl Value {
         entries
             .iter()
             .rev()
-            .find(|(key, _)| matches!(key, Key::Text(text) if text == name))
+            .find(|(key, _)| matches!(key, ObjectKey::Text(text) if text == name))
             .map(|(_, value)| value)
     }
 
@@ -103,7 +106,7 @@ impl Value {
         match self {
             Self::Array(values) => Self::Array(values.into_iter().map(Self::sorted).collect()),
             Self::Object(entries) => {
-                let sorted = |(key, value): (Key, Self)| (key, value.sorted());
+                let sorted = |(key, value): (ObjectKey, Self)| (key, value.sorted());
                 let mut entries: Vec<_> = entries.into_iter().map(sorted).collect();
                 entries.sort();
                 Self::Object(entries)
@@ -188,14 +191,14 @@ impl From<&serde_json::Value> for Value {
             Json::Object(entries) => Self::Object(
                 entries
                     .iter()
-                    .map(|(key, value)| (Key::Text(key.clone()), Self::from(value)))
+                    .map(|(key, value)| (ObjectKey::Text(key.clone()), Self::from(value)))
                     .collect(),
             ),
         }
     }
 }
 
-impl fmt::Display for Key {
+impl fmt::Display for ObjectKey {
     /// Writes a string key without quotes, an integer in decimal, and an object in fastjson syntax.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -217,17 +220,17 @@ enum KeyQuoting {
     Quoted,
 }
 
-fn write_object(entries: &[(Key, Value)], text: &mut String, keys: KeyQuoting) {
+fn write_object(entries: &[(ObjectKey, Value)], text: &mut String, keys: KeyQuoting) {
     text.push('{');
     for (index, (key, value)) in entries.iter().enumerate() {
         if index > 0 {
             text.push(',');
         }
         match key {
-            Key::Text(key) => quote(text, key),
+            ObjectKey::Text(key) => quote(text, key),
             _ if keys == KeyQuoting::Quoted => quote(text, &key.to_string()),
-            Key::Integer(number) => text.push_str(&number.to_string()),
-            Key::Object(entries) => write_object(entries, text, keys),
+            ObjectKey::Integer(number) => text.push_str(&number.to_string()),
+            ObjectKey::Object(entries) => write_object(entries, text, keys),
         }
         text.push(':');
         value.write(text, keys);
@@ -403,7 +406,7 @@ impl<'a> Parser<'a> {
         Ok(Value::Array(values))
     }
 
-    fn object(&mut self) -> Result<Vec<(Key, Value)>, Error> {
+    fn object(&mut self) -> Result<Vec<(ObjectKey, Value)>, Error> {
         self.enter()?;
         let mut entries = Vec::new();
         if !self.consume_if(b'}') {
@@ -425,15 +428,15 @@ impl<'a> Parser<'a> {
         Ok(entries)
     }
 
-    fn key(&mut self) -> Result<Key, Error> {
+    fn key(&mut self) -> Result<ObjectKey, Error> {
         self.count()?;
         self.skip_blank();
         let expected = "a key (a quoted string, a 64-bit integer or an object)";
         match self.peek() {
-            Some(quote @ (b'"' | b'\'')) => Ok(Key::Text(self.quoted(quote)?)),
-            Some(b'{') => Ok(Key::Object(self.object()?)),
+            Some(quote @ (b'"' | b'\'')) => Ok(ObjectKey::Text(self.quoted(quote)?)),
+            Some(b'{') => Ok(ObjectKey::Object(self.object()?)),
             Some(b'-' | b'0'..=b'9') => match self.number()? {
-                Value::Integer(number) => Ok(Key::Integer(number)),
+                Value::Integer(number) => Ok(ObjectKey::Integer(number)),
                 _ => self.unexpected(expected),
             },
             _ => self.unexpected(expected),
@@ -586,7 +589,7 @@ mod tests {
         let Value::Object(entries) = value else {
             panic!("an object")
         };
-        assert_eq!(entries[0].0, Key::Integer(0));
+        assert_eq!(entries[0].0, ObjectKey::Integer(0));
     }
 
     #[test]

@@ -47,9 +47,11 @@ pub use answer::{
 pub use client::{CallError, Client, Timeouts, is_address};
 pub use connections::{ClientConnection, ConsumerConnections};
 pub use credentials::Credentials;
+/// The former name of [`MasterElectionState`].
+pub use election::MasterElectionState as Election;
 /// The former name of [`RegisteredBroker`].
 pub use election::RegisteredBroker as ElectedBroker;
-pub use election::{Election, Elections, RegisteredBroker};
+pub use election::{Elections, MasterElectionState, RegisteredBroker};
 pub use frame::{Frame, FrameError};
 pub use message::StoredMessage;
 pub use message_requests::{MessageReply, MessageRequest};
@@ -59,11 +61,17 @@ pub use offsets::{
     ConsumeStatistics, ConsumerOffsets, DelayOffsets, QueueOffsetRange, QueueProgress,
     TopicStatistics,
 };
-pub use recording::Recording;
+pub use recording::RecordedExchange;
+/// The former name of [`RecordedExchange`].
+pub use recording::RecordedExchange as Recording;
 pub use replication::{ReplicaConnection, ReplicationStatus};
 pub use request::{Request, encode};
 /// The former name of [`TimerMessageCount`].
 pub use timers::TimerMessageCount as TimedMessages;
 pub use timers::{TimerMessageCount, TimerMetrics};
-pub use tls::{Authorities, Encryption, TlsError};
+/// The former name of [`TlsSettings`].
+pub use tls::TlsSettings as Encryption;
+/// The former name of [`TrustedCas`].
+pub use tls::TrustedCas as Authorities;
+pub use tls::{TlsError, TlsSettings, TrustedCas};
 pub use version::ProductVersion;

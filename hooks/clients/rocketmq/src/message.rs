@@ -97,7 +97,7 @@ pub(crate) fn read_stored(mut bytes: &[u8]) -> Option<Vec<StoredMessage>> {
 /// A message in the commit log, read without copying.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Record<'a> {
+pub struct CommitLogRecord<'a> {
     /// The topic in which the message is stored.
     pub topic: Cow<'a, str>,
     /// The ID of the queue that holds the message, starting at 0.
@@ -119,7 +119,7 @@ pub struct Record<'a> {
     properties: &'a [u8],
 }
 
-impl<'a> Record<'a> {
+impl<'a> CommitLogRecord<'a> {
     /// Parses exactly one record. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn parse(bytes: &'a [u8]) -> Option<Self> {
@@ -218,7 +218,7 @@ impl<'a> Record<'a> {
 }
 
 fn read_one(bytes: &[u8]) -> Option<StoredMessage> {
-    let record = Record::parse(bytes)?;
+    let record = CommitLogRecord::parse(bytes)?;
     let properties = String::from_utf8_lossy(record.properties);
     let properties = properties.split(PROPERTY_END).filter_map(|property| {
         let (name, value) = property.split_once(NAME_END)?;

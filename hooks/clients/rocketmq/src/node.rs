@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Map;
 
 use crate::decoding::DecodeError;
-use crate::fastjson::{Key, Value};
+use crate::fastjson::{ObjectKey, Value};
 
 /// The path that errors report for the root of a body.
 pub(crate) const WHOLE_BODY: &str = "(the whole body)";
@@ -54,7 +54,7 @@ impl<'a> JsonNode<'a> {
         })
     }
 
-    pub(crate) fn object(&self) -> Result<&'a [(Key, Value)], DecodeError> {
+    pub(crate) fn object(&self) -> Result<&'a [(ObjectKey, Value)], DecodeError> {
         match self.value {
             Some(Value::Object(entries)) => Ok(entries),
             _ => self.type_error("an object"),
@@ -62,7 +62,7 @@ impl<'a> JsonNode<'a> {
     }
 
     pub(crate) fn entries(&self) -> Result<Vec<(String, Self)>, DecodeError> {
-        let entry = |(key, value): &'a (Key, Value)| {
+        let entry = |(key, value): &'a (ObjectKey, Value)| {
             let name = key.to_string();
             let node = self.child(&name, Some(value));
             (name, node)
@@ -142,12 +142,12 @@ impl<'a> JsonNode<'a> {
         &self,
         expected: &'static str,
     ) -> Result<Vec<(N, Self)>, DecodeError> {
-        let entry = |(key, value): &'a (Key, Value)| {
+        let entry = |(key, value): &'a (ObjectKey, Value)| {
             let node = self.child(&key.to_string(), Some(value));
             let number = match key {
-                Key::Integer(number) => Some(*number),
-                Key::Text(text) => text.parse().ok(),
-                Key::Object(_) => None,
+                ObjectKey::Integer(number) => Some(*number),
+                ObjectKey::Text(text) => text.parse().ok(),
+                ObjectKey::Object(_) => None,
             };
             match number.and_then(|number| N::try_from(number).ok()) {
                 Some(number) => Ok((number, node)),
@@ -163,9 +163,9 @@ impl<'a> JsonNode<'a> {
         &self,
         read: impl Fn(&JsonNode, &JsonNode) -> Result<T, DecodeError>,
     ) -> Result<Vec<T>, DecodeError> {
-        let entry = |(key, value): &(Key, Value)| {
+        let entry = |(key, value): &(ObjectKey, Value)| {
             let node = self.child(&key.to_string(), Some(value));
-            let Key::Object(entries) = key else {
+            let ObjectKey::Object(entries) = key else {
                 return node.type_error("an object as the key");
             };
             let fields = Value::Object(entries.clone());

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
 use crate::decoding::{DecodeError, with_other};
-use crate::fastjson::{Key, Value};
+use crate::fastjson::{ObjectKey, Value};
 use crate::node::JsonNode;
 
 /// Separates topic and group in the keys of a broker's offset table.
@@ -184,17 +184,20 @@ fn by_queue<T: Ord>(
 }
 
 /// Encodes a message queue as a key, with its fields in the order that fastjson writes.
-fn queue_key(broker: &str, queue: u32, topic: &str) -> Key {
-    Key::Object(vec![
+fn queue_key(broker: &str, queue: u32, topic: &str) -> ObjectKey {
+    ObjectKey::Object(vec![
         (
-            Key::Text("brokerName".to_owned()),
+            ObjectKey::Text("brokerName".to_owned()),
             Value::Text(broker.to_owned()),
         ),
         (
-            Key::Text("queueId".to_owned()),
+            ObjectKey::Text("queueId".to_owned()),
             Value::Integer(queue.into()),
         ),
-        (Key::Text("topic".to_owned()), Value::Text(topic.to_owned())),
+        (
+            ObjectKey::Text("topic".to_owned()),
+            Value::Text(topic.to_owned()),
+        ),
     ])
 }
 
@@ -227,7 +230,7 @@ impl ConsumerOffsets {
         for (group, topics) in &self.groups {
             for (topic, queues) in topics {
                 let key = format!("{topic}{TOPIC_AND_GROUP}{group}");
-                table.push((Key::Text(key), numbered_value(queues)));
+                table.push((ObjectKey::Text(key), numbered_value(queues)));
             }
         }
         with_other(vec![(TABLE, Value::Object(table))], &self.other)
@@ -255,8 +258,12 @@ fn numbered_offsets(node: &JsonNode) -> Result<BTreeMap<u32, i64>, DecodeError> 
 }
 
 fn numbered_value(offsets: &BTreeMap<u32, i64>) -> Value {
-    let entry =
-        |(number, offset): (&u32, &i64)| (Key::Integer((*number).into()), Value::Integer(*offset));
+    let entry = |(number, offset): (&u32, &i64)| {
+        (
+            ObjectKey::Integer((*number).into()),
+            Value::Integer(*offset),
+        )
+    };
     Value::Object(offsets.iter().map(entry).collect())
 }
 

@@ -9,7 +9,7 @@ use crate::request::Request;
 /// One request to a real server, and its response.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Recording {
+pub struct RecordedExchange {
     /// The server's release version, such as `5.4.0`.
     pub server: String,
     /// The command that made the recording.
@@ -21,6 +21,9 @@ pub struct Recording {
     /// The response frame.
     pub received: RecordedFrame,
 }
+
+/// The former name of [`RecordedExchange`].
+pub use self::RecordedExchange as Recording;
 
 /// A frame without its length prefixes, in a readable form.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::answer::{Answer, Reply};
 use crate::client::{CallError, Client};
-use crate::commit_log::{CommitLog, Record, RecordSplitter};
+use crate::commit_log::{CommitLog, CommitLogRecord, RecordSplitter};
 use crate::fastjson;
 use crate::request::Request;
 use crate::version::ProductVersion;
@@ -150,7 +150,8 @@ impl Client {
             _ if end == 0 => (0, 0),
             _ => {
                 let bytes = self.record_at(address, 0).await?;
-                let oldest = Record::parse(&bytes).ok_or_else(|| unreadable(address, WORDS))?;
+                let oldest =
+                    CommitLogRecord::parse(&bytes).ok_or_else(|| unreadable(address, WORDS))?;
                 transferred = bytes.len() as u64;
                 (oldest.log_offset, oldest.stored.unsigned_abs())
             }

@@ -4,8 +4,10 @@
 use std::fmt;
 use std::io;
 
+/// The former name of [`TrustedCas`].
+pub use midships_client_tls::TrustedCas as Authorities;
 pub(crate) use midships_client_tls::presents_any;
-pub use midships_client_tls::{Authorities, TlsError};
+pub use midships_client_tls::{TlsError, TrustedCas};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
@@ -17,21 +19,24 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + fmt::Debug> Connection for C {}
 
 /// The client's TLS settings.
 #[derive(Clone, Debug)]
-pub struct Encryption {
-    by: midships_client_tls::Encryption,
+pub struct TlsSettings {
+    by: midships_client_tls::TlsClientConfig,
     /// Whether to refuse a server without a trusted certificate, instead of falling back to
     /// plaintext.
     is_required: bool,
 }
 
-impl Encryption {
+/// The former name of [`TlsSettings`].
+pub use self::TlsSettings as Encryption;
+
+impl TlsSettings {
     /// Uses TLS with servers whose certificate was issued by one of these CAs. Unless
     /// `is_required`, other servers are contacted in plaintext.
     ///
     /// # Errors
     /// When no cipher suite is available for any TLS version.
-    pub fn trusting(authorities: &Authorities, is_required: bool) -> Result<Self, TlsError> {
-        let by = midships_client_tls::Encryption::trusting(authorities, None)?;
+    pub fn trusting(authorities: &TrustedCas, is_required: bool) -> Result<Self, TlsError> {
+        let by = midships_client_tls::TlsClientConfig::trusting(authorities, None)?;
         Ok(Self { by, is_required })
     }
 

@@ -15,7 +15,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use midships_client_rocketmq::request::requested;
-use midships_client_rocketmq::{Frame, Recording, Request, decode, fastjson, properties};
+use midships_client_rocketmq::{Frame, RecordedExchange, Request, decode, fastjson, properties};
 
 /// `cargo simulate` runs the full number.
 const MUTATIONS: u64 = if cfg!(debug_assertions) {
@@ -66,7 +66,8 @@ fn corpus() -> Vec<Seed> {
     paths.sort();
     let mut corpus = Vec::new();
     for path in paths {
-        let recording: Recording = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let recording: RecordedExchange =
+            serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
         let mut frame = Frame::from_bytes(&recording.received.to_bytes().unwrap()).unwrap();
         let room = LONGEST - 1024;
         if frame.body.len() > room {

@@ -14,8 +14,8 @@ use midships_client_rocketmq::fastjson::{self, Value};
 use midships_client_rocketmq::request::requested;
 use midships_client_rocketmq::system::{is_system_group, is_system_topic};
 use midships_client_rocketmq::{
-    Answer, BrokerGroup, ClusterInfo, DecodeError, Frame, Message, ProductVersion, Recording,
-    Reply, Request, TopicQueueSettings, TopicRoute, decode,
+    Answer, BrokerGroup, ClusterInfo, DecodeError, Frame, Message, ProductVersion,
+    RecordedExchange, Reply, Request, TopicQueueSettings, TopicRoute, decode,
 };
 
 /// The ordinal of each recorded version, and how many exchanges of it there are at least.
@@ -32,7 +32,7 @@ const NO_PERMISSION: i32 = 16;
 
 struct Recorded {
     name: String,
-    recording: Recording,
+    recording: RecordedExchange,
     frame: Frame,
 }
 
@@ -44,7 +44,7 @@ fn recordings(version: &str) -> Vec<Recorded> {
         .unwrap()
         .map(|entry| {
             let path = entry.unwrap().path();
-            let recording: Recording =
+            let recording: RecordedExchange =
                 serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
             assert_eq!(recording.server, version);
             let frame = Frame::from_bytes(&recording.received.to_bytes().unwrap()).unwrap();

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use midships_client_rocketmq::answer::answered;
 use midships_client_rocketmq::{
-    Answer, Authorities, CallError, Client, ClusterInfo, Encryption, Frame, ProductVersion, Reply,
-    Request, Timeouts,
+    Answer, CallError, Client, ClusterInfo, Frame, ProductVersion, Reply, Request, Timeouts,
+    TlsSettings, TrustedCas,
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, Issuer, KeyPair};
 use rustls::ServerConfig;
@@ -56,9 +56,9 @@ fn issued_by(name: &str) -> Issued {
     }
 }
 
-fn encryption(authority: &CertificateDer<'static>, is_required: bool) -> Encryption {
-    let authorities = Authorities::new(vec![authority.clone()]).unwrap();
-    Encryption::trusting(&authorities, is_required).unwrap()
+fn encryption(authority: &CertificateDer<'static>, is_required: bool) -> TlsSettings {
+    let authorities = TrustedCas::new(vec![authority.clone()]).unwrap();
+    TlsSettings::trusting(&authorities, is_required).unwrap()
 }
 
 /// Answers one request after the other.
@@ -195,7 +195,7 @@ fn a_server_that_is_silent_is_not_waited_for_and_not_called_untrusted() {
 #[test]
 fn certificates_are_trusted_for_their_time_and_from_their_authority() {
     let (issued, other) = (issued(), issued_by("another"));
-    let authorities = |issued: &Issued| Authorities::new(vec![issued.authority.clone()]).unwrap();
+    let authorities = |issued: &Issued| TrustedCas::new(vec![issued.authority.clone()]).unwrap();
     let chain = [issued.own.clone()];
     let trusted = authorities(&issued);
     trusted.trust(&chain, UnixTime::now()).unwrap();
@@ -210,7 +210,7 @@ fn certificates_are_trusted_for_their_time_and_from_their_authority() {
     assert!(unknown.unwrap_err().to_string().contains("UnknownIssuer"));
     assert!(expired.unwrap_err().to_string().contains("expired"));
     assert!(trusted.trust(&[], UnixTime::now()).is_err());
-    assert!(Authorities::new(Vec::new()).is_err());
+    assert!(TrustedCas::new(Vec::new()).is_err());
     let garbage = CertificateDer::from(vec![1, 2, 3]);
-    assert!(Authorities::new(vec![garbage]).is_err());
+    assert!(TrustedCas::new(vec![garbage]).is_err());
 }

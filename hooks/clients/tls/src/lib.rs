@@ -1,8 +1,8 @@
 //! Client-side TLS for the Redis and RocketMQ clients. It verifies a server's certificate against
 //! trusted CAs, but does not check the hostname.
 //!
-//! Start with [`Encryption::trusting`]. It combines the CAs in [`Authorities`] with an optional
-//! client certificate, [`Identity`], and [`Encryption::over`] then runs the handshake on a TCP
+//! Start with [`TlsClientConfig::trusting`]. It combines the CAs in [`TrustedCas`] with an optional
+//! client certificate, [`ClientCertificate`], and [`TlsClientConfig::over`] then runs the handshake on a TCP
 //! stream. [`Validity`] reads when a certificate expires and when it is due for renewal.
 
 mod validity;
@@ -64,9 +64,12 @@ pub enum TlsError {
 
 /// The CAs that are trusted to issue server certificates.
 #[derive(Clone, Debug)]
-pub struct Authorities(Arc<CaOnlyVerifier>);
+pub struct TrustedCas(Arc<CaOnlyVerifier>);
 
-impl Authorities {
+/// The former name of [`TrustedCas`].
+pub use self::TrustedCas as Authorities;
+
+impl TrustedCas {
     /// Trusts exactly these CA certificates.
     ///
     /// # Errors
@@ -97,24 +100,30 @@ impl Authorities {
 
 /// A client certificate with its private key, for servers that require mutual TLS.
 #[derive(Debug)]
-pub struct Identity {
+pub struct ClientCertificate {
     /// The client certificate, followed by any intermediate certificates.
     pub chain: Vec<CertificateDer<'static>>,
     /// Its private key.
     pub key: PrivateKeyDer<'static>,
 }
 
+/// The former name of [`ClientCertificate`].
+pub use self::ClientCertificate as Identity;
+
 /// A TLS client configuration: the trusted CAs and an optional client certificate.
 #[derive(Clone)]
-pub struct Encryption(TlsConnector);
+pub struct TlsClientConfig(TlsConnector);
 
-impl fmt::Debug for Encryption {
+/// The former name of [`TlsClientConfig`].
+pub use self::TlsClientConfig as Encryption;
+
+impl fmt::Debug for TlsClientConfig {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_tuple("Encryption").finish_non_exhaustive()
     }
 }
 
-impl Encryption {
+impl TlsClientConfig {
     /// Trusts servers whose certificate was issued by one of these CAs, and presents `identity` to
     /// those that request a client certificate.
     ///
@@ -122,20 +131,23 @@ impl Encryption {
     /// When no cipher suite is available for any TLS version, or the client certificate or key is
     /// invalid.
     pub fn trusting(
-        authorities: &Authorities,
-        identity: Option<Identity>,
+        authorities: &TrustedCas,
+        identity: Option<ClientCertificate>,
     ) -> Result<Self, TlsError> {
         Self::with(Arc::clone(&authorities.0), identity)
     }
 
-    fn with(verifier: Arc<CaOnlyVerifier>, identity: Option<Identity>) -> Result<Self, TlsError> {
+    fn with(
+        verifier: Arc<CaOnlyVerifier>,
+        identity: Option<ClientCertificate>,
+    ) -> Result<Self, TlsError> {
         let building = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .context(SuitesSnafu)?
             .dangerous()
             .with_custom_certificate_verifier(verifier);
         let mut configuration = match identity {
-            Some(Identity { chain, key }) => building
+            Some(ClientCertificate { chain, key }) => building
                 .with_client_auth_cert(chain, key)
                 .context(IdentitySnafu)?,
             None => building.with_no_client_auth(),
@@ -160,7 +172,8 @@ impl Encryption {
 /// # Errors
 /// When TLS cannot be initialized in this process.
 pub async fn presents_any(stream: TcpStream) -> io::Result<bool> {
-    let asking = Encryption::with(CaOnlyVerifier::new(None), None).map_err(io::Error::other)?;
+    let asking =
+        TlsClientConfig::with(CaOnlyVerifier::new(None), None).map_err(io::Error::other)?;
     let refused = asking.over(stream).await;
     Ok(refused.err().is_some_and(|error| {
         let inner = error.get_ref();

@@ -3,7 +3,7 @@
 
 use axum::http::{HeaderMap, StatusCode};
 
-use crate::problem::{Problem, Result};
+use crate::problem::{ProblemDetails, Result};
 
 /// Requires the `Origin` header to be the console's own address or one of `allowed`.
 pub(super) fn check(headers: &HeaderMap, allowed: &[String]) -> Result<()> {
@@ -21,7 +21,7 @@ pub(super) fn check(headers: &HeaderMap, allowed: &[String]) -> Result<()> {
     {
         return Ok(());
     }
-    Err(Problem::new(
+    Err(ProblemDetails::new(
         StatusCode::FORBIDDEN,
         "the `Origin` header is missing or is not the console's address; if a proxy rewrites \
          `Host`, add the public address to `console.terminal.allowedOrigins`",

@@ -11,7 +11,7 @@ use serde_json::json;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
-use crate::problem::Problem;
+use crate::problem::ProblemDetails;
 
 // The channel numbers of the Kubernetes remote command protocol. Each message starts with one of
 // these bytes.
@@ -66,7 +66,7 @@ pub(super) async fn run(
     browser: WebSocket,
     exec: Connection,
     idle_timeout: Duration,
-    revoked: impl Future<Output = Problem>,
+    revoked: impl Future<Output = ProblemDetails>,
 ) {
     let (mut to_browser, mut from_browser) = browser.split();
     let (mut to_pod, mut from_pod) = exec.into_stream().split();

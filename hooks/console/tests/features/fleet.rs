@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_console::fleet::Fleet;
+use midships_console::fleet::FleetConfiguration;
 
 use super::*;
 
@@ -39,7 +39,7 @@ fn fleet(own: &str, clusters: &Value) -> Result<SharedState, String> {
         token_header: "x-forwarded-access-token".to_owned(),
         ..Configuration::default()
     };
-    crate::shared_at(own, configuration).with_fleet(&Fleet::read(file.path())?)
+    crate::shared_at(own, configuration).with_fleet(&FleetConfiguration::read(file.path())?)
 }
 
 async fn ask(shared: &SharedState, path: &str, headers: &[(&str, &str)]) -> (u16, Value) {

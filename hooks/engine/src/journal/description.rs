@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::document::{FinishedPlan, Journal, OpenPlan, PlanOutcome};
 use super::plan::Plan;
 use super::record::TaskRecord;
-use super::state::{Event, State};
+use super::state::{Event, PlanState};
 use crate::step::{Moment, Problem};
 use crate::world::StoredJournal;
 
@@ -134,25 +134,25 @@ impl OpenPlan {
     #[must_use]
     pub fn state_of(&self, index: usize) -> &'static str {
         match self.state {
-            State::Absent => "not begun",
-            State::Done => "holds",
-            State::Unwound => "taken back",
-            State::Doing { step, started } => match index.cmp(&step) {
+            PlanState::Absent => "not begun",
+            PlanState::Done => "holds",
+            PlanState::Unwound => "taken back",
+            PlanState::Doing { step, started } => match index.cmp(&step) {
                 Ordering::Less => "holds",
                 Ordering::Equal if started => "begun",
                 Ordering::Equal | Ordering::Greater => "not begun",
             },
-            State::Failed { step, .. } => match index.cmp(&step) {
+            PlanState::Failed { step, .. } => match index.cmp(&step) {
                 Ordering::Less => "holds",
                 Ordering::Equal => "failed",
                 Ordering::Greater => "not begun",
             },
-            State::Undoing { step, started } => match index.cmp(&step) {
+            PlanState::Undoing { step, started } => match index.cmp(&step) {
                 Ordering::Equal if started => "being taken back",
                 Ordering::Less | Ordering::Equal => "to be taken back",
                 Ordering::Greater => "taken back or not begun",
             },
-            State::UndoFailed { step, .. } => match index.cmp(&step) {
+            PlanState::UndoFailed { step, .. } => match index.cmp(&step) {
                 Ordering::Less => "to be taken back",
                 Ordering::Equal => "could not be taken back",
                 Ordering::Greater => "taken back or not begun",

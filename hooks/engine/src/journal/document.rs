@@ -9,7 +9,7 @@ use super::error::{
 };
 use super::limits::{FINISHED_KEPT, FORMAT, HANDOVERS_KEPT};
 use super::plan::Plan;
-use super::state::{Entry, Event, State};
+use super::state::{Entry, Event, PlanState};
 use super::text::{hash, seal_of, shortened, text_of};
 use super::transition::fold;
 use crate::step::{Moment, Problem, Progress};
@@ -84,7 +84,7 @@ pub struct OpenPlan {
     /// The plan's events, oldest first.
     pub entries: Vec<Entry>,
     /// The state that the events lead to.
-    pub state: State,
+    pub state: PlanState,
     /// The plan's stored text, kept verbatim so that its hash stays valid.
     text: String,
 }
@@ -230,7 +230,7 @@ impl Journal {
         ensure!(self.open.is_none(), PlanOpenSnafu);
         let text = text_of(&plan);
         let event = Event::Planned { plan: hash(&text) };
-        let state = fold(&plan.undoable(), State::Absent, &event)?;
+        let state = fold(&plan.undoable(), PlanState::Absent, &event)?;
         let entry = Entry {
             sequence: 0,
             epoch: plan.epoch,
@@ -370,7 +370,7 @@ fn verify_open(plan_text: &str, entries_text: &str) -> Result<OpenPlan, Error> {
         line: 1_usize,
     })?;
     let undoable = plan.undoable();
-    let mut state = State::Absent;
+    let mut state = PlanState::Absent;
     let mut entries: Vec<Entry> = Vec::new();
     let mut previous = String::new();
     for (sequence, line) in lines_of(ENTRIES, entries_text)?.into_iter().enumerate() {
@@ -405,8 +405,8 @@ fn verify_open(plan_text: &str, entries_text: &str) -> Result<OpenPlan, Error> {
 /// chain. Those events do not affect the current state, and repeated retries would otherwise fill
 /// the journal.
 fn without_loops(undoable: &[bool], entries: &[Entry]) -> Result<Vec<Entry>, Error> {
-    let mut state = State::Absent;
-    let mut path: Vec<(State, &Entry)> = Vec::new();
+    let mut state = PlanState::Absent;
+    let mut path: Vec<(PlanState, &Entry)> = Vec::new();
     for entry in entries {
         state = fold(undoable, state, &entry.event)?;
         match path.iter().position(|(passed, _)| *passed == state) {

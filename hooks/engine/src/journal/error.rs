@@ -3,7 +3,7 @@
 use snafu::Snafu;
 
 use super::limits::{CAPACITY, FORMAT};
-use super::state::State;
+use super::state::PlanState;
 
 /// The reason why a journal, or a plan to be stored in it, is invalid.
 #[derive(Debug, Snafu)]
@@ -59,7 +59,7 @@ pub enum Error {
     #[snafu(display("the event {event} cannot follow the state {state}"))]
     Illegal {
         /// The plan's state before the event.
-        state: State,
+        state: PlanState,
         /// The event's name and step.
         event: String,
     },

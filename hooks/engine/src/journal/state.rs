@@ -155,7 +155,7 @@ pub struct Entry {
 
 /// The state of a plan, derived from its events. Step indices are zero-based.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum State {
+pub enum PlanState {
     /// Nothing is planned.
     Absent,
     /// The plan is moving forward, and this step is the current one.
@@ -194,7 +194,7 @@ pub enum State {
     Unwound,
 }
 
-impl State {
+impl PlanState {
     /// The number of steps that may have had an effect, in a plan of `total` steps.
     #[must_use]
     pub fn effective(&self, total: usize) -> usize {
@@ -218,7 +218,7 @@ impl State {
     }
 }
 
-impl fmt::Display for State {
+impl fmt::Display for PlanState {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (name, step, started) = match self {
             Self::Absent => return formatter.write_str("Absent"),

@@ -63,15 +63,15 @@ fn every_event(steps: usize) -> Vec<Event> {
     events
 }
 
-fn every_state(steps: usize) -> Vec<State> {
-    let mut states = vec![State::Absent, State::Done, State::Unwound];
+fn every_state(steps: usize) -> Vec<PlanState> {
+    let mut states = vec![PlanState::Absent, PlanState::Done, PlanState::Unwound];
     for step in 0..steps {
         for started in [false, true] {
             states.extend([
-                State::Doing { step, started },
-                State::Failed { step, started },
-                State::Undoing { step, started },
-                State::UndoFailed { step, started },
+                PlanState::Doing { step, started },
+                PlanState::Failed { step, started },
+                PlanState::Undoing { step, started },
+                PlanState::UndoFailed { step, started },
             ]);
         }
     }
@@ -118,7 +118,7 @@ Undoing (step 1, started) + UndoFinished (step 1) = Unwound
 #[test]
 fn every_pair_of_state_and_event_is_legal_as_listed_or_an_error() {
     // From the states that can be reached, so that none is listed which never occurs.
-    let mut known = vec![State::Absent];
+    let mut known = vec![PlanState::Absent];
     let mut legal = BTreeSet::new();
     let mut next = 0;
     while let Some(state) = known.get(next).copied() {
@@ -149,7 +149,7 @@ fn fold_never_leaves_the_plan_and_never_undoes_what_cannot_be() {
                 legal += 1;
                 assert!(after.effective(3) <= 3);
                 if let Event::UndoStarted { .. } = event
-                    && !matches!(state, State::Undoing { .. })
+                    && !matches!(state, PlanState::Undoing { .. })
                 {
                     assert!(
                         state.reversible(&undoable),
@@ -169,7 +169,7 @@ fn fold_never_leaves_the_plan_and_never_undoes_what_cannot_be() {
     assert!(
         fold(
             &[],
-            State::Absent,
+            PlanState::Absent,
             &Event::Planned {
                 plan: String::new()
             }
@@ -239,7 +239,7 @@ fn what_is_written_verifies_to_the_same() {
     assert_eq!(again, journal);
     assert_eq!(
         again.open().unwrap().state,
-        State::Doing {
+        PlanState::Doing {
             step: 1,
             started: true
         }
@@ -470,7 +470,7 @@ fn a_journal_never_outgrows_its_worst_case() {
                 .open()
                 .unwrap()
                 .state,
-            State::Unwound
+            PlanState::Unwound
         );
         journal = journal
             .closed(u64::MAX, moment, PlanOutcome::Unwound)
@@ -502,7 +502,7 @@ fn loops_are_forgotten_and_the_rest_still_verifies() {
     let open = again.open().unwrap();
     assert_eq!(
         open.state,
-        State::Doing {
+        PlanState::Doing {
             step: 0,
             started: true
         }

@@ -1,11 +1,11 @@
 //! The state of a run that holds the lease, and its conditional writes to the journal, which fail
 //! once another run has taken over.
 
-use crate::journal::{self, Event, Journal, PlanOutcome, ProgressNote, State};
+use crate::journal::{self, Event, Journal, PlanOutcome, PlanState, ProgressNote};
 use crate::lease::{self, Lease, StopReason};
-use crate::report::{Outcome, Report};
+use crate::report::{Outcome, ProgressMessage};
 use crate::step::{Moment, Operation, Problem, Responses, Step};
-use crate::world::{StoreFault, StoredJournal, World};
+use crate::world::{RunnerIo, StoreFault, StoredJournal};
 
 /// The longest pause between two checks of whether the lease needs renewal.
 const PAUSE_MILLISECONDS: u64 = 2_000;
@@ -30,7 +30,7 @@ pub(super) struct Runner<'a, W, S> {
 impl<W, S> Runner<'_, W, S>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     /// Changes the journal's resource version, so that a late write by the lease's previous holder
     /// conflicts even if this run has nothing to do.
@@ -39,8 +39,10 @@ where
         self.commit(next)
     }
 
-    pub(super) fn state(&self) -> State {
-        self.journal.open().map_or(State::Absent, |open| open.state)
+    pub(super) fn state(&self) -> PlanState {
+        self.journal
+            .open()
+            .map_or(PlanState::Absent, |open| open.state)
     }
 
     pub(super) fn pause(&mut self, milliseconds: u64) -> Result<(), StopReason> {
@@ -90,7 +92,7 @@ pub(super) fn taken_over(journal: &Journal, moment: Moment, lease: &Lease) -> Jo
 
 /// Writes the journal conditionally, and returns its new resource version. If the response is lost,
 /// reads the journal back and compares it before retrying.
-pub(crate) fn write_journal<W: World>(
+pub(crate) fn write_journal<W: RunnerIo>(
     world: &mut W,
     lease: &mut Lease,
     next: &StoredJournal,
@@ -118,7 +120,7 @@ pub(crate) fn write_journal<W: World>(
     }
 }
 
-fn reread<W: World>(
+fn reread<W: RunnerIo>(
     world: &mut W,
     lease: &mut Lease,
     began: Moment,
@@ -142,7 +144,7 @@ fn reread<W: World>(
 }
 
 /// Reads the journal, retrying while there is no response.
-pub(crate) fn read_journal<W: World>(
+pub(crate) fn read_journal<W: RunnerIo>(
     world: &mut W,
     lease: &mut Lease,
 ) -> Result<Result<StoredJournal, Problem>, StopReason> {
@@ -165,7 +167,7 @@ pub(crate) fn read_journal<W: World>(
     }
 }
 
-pub(super) fn ask<W: World>(
+pub(super) fn ask<W: RunnerIo>(
     world: &mut W,
     queries: Vec<W::Query>,
     seen: &mut Responses<W::Query, W::Answer>,
@@ -183,7 +185,7 @@ where
     Ok(())
 }
 
-pub(super) fn pause<W: World>(
+pub(super) fn pause<W: RunnerIo>(
     world: &mut W,
     milliseconds: u64,
     mut keep: impl FnMut(&mut W) -> Result<(), StopReason>,
@@ -198,9 +200,14 @@ pub(super) fn pause<W: World>(
     Ok(())
 }
 
-pub(crate) fn tell_end<W: World>(world: &mut W, operation: &str, outcome: &Outcome, began: Moment) {
+pub(crate) fn tell_end<W: RunnerIo>(
+    world: &mut W,
+    operation: &str,
+    outcome: &Outcome,
+    began: Moment,
+) {
     let seconds = world.now().saturating_sub(began) / 1_000;
-    world.report(&Report::Ended {
+    world.report(&ProgressMessage::Ended {
         operation: operation.to_owned(),
         outcome: outcome.clone(),
         seconds,

@@ -3,12 +3,12 @@
 use super::context::{Runner, broken, defect, tell_end};
 use super::steps::{StepResult, place_of};
 use super::survey::survey;
-use crate::journal::{self, Event, OpenPlan, Plan, PlanOutcome, State};
+use crate::journal::{self, Event, OpenPlan, Plan, PlanOutcome, PlanState};
 use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::Upgrade;
-use crate::report::{Outcome, Report, StepPosition};
+use crate::report::{Outcome, ProgressMessage, StepPosition};
 use crate::step::{Direction, Moment, Operation, PlanningOutcome, Problem, Step};
-use crate::world::World;
+use crate::world::RunnerIo;
 
 /// The phase under which self-healing records its plans.
 pub(crate) const REPAIR_PHASE: &str = "repair";
@@ -50,7 +50,7 @@ pub(crate) fn is_abandonable<S: Step>(open: &OpenPlan) -> bool {
 impl<'a, W, S> Runner<'a, W, S>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     /// Resolves the open plan, if any, then runs the operations.
     pub(super) fn reconcile(
@@ -106,7 +106,7 @@ where
         // (before or after the upgrade) is ignored: such a plan is continued first, and this run's
         // own phase is planned afterwards.
         let same = same_operation && plan.fingerprint == self.operation.fingerprint();
-        if open.effective() == 0 && open.state != State::Unwound && !same {
+        if open.effective() == 0 && open.state != PlanState::Unwound && !same {
             // No step has had an effect, so the plan can be dropped whichever operation created it.
             self.close(PlanOutcome::Superseded)?;
             return Ok(OpenPlanResolution::Clear { changed: false });
@@ -155,13 +155,13 @@ where
         // Otherwise it would block new Helm values, which may be the only way to repair the
         // cluster.
         let may_abandon = !own && steps.iter().all(Step::severable);
-        if may_abandon && !same && matches!(open.state, State::UndoFailed { .. }) {
+        if may_abandon && !same && matches!(open.state, PlanState::UndoFailed { .. }) {
             return self.abandon(steps);
         }
         let backwards = match open.state {
-            State::Undoing { .. } | State::UndoFailed { .. } | State::Unwound => true,
-            State::Failed { .. } => open.reversible(),
-            _ => !same && open.reversible() && open.state != State::Done,
+            PlanState::Undoing { .. } | PlanState::UndoFailed { .. } | PlanState::Unwound => true,
+            PlanState::Failed { .. } => open.reversible(),
+            _ => !same && open.reversible() && open.state != PlanState::Done,
         };
         let direction = if backwards {
             Direction::Undoing
@@ -169,13 +169,13 @@ where
             Direction::Doing
         };
         if !same {
-            self.world.report(&Report::HandedOver {
+            self.world.report(&ProgressMessage::HandedOver {
                 operation: plan.operation.clone(),
                 fingerprint: plan.fingerprint.clone(),
                 direction,
             });
         }
-        let finished = matches!(open.state, State::Done | State::Unwound);
+        let finished = matches!(open.state, PlanState::Done | PlanState::Unwound);
         if !finished {
             self.record(&[Event::HandedOver {
                 holder: self.identity.to_owned(),
@@ -183,7 +183,7 @@ where
         }
         if same {
             let place = (!finished).then(|| self.place(steps, direction));
-            self.world.report(&Report::Resumed {
+            self.world.report(&ProgressMessage::Resumed {
                 operation: plan.operation.clone(),
                 place,
                 epoch: self.lease.epoch(),
@@ -318,13 +318,13 @@ where
         let steps = match planning {
             PlanningOutcome::Steps(steps) if !steps.is_empty() => steps,
             PlanningOutcome::Steps(_) => {
-                self.world.report(&Report::NothingToDo {
+                self.world.report(&ProgressMessage::NothingToDo {
                     why: "the plan is empty".to_owned(),
                 });
                 return Ok(Outcome::Done { changed: false });
             }
             PlanningOutcome::Nothing { why } | PlanningOutcome::Absent { why } => {
-                self.world.report(&Report::NothingToDo { why });
+                self.world.report(&ProgressMessage::NothingToDo { why });
                 return Ok(Outcome::Done { changed: false });
             }
             PlanningOutcome::Refused(problem)
@@ -371,7 +371,7 @@ where
             .with_plan(plan)
             .map_err(|error| broken(&error))?;
         self.commit(next)?;
-        self.world.report(&Report::PlanMade {
+        self.world.report(&ProgressMessage::PlanMade {
             operation: self.operation.name().to_owned(),
             steps: steps.iter().map(Step::name).collect(),
         });
@@ -384,7 +384,7 @@ where
     fn run_forward(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
         loop {
             match self.state() {
-                State::Doing { step, started } => {
+                PlanState::Doing { step, started } => {
                     if let StepResult::No(problem) =
                         self.establish(steps, Direction::Doing, step, started)?
                     {
@@ -394,7 +394,7 @@ where
                         return Ok(PlanResult::Stuck(problem));
                     }
                 }
-                State::Done => return Ok(PlanResult::Done),
+                PlanState::Done => return Ok(PlanResult::Done),
                 state => return Err(lease::stopped(&format!("cannot go forward from {state}"))),
             }
         }
@@ -402,16 +402,16 @@ where
 
     /// Undoes the started steps in reverse order.
     fn roll_back(&mut self, steps: &[S]) -> Result<PlanResult, StopReason> {
-        if !matches!(self.state(), State::Undoing { .. } | State::Unwound) {
-            self.world.report(&Report::UndoStarted {
+        if !matches!(self.state(), PlanState::Undoing { .. } | PlanState::Unwound) {
+            self.world.report(&ProgressMessage::UndoStarted {
                 steps: self.state().effective(steps.len()),
             });
         }
         loop {
             let (step, started) = match self.state() {
-                State::Unwound => return Ok(PlanResult::TakenBack),
-                State::Undoing { step, started } => (step, started),
-                state @ (State::Doing { .. } | State::Failed { .. }) => {
+                PlanState::Unwound => return Ok(PlanResult::TakenBack),
+                PlanState::Undoing { step, started } => (step, started),
+                state @ (PlanState::Doing { .. } | PlanState::Failed { .. }) => {
                     match state.effective(steps.len()).checked_sub(1) {
                         Some(last) => (last, false),
                         None => return Ok(PlanResult::TakenBack),
@@ -429,16 +429,16 @@ where
 
     fn place(&self, steps: &[S], direction: Direction) -> StepPosition {
         let index = match self.state() {
-            State::Doing { step, started } | State::Failed { step, started }
+            PlanState::Doing { step, started } | PlanState::Failed { step, started }
                 if direction == Direction::Undoing =>
             {
                 (step + usize::from(started)).saturating_sub(1)
             }
-            State::Doing { step, .. }
-            | State::Failed { step, .. }
-            | State::Undoing { step, .. }
-            | State::UndoFailed { step, .. } => step,
-            State::Absent | State::Done | State::Unwound => 0,
+            PlanState::Doing { step, .. }
+            | PlanState::Failed { step, .. }
+            | PlanState::Undoing { step, .. }
+            | PlanState::UndoFailed { step, .. } => step,
+            PlanState::Absent | PlanState::Done | PlanState::Unwound => 0,
         };
         place_of(steps, direction, index)
     }

@@ -1,13 +1,13 @@
 //! Runs one step: observes, acts and waits within the step's limits.
 
 use super::context::{Runner, ask, defect};
-use crate::journal::{Event, ProgressNote, State};
+use crate::journal::{Event, PlanState, ProgressNote};
 use crate::lease::{self, StopReason};
 use crate::remedy::Remedy::{Rollback, Upgrade};
-use crate::report::{Report, StepPosition};
+use crate::report::{ProgressMessage, StepPosition};
 use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Responses, Step, Verdict};
 use crate::takeover;
-use crate::world::{CommandFault, World};
+use crate::world::{CommandFault, RunnerIo};
 
 /// The minimum interval between progress notes in the journal.
 const PROGRESS_MILLISECONDS: u64 = 5_000;
@@ -34,7 +34,7 @@ enum ObservationResult<C> {
 impl<W, S> Runner<'_, W, S>
 where
     S: Step,
-    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
     /// Runs or undoes one step, and records its success or failure in the journal.
     pub(super) fn establish(
@@ -52,7 +52,7 @@ where
         };
         let began = effort.began;
         self.world
-            .report(&Report::StepStarted(effort.place.clone()));
+            .report(&ProgressMessage::StepStarted(effort.place.clone()));
         match self.run_to_verdict(effort)? {
             (StepResult::Yes, effort) => {
                 let mut events = vec![Event::success(direction, index)];
@@ -61,7 +61,7 @@ where
                 }
                 self.record(&events)?;
                 let seconds = self.world.now().saturating_sub(began) / 1_000;
-                self.world.report(&Report::StepDone {
+                self.world.report(&ProgressMessage::StepDone {
                     place: effort.place,
                     seconds,
                 });
@@ -70,7 +70,7 @@ where
             (StepResult::No(problem), effort) => {
                 self.record(&[Event::failure(direction, index, problem.clone())])?;
                 let place = effort.place;
-                self.world.report(&Report::StepFailed {
+                self.world.report(&ProgressMessage::StepFailed {
                     place,
                     problem: problem.clone(),
                 });
@@ -84,11 +84,11 @@ where
     /// No later run returns to this step, so poll until two consecutive observations find nothing
     /// to clean up. One is not enough, because a server may miss a single query.
     pub(super) fn clean_up_abandoned(&mut self, steps: &[S]) -> Result<(), StopReason> {
-        let (State::Doing {
+        let (PlanState::Doing {
             step: index,
             started: true,
         }
-        | State::Failed {
+        | PlanState::Failed {
             step: index,
             started: true,
         }) = self.state()
@@ -286,7 +286,7 @@ where
             self.record(&[Event::intent(effort.direction, effort.index)])?;
             effort.started = true;
         }
-        self.world.report(&Report::StepActing {
+        self.world.report(&ProgressMessage::StepActing {
             place: effort.place.clone(),
             why: why.to_owned(),
             attempt: effort.attempts,
@@ -314,7 +314,7 @@ where
             Ok(()) => Ok(true),
             Err(CommandFault::Unanswered(fault) | CommandFault::Declined(fault)) => {
                 let why = format!("{}: {}", fault.object, fault.why);
-                self.world.report(&Report::StepFault {
+                self.world.report(&ProgressMessage::StepFault {
                     place: effort.place.clone(),
                     why: why.clone(),
                 });
@@ -348,7 +348,7 @@ where
         });
         if due {
             *told = Some((now, news));
-            self.world.report(&Report::StepWaiting {
+            self.world.report(&ProgressMessage::StepWaiting {
                 place: effort.place.clone(),
                 why: why.to_owned(),
                 progress: progress.clone(),

@@ -2,10 +2,10 @@
 
 use super::context::{ask, defect, pause};
 use crate::lease::{Lease, StopReason};
-use crate::report::Report;
+use crate::report::ProgressMessage;
 use crate::step::{Limits, Memory, Moment, Operation, PlanningOutcome, Responses, Step};
 use crate::takeover;
-use crate::world::World;
+use crate::world::RunnerIo;
 
 /// The planning state of one operation. It keeps the lease renewed, if there is one.
 pub(super) struct PlanningState<'a, S> {
@@ -29,14 +29,14 @@ pub(super) fn survey<'a, S>(
 }
 
 impl<S: Step> PlanningState<'_, S> {
-    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), StopReason> {
+    fn keep<W: RunnerIo>(&mut self, world: &mut W) -> Result<(), StopReason> {
         match &mut self.lease {
             Some(lease) => lease.keep(world),
             None => Ok(()),
         }
     }
 
-    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), StopReason> {
+    fn pause<W: RunnerIo>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), StopReason> {
         pause(world, milliseconds, |world| self.keep(world))
     }
 
@@ -46,7 +46,7 @@ impl<S: Step> PlanningState<'_, S> {
         world: &mut W,
     ) -> Result<PlanningOutcome<S>, StopReason>
     where
-        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+        W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let Limits {
             seconds,
@@ -54,7 +54,7 @@ impl<S: Step> PlanningState<'_, S> {
             ..
         } = self.operation.limits();
         let (began, poll_milliseconds) = (world.now(), world.idle_poll(poll_milliseconds));
-        world.report(&Report::SurveyStarted {
+        world.report(&ProgressMessage::SurveyStarted {
             operation: self.operation.name().to_owned(),
             phase: self.operation.phase().to_owned(),
         });
@@ -70,7 +70,7 @@ impl<S: Step> PlanningState<'_, S> {
                     if self.lease.is_some() && takeover::should_yield(world, began) {
                         return Err(StopReason::Yielded);
                     }
-                    world.report(&Report::SurveyWaiting {
+                    world.report(&ProgressMessage::SurveyWaiting {
                         why,
                         seconds: waited,
                         limit: seconds,
@@ -98,7 +98,7 @@ impl<S: Step> PlanningState<'_, S> {
         world: &mut W,
     ) -> Result<PlanningOutcome<S>, StopReason>
     where
-        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+        W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let planning = self.look(world)?;
         self.nothing_since = match planning {
@@ -112,7 +112,7 @@ impl<S: Step> PlanningState<'_, S> {
 
     fn look<W>(&mut self, world: &mut W) -> Result<PlanningOutcome<S>, StopReason>
     where
-        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+        W: RunnerIo<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         let rounds = self.operation.limits().rounds;
         let mut seen = Responses::new(world.now(), Memory::new());

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_engine::journal::{Event, Journal, Plan, PlanOutcome, State, describe};
-use midships_engine::report::{Outcome, Report};
+use midships_engine::journal::{Event, Journal, Plan, PlanOutcome, PlanState, describe};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner::{plan_only, run};
 use midships_engine::simulation::{
     BEGINNING, Fault, Interaction, InteractionKind, PermanentFault, SharedState, SharedStateHandle,
@@ -13,7 +13,7 @@ use midships_engine::step::{
     Direction, Limits, Moment, Operation, PlanningOutcome, Problem, RequestFailure, Responses,
 };
 use midships_engine::world::{
-    CommandFault, CommandPermit, Interrupted, LeaseRecord, StoreFault, StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeaseRecord, RunnerIo, StoreFault, StoredJournal,
 };
 
 use crate::toy::{Answer, ChangeSetting, Command, Product, Query, SERVERS, STEP_SECONDS, ToyStep};
@@ -87,7 +87,7 @@ struct Watched<'a> {
     renewing: bool,
     /// What the store tells of its keys the first time that it alone is asked, whatever it has.
     former_keys: Option<Vec<String>>,
-    told: Vec<(Moment, Report)>,
+    told: Vec<(Moment, ProgressMessage)>,
     performed: Vec<Command>,
 }
 
@@ -103,7 +103,7 @@ impl Watched<'_> {
         }
     }
 
-    fn first(&self, wanted: impl Fn(&Report) -> bool) -> Moment {
+    fn first(&self, wanted: impl Fn(&ProgressMessage) -> bool) -> Moment {
         self.told
             .iter()
             .find(|(_, report)| wanted(report))
@@ -112,7 +112,7 @@ impl Watched<'_> {
     }
 }
 
-impl World for Watched<'_> {
+impl RunnerIo for Watched<'_> {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -159,7 +159,7 @@ impl World for Watched<'_> {
         self.world.write_lease(lease)
     }
 
-    fn report(&mut self, report: &Report) {
+    fn report(&mut self, report: &ProgressMessage) {
         self.told.push((self.world.now(), report.clone()));
         self.world.report(report);
     }
@@ -182,7 +182,7 @@ fn a_silent_holder_is_waited_for_as_long_as_lease_and_longest_command_last() {
         run(&mut world, &ChangeSetting::to(2), "w"),
         Ok(Outcome::Done { changed: true })
     );
-    let taken = world.first(|report| matches!(report, Report::LeaseTaken { epoch: 5 }));
+    let taken = world.first(|report| matches!(report, ProgressMessage::LeaseTaken { epoch: 5 }));
     let waited = taken - BEGINNING;
     assert!((19_000..22_000).contains(&waited), "{waited}");
     assert!(
@@ -316,7 +316,7 @@ fn a_desired_state_that_comes_back_ends_the_undo_that_the_other_one_began() {
         let stopped = run(&mut world, &two, "second").is_err();
         let journal = Journal::verify(&locked(&ground).journal).unwrap();
         let state = journal.open().map(|open| open.state);
-        let undoing = matches!(state, Some(State::Undoing { started: false, .. }));
+        let undoing = matches!(state, Some(PlanState::Undoing { started: false, .. }));
         (stopped && undoing).then_some(ground)
     });
     let ground = begun.unwrap();
@@ -496,9 +496,9 @@ fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() 
         panic!("{outcome:?}")
     };
     assert!(problem.why.contains("timed out after 30 s"), "{problem:?}");
-    let of_step = |report: &Report, name: &str| match report {
-        Report::StepStarted(place) => name == "started" && place.index == 8,
-        Report::StepFailed { place, .. } => name == "failed" && place.index == 8,
+    let of_step = |report: &ProgressMessage, name: &str| match report {
+        ProgressMessage::StepStarted(place) => name == "started" && place.index == 8,
+        ProgressMessage::StepFailed { place, .. } => name == "failed" && place.index == 8,
         _ => false,
     };
     let began = world.first(|report| of_step(report, "started"));
@@ -568,7 +568,7 @@ fn attempts_are_counted_and_spaced() {
     let acted: Vec<Moment> = world
         .told
         .iter()
-        .filter(|(_, report)| matches!(report, Report::StepActing { .. }))
+        .filter(|(_, report)| matches!(report, ProgressMessage::StepActing { .. }))
         .map(|(moment, _)| *moment)
         .collect();
     assert!(
@@ -590,7 +590,7 @@ fn undoing_goes_backwards_and_says_so() {
         .told
         .iter()
         .filter_map(|(_, report)| match report {
-            Report::StepDone { place, .. } if place.direction == Direction::Undoing => {
+            ProgressMessage::StepDone { place, .. } if place.direction == Direction::Undoing => {
                 Some(place.index)
             }
             _ => None,

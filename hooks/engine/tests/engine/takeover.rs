@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use midships_engine::report::{Outcome, Report};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner::run;
 use midships_engine::simulation::{
     BEGINNING, Fault, SharedStateHandle, SimulatedWorld, ThreadScheduler, locked,
 };
 use midships_engine::step::{Moment, RequestFailure};
 use midships_engine::world::{
-    CommandFault, CommandPermit, Interrupted, LeasePriority, LeaseRecord, StoreFault,
-    StoredJournal, World,
+    CommandFault, CommandPermit, Interrupted, LeasePriority, LeaseRecord, RunnerIo, StoreFault,
+    StoredJournal,
 };
 
 use crate::rollout::{Correction, MAINTENANCE, Rollout, ground, journal};
@@ -39,7 +39,7 @@ impl Ranked<'_> {
     }
 }
 
-impl World for Ranked<'_> {
+impl RunnerIo for Ranked<'_> {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -93,7 +93,7 @@ impl World for Ranked<'_> {
         self.now() >= self.successor_from
     }
 
-    fn report(&mut self, report: &Report) {
+    fn report(&mut self, report: &ProgressMessage) {
         self.world.report(report);
     }
 }

@@ -9,12 +9,12 @@ use midships_engine::report::Outcome;
 use midships_engine::runner::run;
 use midships_engine::simulation::{Fault, SimulatedWorld, locked};
 use midships_engine::step::Problem;
-use midships_engine::task::{Task, TaskHandle};
+use midships_engine::task::{TaskHandle, TaskOptions};
 
 use crate::rollout::ground;
 use crate::toy::ChangeSetting;
 
-const COPY: Task = Task {
+const COPY: TaskOptions = TaskOptions {
     name: "copy",
     yields: false,
     log: |_| (),

@@ -2,13 +2,13 @@
 //! `lookup` returns nothing. They work only on Kubernetes objects and never connect to a server, so
 //! all charts share them.
 //!
-//! A [`Rollout`] describes the revision that is being deployed, and a [`Snapshot`] holds the
+//! A [`HelmRollout`] describes the revision that is being deployed, and a [`ReleaseObjectSnapshot`] holds the
 //! release's live objects. The functions in [`checks`] compare the two, and refuse an unsafe
-//! revision before anything changes. A [`Guard`] plans the changes of one [`GuardStage`] of the hook
+//! revision before anything changes. A [`GuardOperation`] plans the changes of one [`GuardStage`] of the hook
 //! Job, such as protecting StatefulSets from pruning, resizing pods in place or deleting drained
 //! PVCs. The engine runs the plan under the release's lease.
 //!
-//! Start reading at [`Guard::steps`], which lists the changes of each stage. Then read [`steps`]
+//! Start reading at [`GuardOperation::steps`], which lists the changes of each stage. Then read [`steps`]
 //! for their execution, and [`volumes`] for the replacement of PVCs.
 //!
 //! In this crate, *the apply* is the moment at which Helm, Argo CD or Flux applies the new
@@ -25,12 +25,20 @@ mod snapshot;
 pub mod steps;
 pub mod volumes;
 
+/// The former name of [`GuardOperation`].
+pub use operation::GuardOperation as Guard;
 /// The former name of [`GuardStage`].
 pub use operation::GuardStage as Stage;
-pub use operation::{Guard, GuardStage};
+pub use operation::{GuardOperation, GuardStage};
 pub use plans::protection::{is_guarded, undrained};
 pub use plans::revisions::assume_relabeled;
-pub use rollout::{AppliedRevision as Applied, AppliedRevision, Rollout, Workload};
+/// The former name of [`DeclaredStatefulSet`].
+pub use rollout::DeclaredStatefulSet as Workload;
+/// The former name of [`HelmRollout`].
+pub use rollout::HelmRollout as Rollout;
+pub use rollout::{AppliedRevision as Applied, AppliedRevision, DeclaredStatefulSet, HelmRollout};
+/// The former name of [`ReleaseObjectSnapshot`].
+pub use snapshot::ReleaseObjectSnapshot as Snapshot;
 /// The former name of [`SnapshotQuery`].
 pub use snapshot::SnapshotQuery as Scope;
-pub use snapshot::{Snapshot, SnapshotQuery};
+pub use snapshot::{ReleaseObjectSnapshot, SnapshotQuery};

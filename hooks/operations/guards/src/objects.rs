@@ -15,7 +15,7 @@ pub const REVISION: &str = "controller-revision-hash";
 pub(crate) const DIGEST: &str = "midships/template";
 
 /// Accessors for the metadata of any Kubernetes object. A missing string is returned as empty.
-pub trait Object {
+pub trait ObjectMetadataAccess {
     /// Returns the object's complete `metadata`.
     fn meta(&self) -> &ObjectMeta;
 
@@ -62,7 +62,10 @@ pub trait Object {
     }
 }
 
-impl<K: Metadata<Ty = ObjectMeta>> Object for K {
+/// The former name of [`ObjectMetadataAccess`].
+pub use self::ObjectMetadataAccess as Object;
+
+impl<K: Metadata<Ty = ObjectMeta>> ObjectMetadataAccess for K {
     fn meta(&self) -> &ObjectMeta {
         self.metadata()
     }

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 
-use crate::objects::Object;
+use crate::objects::ObjectMetadataAccess;
 use crate::plans::{chart_update, claim_metadata, claims, protection, resize, revisions};
-use crate::rollout::Rollout;
-use crate::snapshot::{Snapshot, SnapshotQuery};
+use crate::rollout::HelmRollout;
+use crate::snapshot::{ReleaseObjectSnapshot, SnapshotQuery};
 use crate::steps::{GuardStep, ObjectKind, StepGoal, TargetObject, observed};
 use crate::volumes;
 
-/// The point in a hook Job at which a [`Guard`] runs.
+/// The point in a hook Job at which a [`GuardOperation`] runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum GuardStage {
@@ -37,21 +37,26 @@ pub enum GuardStage {
 
 /// The engine operation that makes the Kubernetes changes of one [`GuardStage`].
 #[derive(Debug)]
-pub struct Guard<'a> {
+pub struct GuardOperation<'a> {
     stage: GuardStage,
-    rollout: &'a Rollout,
+    rollout: &'a HelmRollout,
     /// The pods that existed before the Redis, RabbitMQ or RocketMQ operations ran. Any other pod
     /// has not been drained.
     present: BTreeSet<String>,
     run: &'a str,
 }
 
-impl<'a> Guard<'a> {
+impl<'a> GuardOperation<'a> {
     /// Creates the operation for `stage`. `start` is the snapshot from before the Redis, RabbitMQ
     /// or RocketMQ operations. `run` identifies this run: a different run plans again instead of
     /// resuming, because an older hook may have changed the release in between.
     #[must_use]
-    pub fn new(stage: GuardStage, rollout: &'a Rollout, start: &Snapshot, run: &'a str) -> Self {
+    pub fn new(
+        stage: GuardStage,
+        rollout: &'a HelmRollout,
+        start: &ReleaseObjectSnapshot,
+        run: &'a str,
+    ) -> Self {
         let present = start
             .pods
             .iter()
@@ -67,7 +72,7 @@ impl<'a> Guard<'a> {
 
     /// Plans the stage's steps for the `live` objects, omitting steps that have nothing to change.
     #[must_use]
-    pub fn steps(&self, live: &Snapshot) -> Vec<GuardStep> {
+    pub fn steps(&self, live: &ReleaseObjectSnapshot) -> Vec<GuardStep> {
         let rollout = self.rollout;
         let jobs = || {
             live.jobs
@@ -140,7 +145,7 @@ impl<'a> Guard<'a> {
     }
 }
 
-impl Operation for Guard<'_> {
+impl Operation for GuardOperation<'_> {
     type Step = GuardStep;
 
     fn name(&self) -> &'static str {
@@ -171,11 +176,17 @@ impl Operation for Guard<'_> {
         Limits::default()
     }
 
-    fn observe(&self, _: &Responses<SnapshotQuery, Arc<Snapshot>>) -> Vec<SnapshotQuery> {
+    fn observe(
+        &self,
+        _: &Responses<SnapshotQuery, Arc<ReleaseObjectSnapshot>>,
+    ) -> Vec<SnapshotQuery> {
         vec![self.rollout.scope()]
     }
 
-    fn plan(&self, seen: &Responses<SnapshotQuery, Arc<Snapshot>>) -> PlanningOutcome<GuardStep> {
+    fn plan(
+        &self,
+        seen: &Responses<SnapshotQuery, Arc<ReleaseObjectSnapshot>>,
+    ) -> PlanningOutcome<GuardStep> {
         match observed(&self.rollout.scope(), seen).map(|snapshot| self.steps(snapshot)) {
             Ok(steps) if steps.is_empty() => PlanningOutcome::Nothing {
                 why: "no object needs a change".to_owned(),

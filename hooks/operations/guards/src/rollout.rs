@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::desired::Desired;
+use midships_model::desired::DesiredRelease;
 use midships_model::fields::StorageMode;
 use midships_model::input::Rendering;
-use midships_model::manifest::values::Claims;
+use midships_model::manifest::values::PvcFields;
 use midships_model::view::Storage;
 use serde_json::Value;
 
-use crate::objects::Object;
+use crate::objects::ObjectMetadataAccess;
 use crate::snapshot::SnapshotQuery;
 
 /// A StatefulSet that the Helm values declare.
 #[derive(Clone, Debug)]
-pub struct Workload {
+pub struct DeclaredStatefulSet {
     /// The chart component, which is also the key of the pod template's digest in `desired.json`.
     pub(crate) component: &'static str,
     pub(crate) name: String,
@@ -23,7 +23,7 @@ pub struct Workload {
     has_pod_services: bool,
 }
 
-impl Workload {
+impl DeclaredStatefulSet {
     /// Describes the StatefulSet `name` of a chart component, such as `server` or `broker`.
     pub fn new(component: &'static str, name: impl Into<String>, replicas: usize) -> Self {
         Self {
@@ -52,13 +52,13 @@ impl Workload {
     }
 
     /// Returns this StatefulSet's PVC settings in a revision.
-    pub(crate) fn claims(&self, rendering: &Rendering) -> Claims {
+    pub(crate) fn claims(&self, rendering: &Rendering) -> PvcFields {
         rendering.claims(&self.section())
     }
 }
 
 /// Returns the StatefulSet and the ordinal of the pod behind a Service named `POD-outside`.
-pub(crate) fn served_pod(service: &dyn Object) -> Option<(&str, usize)> {
+pub(crate) fn served_pod(service: &dyn ObjectMetadataAccess) -> Option<(&str, usize)> {
     let (set, ordinal) = service.name().strip_suffix("-outside")?.rsplit_once('-')?;
     Some((set, ordinal.parse().ok()?))
 }
@@ -68,7 +68,7 @@ pub(crate) fn served_pod(service: &dyn Object) -> Option<(&str, usize)> {
 #[non_exhaustive]
 pub struct AppliedRevision {
     /// The applied revision's `desired.json`, or `None` if the file is missing.
-    pub desired: Option<Desired<Value>>,
+    pub desired: Option<DesiredRelease<Value>>,
     /// The applied revision's `rendering.json`.
     pub rendering: Rendering,
 }
@@ -76,9 +76,9 @@ pub struct AppliedRevision {
 /// The Helm revision that is being deployed, and the revision that it replaces.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Rollout {
+pub struct HelmRollout {
     /// The new revision's `desired.json`, which holds its values.
-    pub desired: Desired<Value>,
+    pub desired: DesiredRelease<Value>,
     /// The new revision's `rendering.json`, which describes the rendered manifests.
     pub rendering: Rendering,
     /// The chart's default values.
@@ -87,14 +87,18 @@ pub struct Rollout {
     pub applied: Option<AppliedRevision>,
     /// Whether the new revision is older than the one that it replaces.
     pub is_rollback: bool,
-    pub(crate) workloads: Vec<Workload>,
+    pub(crate) workloads: Vec<DeclaredStatefulSet>,
 }
 
-impl Rollout {
+impl HelmRollout {
     /// Describes a revision whose manifests are already applied. In a pre-upgrade Job, set
     /// `applied` afterwards.
     #[must_use]
-    pub fn new(desired: Desired<Value>, rendering: Rendering, workloads: Vec<Workload>) -> Self {
+    pub fn new(
+        desired: DesiredRelease<Value>,
+        rendering: Rendering,
+        workloads: Vec<DeclaredStatefulSet>,
+    ) -> Self {
         Self {
             desired,
             rendering,
@@ -134,7 +138,7 @@ impl Rollout {
     }
 
     /// Whether the revision renders this StatefulSet, or this Service of a StatefulSet or of a pod.
-    pub(crate) fn renders(&self, object: &dyn Object) -> bool {
+    pub(crate) fn renders(&self, object: &dyn ObjectMetadataAccess) -> bool {
         let Some((set, ordinal)) = served_pod(object) else {
             return self.workload(object).is_some();
         };
@@ -144,30 +148,33 @@ impl Rollout {
     }
 
     /// The desired StatefulSet with this object's name, unless the revision removes it.
-    pub(crate) fn workload(&self, object: &dyn Object) -> Option<&Workload> {
+    pub(crate) fn workload(
+        &self,
+        object: &dyn ObjectMetadataAccess,
+    ) -> Option<&DeclaredStatefulSet> {
         self.workloads
             .iter()
             .find(|workload| workload.name == object.name())
     }
 
     /// The `storage` values of a StatefulSet.
-    pub(crate) fn storage(&self, workload: &Workload) -> Storage<'_> {
+    pub(crate) fn storage(&self, workload: &DeclaredStatefulSet) -> Storage<'_> {
         self.desired.view().storage_of(&workload.section())
     }
 
     /// Returns a StatefulSet's PVC settings, or the defaults if its storage mode uses no
     /// StorageClass.
-    pub(crate) fn claims(&self, workload: &Workload) -> Claims {
+    pub(crate) fn claims(&self, workload: &DeclaredStatefulSet) -> PvcFields {
         if self.storage(workload).mode().is(StorageMode::StorageClass) {
             workload.claims(&self.rendering)
         } else {
-            Claims::default()
+            PvcFields::default()
         }
     }
 
     /// Returns the applied revision if this upgrade changes only the chart version. The values must
     /// be the same, apart from the hook image and from values that the older chart ignored.
-    pub(crate) fn updated_chart(&self) -> Option<&Desired<Value>> {
+    pub(crate) fn updated_chart(&self) -> Option<&DesiredRelease<Value>> {
         let applied = self.applied.as_ref()?;
         let old = applied.desired.as_ref()?;
         let mut new = self.desired.values.clone();
@@ -219,15 +226,15 @@ pub(crate) mod tests {
     use crate::objects::parse;
 
     /// A revision with one StatefulSet, `r-server`.
-    pub(crate) fn example(replicas: usize, values: &Value) -> Rollout {
+    pub(crate) fn example(replicas: usize, values: &Value) -> HelmRollout {
         let desired = parse(json!({
             "format": 1, "chart": "redis", "chartVersion": "0.1.0", "release": "orders", "namespace": "shop",
             "fullName": "r", "templates": {"server": "a"}, "values": values
         }));
-        Rollout::new(
+        HelmRollout::new(
             desired,
             Rendering::default(),
-            vec![Workload::new("server", "r-server", replicas)],
+            vec![DeclaredStatefulSet::new("server", "r-server", replicas)],
         )
     }
 

@@ -1,5 +1,5 @@
 //! Reads the live Kubernetes objects of a release. A [`SnapshotQuery`] selects the objects, and a
-//! [`Snapshot`] holds them.
+//! [`ReleaseObjectSnapshot`] holds them.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,9 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodTemplateSpec, Se
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use serde::{Deserialize, Serialize};
 
-use crate::objects::{Object, REVISION, spec, template};
+use crate::objects::{ObjectMetadataAccess, REVISION, spec, template};
 
-/// Selects the Kubernetes objects to read into a [`Snapshot`]. The Job's Role allows exactly these.
+/// Selects the Kubernetes objects to read into a [`ReleaseObjectSnapshot`]. The Job's Role allows exactly these.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[non_exhaustive]
 pub struct SnapshotQuery {
@@ -32,7 +32,7 @@ pub struct SnapshotQuery {
 /// The Kubernetes objects of a release at one point in time.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Snapshot {
+pub struct ReleaseObjectSnapshot {
     /// The release's StatefulSets.
     pub sets: Vec<StatefulSet>,
     /// The pods of StatefulSets, including orphaned ones.
@@ -49,7 +49,7 @@ pub struct Snapshot {
     pub jobs: Vec<Job>,
 }
 
-impl Snapshot {
+impl ReleaseObjectSnapshot {
     /// Whether the release has neither StatefulSets nor server pods.
     #[must_use]
     pub fn is_empty(&self) -> bool {

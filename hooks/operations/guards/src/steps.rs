@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::Pvc;
 use midships_client_kubernetes::inventory::Volume;
 use midships_engine::step::{Direction, Limits, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use crate::objects::{Object, REVISION};
+use crate::objects::{ObjectMetadataAccess, REVISION};
 use crate::resources::{ResourcesByContainer, is_applied, is_requested};
-use crate::snapshot::{Snapshot, SnapshotQuery};
+use crate::snapshot::{ReleaseObjectSnapshot, SnapshotQuery};
 
 /// The annotation on the PVC of a pod that the pre-upgrade Job has drained.
 pub(crate) const DRAINED: &str = "midships/drained";
@@ -70,7 +70,7 @@ pub struct TargetObject {
 pub use self::TargetObject as Target;
 
 impl TargetObject {
-    pub(crate) fn new(kind: ObjectKind, object: &dyn Object) -> Self {
+    pub(crate) fn new(kind: ObjectKind, object: &dyn ObjectMetadataAccess) -> Self {
         let (name, uid) = (object.name().to_owned(), object.uid().to_owned());
         Self {
             kind,
@@ -90,8 +90,14 @@ impl TargetObject {
         self
     }
 
-    fn find<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a dyn Object> {
-        fn among<'a>(objects: &'a [impl Object], uid: &str) -> Option<&'a dyn Object> {
+    fn find<'a>(
+        &self,
+        snapshot: &'a ReleaseObjectSnapshot,
+    ) -> Option<&'a dyn ObjectMetadataAccess> {
+        fn among<'a>(
+            objects: &'a [impl ObjectMetadataAccess],
+            uid: &str,
+        ) -> Option<&'a dyn ObjectMetadataAccess> {
             objects
                 .iter()
                 .find(|object| object.uid() == uid)
@@ -106,7 +112,7 @@ impl TargetObject {
         }
     }
 
-    fn differs_from(&self, object: &dyn Object) -> bool {
+    fn differs_from(&self, object: &dyn ObjectMetadataAccess) -> bool {
         let label = |key| object.meta().labels.as_ref()?.get(key);
         self.labels
             .iter()
@@ -139,7 +145,7 @@ pub enum Command {
     /// Deletes a StatefulSet and leaves its pods running.
     Orphan(TargetObject),
     /// Deletes a PVC, unless it has changed since it was observed.
-    DeleteClaim(Claim),
+    DeleteClaim(Pvc),
 }
 
 /// The end state that a step reaches. Its serialized form is the step's name.
@@ -212,7 +218,7 @@ impl GuardStep {
         goal: StepGoal,
         scope: SnapshotQuery,
         targets: Vec<TargetObject>,
-        snapshot: &Snapshot,
+        snapshot: &ReleaseObjectSnapshot,
     ) -> Option<Self> {
         let mut step = Self {
             goal,
@@ -231,7 +237,7 @@ impl GuardStep {
     /// Returns the command that `target` still needs, if it is safe in this snapshot. A PVC is
     /// deleted only if it holds no needed data: either its pod was drained and no StatefulSet uses
     /// it, or it was never bound.
-    fn command(&self, target: &TargetObject, snapshot: &Snapshot) -> Option<Command> {
+    fn command(&self, target: &TargetObject, snapshot: &ReleaseObjectSnapshot) -> Option<Command> {
         let object = target
             .find(snapshot)
             .filter(|object| !object.is_terminating())?;
@@ -272,7 +278,10 @@ impl GuardStep {
 
     /// Returns the target's pod, unless it is already labeled as up to date or its resize was
     /// refused.
-    fn unresized<'a>(target: &TargetObject, snapshot: &'a Snapshot) -> Option<&'a Pod> {
+    fn unresized<'a>(
+        target: &TargetObject,
+        snapshot: &'a ReleaseObjectSnapshot,
+    ) -> Option<&'a Pod> {
         let pod = snapshot
             .pods
             .iter()
@@ -283,20 +292,22 @@ impl GuardStep {
 
     /// Whether the step must wait for a resize or a deletion to finish. A deletion must finish if
     /// the new manifests create an object with the same name.
-    fn awaits(&self, target: &TargetObject, snapshot: &Snapshot) -> bool {
+    fn awaits(&self, target: &TargetObject, snapshot: &ReleaseObjectSnapshot) -> bool {
         if self.goal == StepGoal::PodsResized {
             return Self::unresized(target, snapshot).is_some();
         }
         matches!(
             self.goal,
             StepGoal::StatefulSetsOrphaned | StepGoal::BlankClaimsDeleted
-        ) && target.find(snapshot).is_some_and(Object::is_terminating)
+        ) && target
+            .find(snapshot)
+            .is_some_and(ObjectMetadataAccess::is_terminating)
     }
 }
 
 /// Whether a live StatefulSet has a pod that uses this PVC. A removed pod can return through a
 /// rollback that skipped the hooks, and its PVC must then be kept.
-fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
+fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &ReleaseObjectSnapshot) -> bool {
     snapshot.sets.iter().any(|set| {
         let replicas = set
             .spec
@@ -312,8 +323,8 @@ fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
 /// could not be read.
 pub(crate) fn observed<'a>(
     scope: &SnapshotQuery,
-    seen: &'a Responses<SnapshotQuery, Arc<Snapshot>>,
-) -> Result<&'a Snapshot, String> {
+    seen: &'a Responses<SnapshotQuery, Arc<ReleaseObjectSnapshot>>,
+) -> Result<&'a ReleaseObjectSnapshot, String> {
     match seen.answer(scope) {
         Some(Ok(snapshot)) => Ok(snapshot),
         Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
@@ -323,7 +334,7 @@ pub(crate) fn observed<'a>(
 
 impl Step for GuardStep {
     type Query = SnapshotQuery;
-    type Answer = Arc<Snapshot>;
+    type Answer = Arc<ReleaseObjectSnapshot>;
     type Command = Command;
 
     fn name(&self) -> String {
@@ -336,7 +347,7 @@ impl Step for GuardStep {
     fn observe(
         &self,
         _: Direction,
-        _: &Responses<SnapshotQuery, Arc<Snapshot>>,
+        _: &Responses<SnapshotQuery, Arc<ReleaseObjectSnapshot>>,
     ) -> Vec<SnapshotQuery> {
         vec![self.scope.clone()]
     }
@@ -344,7 +355,7 @@ impl Step for GuardStep {
     fn assess(
         &self,
         _: Direction,
-        seen: &Responses<SnapshotQuery, Arc<Snapshot>>,
+        seen: &Responses<SnapshotQuery, Arc<ReleaseObjectSnapshot>>,
     ) -> Verdict<Command> {
         let snapshot = match observed(&self.scope, seen) {
             Ok(snapshot) => snapshot,

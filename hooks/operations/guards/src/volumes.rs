@@ -9,12 +9,12 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
 use midships_client_kubernetes::growth::REPLACE_ANNOTATION;
 use midships_engine::step::Problem;
-use midships_model::fields::{Bytes, StorageMode};
+use midships_model::fields::{ByteQuantity, StorageMode};
 
-use crate::objects::Object;
+use crate::objects::ObjectMetadataAccess;
 use crate::plans::claims::of_members;
-use crate::rollout::{Rollout, Workload};
-use crate::snapshot::Snapshot;
+use crate::rollout::{DeclaredStatefulSet, HelmRollout};
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 /// The StorageClass and size of a volume, in the notation of the Helm values.
@@ -39,7 +39,7 @@ impl VolumeClassAndSize {
         };
         Some(Self {
             class: class.to_owned(),
-            mebibytes: Bytes(size.0.clone()).mebibytes()?,
+            mebibytes: ByteQuantity(size.0.clone()).mebibytes()?,
         })
     }
 
@@ -61,14 +61,14 @@ impl VolumeClassAndSize {
         Self::of_spec(templates.first()?.spec.as_ref()?)
     }
 
-    fn of_values(rollout: &Rollout, workload: &Workload) -> Option<Self> {
+    fn of_values(rollout: &HelmRollout, workload: &DeclaredStatefulSet) -> Option<Self> {
         let storage = rollout.storage(workload);
         storage
             .mode()
             .is(StorageMode::StorageClass)
             .then_some(Self {
                 class: storage.class_name()?.to_owned(),
-                mebibytes: Bytes(storage.size()?.to_owned()).mebibytes()?,
+                mebibytes: ByteQuantity(storage.size()?.to_owned()).mebibytes()?,
             })
     }
 
@@ -107,7 +107,10 @@ fn is_bound(claim: &PersistentVolumeClaim) -> bool {
         .is_some_and(|it| it.volume_name.is_some())
 }
 
-fn template(live: &Snapshot, workload: &Workload) -> Option<VolumeClassAndSize> {
+fn template(
+    live: &ReleaseObjectSnapshot,
+    workload: &DeclaredStatefulSet,
+) -> Option<VolumeClassAndSize> {
     let set = live.sets.iter().find(|set| set.name() == workload.name)?;
     VolumeClassAndSize::of_template(set)
 }
@@ -115,7 +118,7 @@ fn template(live: &Snapshot, workload: &Workload) -> Option<VolumeClassAndSize> 
 /// Returns the PVCs that the revision replaces. A rollback replaces none, because it must neither
 /// be refused nor take hours.
 #[must_use]
-pub fn moves(rollout: &Rollout, live: &Snapshot) -> Vec<VolumeReplacement> {
+pub fn moves(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<VolumeReplacement> {
     let moves = of_members(rollout, live).filter_map(|(workload, claim, ordinal)| {
         let (old, new) = (
             VolumeClassAndSize::of_claim(claim)?,
@@ -216,8 +219,8 @@ fn check_access_mode(
 /// # Errors
 /// When the StorageClass changes without `replaceVolumes`, or the access mode changes with the size or the StorageClass.
 pub fn new_templates<'a>(
-    rollout: &Rollout,
-    live: &'a Snapshot,
+    rollout: &HelmRollout,
+    live: &'a ReleaseObjectSnapshot,
 ) -> Result<Vec<ClaimTemplateChange<'a>>, Problem> {
     let (Some(applied), mut found) = (&rollout.applied, Vec::new()) else {
         return Ok(Vec::new());
@@ -281,7 +284,7 @@ pub fn new_templates<'a>(
 
 /// Annotates the PVCs that the revision replaces, and removes that annotation from all others. Has
 /// an effect only before the manifests are applied.
-pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub(crate) fn mark(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let moves = moves(rollout, live);
     let claims = of_members(rollout, live).filter(|_| rollout.applied.is_some());
     let marks = claims.map(|(_, claim, _)| {
@@ -294,7 +297,10 @@ pub(crate) fn mark(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 
 /// Returns the StatefulSets to delete while orphaning their pods, so that the new manifests can
 /// recreate them with the new volume claim template.
-pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub(crate) fn outdated_sets(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let targets = templates
         .iter()
@@ -304,7 +310,10 @@ pub(crate) fn outdated_sets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObj
 
 /// Returns the PVCs to delete because the previous StorageClass never provisioned them. They hold
 /// no data, and their pods would stay Pending.
-pub(crate) fn unprovisioned(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub(crate) fn unprovisioned(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let templates = new_templates(rollout, live).unwrap_or_default();
     let claims = of_members(rollout, live).filter(|(workload, claim, _)| {
         !is_bound(claim) && templates.iter().any(|it| it.set.name() == workload.name)

@@ -1,7 +1,7 @@
 //! The product-neutral model of a replication group, and the commands that change it. There is no
 //! query type: a step requests a group's state by the group's name.
 
-use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::Pvc;
 use midships_engine::step::Moment;
 use midships_operations_workloads::discard::{LogComparison, LogRange};
 
@@ -32,7 +32,7 @@ impl GroupKind {
 
 /// The replication role that a member reports.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub enum Role {
+pub enum ReplicationRole {
     /// The member does not respond, has no data, or is in a group without roles.
     #[default]
     Unknown,
@@ -52,7 +52,7 @@ pub enum Role {
     clippy::struct_excessive_bools,
     reason = "they are observed independently"
 )]
-pub struct Member {
+pub struct GroupMember {
     /// The pod's name.
     pub pod: String,
     /// The pod's UID, unless it is missing or terminating.
@@ -60,11 +60,11 @@ pub struct Member {
     /// Whether the pod is ready and not terminating.
     pub is_ready: bool,
     /// The pod's data PVC. Read it from Kubernetes after reading the pod.
-    pub claim: Option<Claim>,
+    pub claim: Option<Pvc>,
     /// Whether that PVC is being deleted.
     pub is_claim_deleted: bool,
     /// The role that its server reports.
-    pub role: Role,
+    pub role: ReplicationRole,
     /// Its position in the replication log.
     pub offset: Option<u64>,
     /// The time at which the last write block ([`ServerInstruction::Fence`]) expires. It stays set
@@ -132,27 +132,27 @@ pub struct Member {
 /// The servers that hold the same data.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Group {
+pub struct ReplicationGroup {
     /// Its name in messages, such as `shard 0`.
     pub name: String,
     /// How its members depend on each other.
     pub kind: GroupKind,
     /// The members that the values define.
-    pub members: Vec<Member>,
+    pub members: Vec<GroupMember>,
     /// The pod that all failover monitors (Redis Sentinels) name as the master.
     pub announced: Option<String>,
 }
 
-impl Group {
+impl ReplicationGroup {
     /// Creates a group whose members have not been observed yet.
     pub fn new(
         name: impl Into<String>,
         kind: GroupKind,
         pods: impl IntoIterator<Item = String>,
     ) -> Self {
-        let members = pods.into_iter().map(|pod| Member {
+        let members = pods.into_iter().map(|pod| GroupMember {
             pod,
-            ..Member::default()
+            ..GroupMember::default()
         });
         Self {
             name: name.into(),
@@ -164,7 +164,7 @@ impl Group {
 
     /// The member with this pod.
     #[must_use]
-    pub fn member(&self, pod: &str) -> Option<&Member> {
+    pub fn member(&self, pod: &str) -> Option<&GroupMember> {
         self.members.iter().find(|member| member.pod == pod)
     }
 
@@ -185,17 +185,17 @@ impl Group {
     /// The group's members other than the given one.
     pub(crate) fn others<'a>(
         &'a self,
-        member: &'a Member,
-    ) -> impl Iterator<Item = &'a Member> + Clone {
+        member: &'a GroupMember,
+    ) -> impl Iterator<Item = &'a GroupMember> + Clone {
         self.members.iter().filter(|other| other.pod != member.pod)
     }
 
     /// The group's master, if exactly one member reports that role.
-    pub(crate) fn master(&self) -> Result<&Member, String> {
+    pub(crate) fn master(&self) -> Result<&GroupMember, String> {
         let mut masters = self
             .members
             .iter()
-            .filter(|member| member.role == Role::Master);
+            .filter(|member| member.role == ReplicationRole::Master);
         match (masters.next(), masters.next()) {
             (Some(master), None) => Ok(master),
             (None, _) => Err(format!("{} has no master", self.name)),
@@ -204,7 +204,7 @@ impl Group {
     }
 
     /// The replica that can take over and has the most data.
-    pub(crate) fn successor(&self) -> Result<&Member, String> {
+    pub(crate) fn successor(&self) -> Result<&GroupMember, String> {
         let followers = self.members.iter().filter(|member| member.follows());
         followers
             .max_by_key(|member| (member.mismatch.is_none(), member.offset))
@@ -212,7 +212,7 @@ impl Group {
     }
 }
 
-impl Member {
+impl GroupMember {
     /// Whether it is ready, on a volume that is not being deleted.
     pub(crate) fn is_durable(&self) -> bool {
         self.is_ready && !self.is_claim_deleted
@@ -220,7 +220,7 @@ impl Member {
 
     /// Whether it is a replica in sync that may become the master.
     pub(crate) fn follows(&self) -> bool {
-        self.is_durable() && self.role == Role::Replica { is_in_sync: true }
+        self.is_durable() && self.role == ReplicationRole::Replica { is_in_sync: true }
     }
 
     /// Describes the differences from the master that clients would notice if this replica were promoted.
@@ -261,7 +261,7 @@ pub enum Command {
     /// An order for the server of a pod.
     Server(String, ServerInstruction),
     /// Deletes a PVC, unless it has changed since it was observed.
-    DeleteClaim(Claim),
+    DeleteClaim(Pvc),
     /// Evicts the pod with this name and UID.
     Evict(String, String),
 }

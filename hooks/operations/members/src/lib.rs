@@ -1,7 +1,7 @@
 //! User-requested operations on the members of a release: switchover, rebuild, and stopping or
 //! resuming writes.
 //!
-//! Each family describes its servers as [`Group`]s of [`Member`]s and carries out [`ServerInstruction`]s. The
+//! Each family describes its servers as [`ReplicationGroup`]s of [`GroupMember`]s and carries out [`ServerInstruction`]s. The
 //! decisions are the same for all families.
 //!
 //! Start with [`MemberRequest`]. A [`MemberOperation`] validates a request and plans its
@@ -17,9 +17,17 @@ mod switchover;
 
 /// The former name of [`GroupKind`].
 pub use group::GroupKind as Kind;
+/// The former name of [`GroupMember`].
+pub use group::GroupMember as Member;
+/// The former name of [`ReplicationGroup`].
+pub use group::ReplicationGroup as Group;
+/// The former name of [`ReplicationRole`].
+pub use group::ReplicationRole as Role;
 /// The former name of [`ServerInstruction`].
 pub use group::ServerInstruction as Order;
-pub use group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
+pub use group::{
+    Command, GroupKind, GroupMember, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
 pub use midships_operations_workloads::discard::LogComparison;
 /// The former name of [`LogComparison`].
 pub use midships_operations_workloads::discard::LogComparison as Lineage;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use midships_engine::step::{Limits, Moment, Operation, PlanningOutcome, Problem};
 
-use crate::group::{Group, GroupKind, Member, Role};
+use crate::group::{GroupKind, GroupMember, ReplicationGroup, ReplicationRole};
 use crate::rebuild;
 use crate::step::{MemberStep, Observation, StepGoal, observed};
 use crate::switchover::{NextAction, releases, reopenings, stop_writes};
@@ -61,7 +61,7 @@ impl MemberRequest {
 #[derive(Clone, Debug)]
 pub struct MemberOperation {
     request: MemberRequest,
-    groups: Vec<Group>,
+    groups: Vec<ReplicationGroup>,
     job: String,
     open_plan: Option<Problem>,
 }
@@ -78,7 +78,7 @@ impl MemberOperation {
     /// identifies the request, so that a stored plan is resumed only by a retry of the same
     /// request.
     #[must_use]
-    pub fn new(request: MemberRequest, mut groups: Vec<Group>, job: &str) -> Self {
+    pub fn new(request: MemberRequest, mut groups: Vec<ReplicationGroup>, job: &str) -> Self {
         let pods = request.pods();
         groups.retain(|group| {
             let is_named = pods.iter().any(|pod| group.member(pod).is_some());
@@ -110,9 +110,9 @@ impl MemberOperation {
         self
     }
 
-    fn switchover(group: &Group, to: Option<&String>) -> Result<Vec<StepGoal>, String> {
+    fn switchover(group: &ReplicationGroup, to: Option<&String>) -> Result<Vec<StepGoal>, String> {
         let master = group.master()?;
-        let switch = |target: &Member| {
+        let switch = |target: &GroupMember| {
             target
                 .unfit()
                 .map_or_else(|| Ok(vec![StepGoal::switch(&master.pod, &target.pod)]), Err)
@@ -134,7 +134,7 @@ impl MemberOperation {
         let other = group
             .members
             .iter()
-            .find(|member| matches!(member.role, Role::Replica { .. }));
+            .find(|member| matches!(member.role, ReplicationRole::Replica { .. }));
         Ok(Vec::from_iter(
             other
                 .filter(|_| !releases(group).is_empty())
@@ -144,8 +144,8 @@ impl MemberOperation {
 
     fn discard(
         &self,
-        group: &Group,
-        member: &Member,
+        group: &ReplicationGroup,
+        member: &GroupMember,
         claim: &str,
         now: Moment,
     ) -> Result<Vec<StepGoal>, PlanningObstacle> {
@@ -184,7 +184,7 @@ impl MemberOperation {
         }
         let mut goals = Vec::new();
         if let Ok(successor) = group.successor()
-            && member.role == Role::Master
+            && member.role == ReplicationRole::Master
             && group.kind.has_switchover()
         {
             goals.push(StepGoal::MasterSwitched {
@@ -201,7 +201,11 @@ impl MemberOperation {
         Ok(goals)
     }
 
-    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<StepGoal>, PlanningObstacle> {
+    fn goals(
+        &self,
+        group: &ReplicationGroup,
+        now: Moment,
+    ) -> Result<Vec<StepGoal>, PlanningObstacle> {
         let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
         match &self.request {
             MemberRequest::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
@@ -214,7 +218,7 @@ impl MemberOperation {
             MemberRequest::Discard(..) | MemberRequest::DiscardAll { .. } => {
                 let mut goals = Vec::new();
                 for (pod, claim) in self.request.claims() {
-                    let has_claim = |member: &&Member| {
+                    let has_claim = |member: &&GroupMember| {
                         member.claim.as_ref().is_some_and(|old| old.uid == *claim)
                     };
                     if let Some(member) = group.member(pod).filter(has_claim) {

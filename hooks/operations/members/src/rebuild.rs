@@ -3,15 +3,17 @@
 use midships_client_kubernetes::nodes::OUT_OF_SERVICE;
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
+use crate::group::{
+    Command, GroupKind, GroupMember, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
 use crate::redundancy::{self, DiscardObjection};
 use crate::switchover::{NextAction, reopenings, stop_writes, wait_while_serving};
 
 /// Checks that a member's volume can be discarded, without considering its eviction. `accepts_loss`
 /// overrides only the objections that are marked as acceptable.
 pub(crate) fn check(
-    group: &Group,
-    member: &Member,
+    group: &ReplicationGroup,
+    member: &GroupMember,
     accepts_loss: bool,
     now: Moment,
 ) -> Result<(), DiscardObjection> {
@@ -32,8 +34,8 @@ pub(crate) fn check(
 
 /// The next action toward replacing the PVC whose UID is `claim`.
 pub(crate) fn next(
-    group: &Group,
-    member: &Member,
+    group: &ReplicationGroup,
+    member: &GroupMember,
     (claim, accepts_loss): (&str, bool),
     now: Moment,
 ) -> Result<NextAction, String> {
@@ -69,7 +71,7 @@ pub(crate) fn next(
             .collect();
         return Ok(wait_while_serving(commands, why));
     }
-    if member.role == Role::Master {
+    if member.role == ReplicationRole::Master {
         if group.kind != GroupKind::Fixed {
             return Err(format!("pod {pod} has become the master again"));
         }
@@ -96,19 +98,19 @@ pub(crate) fn next(
     ))
 }
 
-fn is_replica(member: &Member) -> bool {
-    matches!(member.role, Role::Replica { .. })
+fn is_replica(member: &GroupMember) -> bool {
+    matches!(member.role, ReplicationRole::Replica { .. })
 }
 
 /// Keeps a failover from choosing a replica that still runs on a PVC which is being deleted.
-pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
+pub(crate) fn exclusion(group: &ReplicationGroup, member: &GroupMember) -> Option<Command> {
     let is_candidate = group.kind.has_switchover() && is_replica(member);
     (is_candidate && member.is_claim_deleted && member.uid.is_some() && !member.is_excluded)
         .then(|| Command::Server(member.pod.clone(), ServerInstruction::Fence(Moment::MAX)))
 }
 
 /// Whether a rebuilt member has its data again.
-pub(crate) fn is_refilled(group: &Group, member: &Member) -> bool {
+pub(crate) fn is_refilled(group: &ReplicationGroup, member: &GroupMember) -> bool {
     match group.kind {
         GroupKind::Voters | GroupKind::Peers => member.is_ready,
         GroupKind::Fixed
@@ -118,6 +120,6 @@ pub(crate) fn is_refilled(group: &Group, member: &Member) -> bool {
         {
             false
         }
-        _ => member.follows() || (member.is_ready && member.role == Role::Master),
+        _ => member.follows() || (member.is_ready && member.role == ReplicationRole::Master),
     }
 }

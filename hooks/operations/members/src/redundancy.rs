@@ -2,9 +2,9 @@
 
 use midships_client_kubernetes::inventory::CREATED_TOGETHER;
 use midships_engine::step::Moment;
-use midships_operations_workloads::discard::{self, LogComparison, LogRange, Risk};
+use midships_operations_workloads::discard::{self, DataLossRisk, LogComparison, LogRange};
 
-use crate::group::{Group, GroupKind, Member, Role};
+use crate::group::{GroupKind, GroupMember, ReplicationGroup, ReplicationRole};
 
 /// How long a new replica may need for its initial copy.
 const INITIAL_COPY: Moment = 3_600_000;
@@ -42,12 +42,16 @@ const START_OTHERS: &str = "get the other pods ready first; `doctor` shows why t
 /// Whether the member `holder` can preserve the data of `discarded`. If the PVCs of both are being
 /// deleted, a ready `holder` still qualifies, because replacing one of them is the only way to
 /// recover.
-fn can_hold(holder: &Member, discarded: &Member) -> bool {
+fn can_hold(holder: &GroupMember, discarded: &GroupMember) -> bool {
     holder.is_durable() || (holder.is_ready && discarded.is_claim_deleted)
 }
 
 /// Checks that a member's data and vote are dispensable. A master passes if a replica could take its place or refill it.
-pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), DiscardObjection> {
+pub(crate) fn check(
+    group: &ReplicationGroup,
+    member: &GroupMember,
+    now: Moment,
+) -> Result<(), DiscardObjection> {
     let (name, size) = (&group.name, group.members.len());
     let serving = || group.others(member).filter(|other| can_hold(other, member));
     if size == 1 {
@@ -83,7 +87,7 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
             .acceptable_if(member.is_unschedulable)),
             // Compare a standby server whose replication link is down with its most advanced peer,
             // because it could not get its data back from the primary.
-            Some(peer) if member.role == (Role::Replica { is_in_sync: false }) => {
+            Some(peer) if member.role == (ReplicationRole::Replica { is_in_sync: false }) => {
                 compare(member, peer, "restore its replication first")
             }
             Some(peer) if member.offset.is_none() && peer.offset.is_some() => {
@@ -99,7 +103,7 @@ pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), D
     }
 }
 
-fn check_queues(member: &Member) -> Result<(), DiscardObjection> {
+fn check_queues(member: &GroupMember) -> Result<(), DiscardObjection> {
     let [first, ..] = &member.sole_copies[..] else {
         return member.unreplicated.as_ref().map_or(Ok(()), |data| {
             let remedy =
@@ -123,13 +127,17 @@ fn check_queues(member: &Member) -> Result<(), DiscardObjection> {
     .acceptable_if(!member.is_ready))
 }
 
-fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), DiscardObjection> {
+fn compare(
+    member: &GroupMember,
+    holder: &GroupMember,
+    remedy: &str,
+) -> Result<(), DiscardObjection> {
     discard::check(member.extent(), holder.extent(), member.lineage).map_err(|risk| {
         DiscardObjection::new(risk.against(&holder.pod), remedy).acceptable_if(true)
     })
 }
 
-fn require_comparison(replica: &Member) -> Result<(), DiscardObjection> {
+fn require_comparison(replica: &GroupMember) -> Result<(), DiscardObjection> {
     replica.uncompared.as_ref().map_or(Ok(()), |why| {
         Err(DiscardObjection::new(
             format!("replica {} {why}", replica.pod),
@@ -139,7 +147,7 @@ fn require_comparison(replica: &Member) -> Result<(), DiscardObjection> {
     })
 }
 
-fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> {
+fn check_master(group: &ReplicationGroup, master: &GroupMember) -> Result<(), DiscardObjection> {
     let successor = group.successor().map_err(|why| {
         match group
             .others(master)
@@ -179,17 +187,19 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
     let caught_up = LogRange::new(successor.log_start, u64::MAX);
     discard::check(master.extent(), caught_up, successor.lineage).map_err(|risk| {
         let remedy = match risk {
-            Risk::Older => "run `reconcile` first, which copies the older data to the replica",
+            DataLossRisk::Older => {
+                "run `reconcile` first, which copies the older data to the replica"
+            }
             _ => "run the rebuild again when no pod is restarting",
         };
         DiscardObjection::new(risk.against(&successor.pod), remedy)
-            .acceptable_if(risk == Risk::Older)
+            .acceptable_if(risk == DataLossRisk::Older)
     })?;
     let mut heirs = group
         .others(master)
         .filter(|it| group.kind == GroupKind::Fixed || it.pod == successor.pod);
     heirs.clone().try_for_each(require_comparison)?;
-    if let Some(why) = heirs.find_map(Member::unfit) {
+    if let Some(why) = heirs.find_map(GroupMember::unfit) {
         return Err(DiscardObjection::new(
             why,
             "repair that replica if `doctor` reports it, then try again",
@@ -205,7 +215,11 @@ fn check_master(group: &Group, master: &Member) -> Result<(), DiscardObjection> 
     })
 }
 
-fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), DiscardObjection> {
+fn check_replica(
+    group: &ReplicationGroup,
+    member: &GroupMember,
+    master: &GroupMember,
+) -> Result<(), DiscardObjection> {
     if !can_hold(master, member) {
         return Err(DiscardObjection::new(
             format!(
@@ -237,7 +251,11 @@ fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), 
 
 /// Checks that a member that does not respond has no data that the remaining member `holder` lacks.
 /// That can happen only if `holder` has lost data in a restart.
-fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), DiscardObjection> {
+fn check_silent(
+    group: &ReplicationGroup,
+    member: &GroupMember,
+    holder: &GroupMember,
+) -> Result<(), DiscardObjection> {
     let is_intact =
         holder.has_kept_writes && holder.volume_created <= member.volume_created + CREATED_TOGETHER;
     let is_newer = holder
@@ -268,8 +286,8 @@ fn check_silent(group: &Group, member: &Member, holder: &Member) -> Result<(), D
 }
 
 fn check_without_master(
-    group: &Group,
-    member: &Member,
+    group: &ReplicationGroup,
+    member: &GroupMember,
     why: &str,
     now: Moment,
 ) -> Result<(), DiscardObjection> {
@@ -278,7 +296,7 @@ fn check_without_master(
             .others(member)
             .filter(|other| other.offset.is_some() && !other.is_claim_deleted)
     };
-    let is_usable = |other: &Member| other.lineage != LogComparison::Diverged;
+    let is_usable = |other: &GroupMember| other.lineage != LogComparison::Diverged;
     if let Some(replica) = responding()
         .next()
         .filter(|_| group.kind == GroupKind::Fixed && !responding().any(is_usable))
@@ -294,7 +312,7 @@ fn check_without_master(
             ),
         ));
     }
-    let is_complete = |other: &Member| {
+    let is_complete = |other: &GroupMember| {
         let created = other.volume_created;
         is_usable(other)
             && other.log_start == 0

@@ -4,7 +4,7 @@ use midships_engine::step::{Direction, Limits, Responses, Step, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use crate::group::{Command, Group};
+use crate::group::{Command, ReplicationGroup};
 use crate::rebuild;
 use crate::switchover::{self, NextAction};
 
@@ -12,7 +12,7 @@ use crate::switchover::{self, NextAction};
 /// called for a command.
 const DUE: &str = "due";
 
-pub(crate) type Observation = Responses<String, Group>;
+pub(crate) type Observation = Responses<String, ReplicationGroup>;
 
 /// The end state that a step reaches.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -56,7 +56,10 @@ pub struct MemberStep {
 }
 
 /// Returns the observed state of a group, or the reason why it could not be read.
-pub(crate) fn observed<'a>(seen: &'a Observation, group: &String) -> Result<&'a Group, String> {
+pub(crate) fn observed<'a>(
+    seen: &'a Observation,
+    group: &String,
+) -> Result<&'a ReplicationGroup, String> {
     match seen.answer(group) {
         Some(Ok(group)) => Ok(group),
         Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
@@ -98,7 +101,7 @@ impl MemberStep {
 
 impl Step for MemberStep {
     type Query = String;
-    type Answer = Group;
+    type Answer = ReplicationGroup;
     type Command = Command;
 
     fn name(&self) -> String {

@@ -2,7 +2,9 @@
 
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, GroupKind, Member, Role, ServerInstruction};
+use crate::group::{
+    Command, GroupKind, GroupMember, ReplicationGroup, ReplicationRole, ServerInstruction,
+};
 
 /// How long a master rejects writes during a switchover if it is never released, in milliseconds.
 const FENCE: Moment = 120_000;
@@ -19,7 +21,7 @@ pub(crate) enum NextAction {
     Wait(String),
 }
 
-fn order(member: &Member, order: ServerInstruction, why: String) -> NextAction {
+fn order(member: &GroupMember, order: ServerInstruction, why: String) -> NextAction {
     NextAction::Act(vec![Command::Server(member.pod.clone(), order)], why)
 }
 
@@ -34,7 +36,7 @@ pub(crate) fn wait_while_serving(commands: Vec<Command>, why: String) -> NextAct
 }
 
 /// The commands that undo every write block and failover preference in a group.
-pub(crate) fn releases(group: &Group) -> Vec<Command> {
+pub(crate) fn releases(group: &ReplicationGroup) -> Vec<Command> {
     let changed = group
         .members
         .iter()
@@ -46,9 +48,9 @@ pub(crate) fn releases(group: &Group) -> Vec<Command> {
 
 /// The commands that undo the group's write blocks and failover preferences, as in `releases`.
 /// Empty if accepting writes is unsafe while the request is unfinished.
-pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
+pub(crate) fn reopenings(group: &ReplicationGroup) -> Vec<Command> {
     // A master whose PVC is being deleted must not accept writes, because they would be lost.
-    let is_doomed = |member: &Member| member.is_claim_deleted && member.fenced_until.is_some();
+    let is_doomed = |member: &GroupMember| member.is_claim_deleted && member.fenced_until.is_some();
     if group.members.iter().any(is_doomed) || group.master().is_err() {
         Vec::new()
     } else {
@@ -57,7 +59,7 @@ pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
 }
 
 /// The next action until a replica has all the data of its fenced master, or `None` if it has.
-fn catch_up(master: &Member, replica: &Member) -> Option<NextAction> {
+fn catch_up(master: &GroupMember, replica: &GroupMember) -> Option<NextAction> {
     let pod = &replica.pod;
     if master.offset.is_none() || replica.offset < master.offset {
         return Some(NextAction::Wait(format!("pod {pod} is catching up")));
@@ -76,7 +78,7 @@ fn catch_up(master: &Member, replica: &Member) -> Option<NextAction> {
 }
 
 /// Fences a master, and is done when the replicas have all its data and metadata.
-fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> NextAction {
+fn hand_over(master: &GroupMember, replicas: &[&GroupMember], now: Moment) -> NextAction {
     match master
         .fenced_until
         .filter(|until| *until >= now + FENCE_LEFT)
@@ -97,7 +99,7 @@ fn hand_over(master: &Member, replicas: &[&Member], now: Moment) -> NextAction {
 }
 
 /// Fences the master, and is done when every in-sync replica has all its data.
-pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<NextAction, String> {
+pub(crate) fn stop_writes(group: &ReplicationGroup, now: Moment) -> Result<NextAction, String> {
     let followers: Vec<_> = group
         .members
         .iter()
@@ -111,7 +113,7 @@ pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<NextAction, Stri
 
 /// The next action toward making `to` the master and `from` its replica.
 pub(crate) fn next(
-    group: &Group,
+    group: &ReplicationGroup,
     (from, to): (&str, &str),
     accepts_loss: bool,
     now: Moment,
@@ -152,7 +154,7 @@ pub(crate) fn next(
     })
 }
 
-fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
+fn finish(group: &ReplicationGroup, master: &GroupMember, from: &str) -> NextAction {
     if group.kind == GroupKind::Monitored && group.announced.as_ref() != Some(&master.pod) {
         return order(
             master,
@@ -166,10 +168,10 @@ fn finish(group: &Group, master: &Member, from: &str) -> NextAction {
         group.member(from).map(|member| member.role),
         releases(group),
     ) {
-        (Some(Role::Replica { .. }), commands) if !commands.is_empty() => {
+        (Some(ReplicationRole::Replica { .. }), commands) if !commands.is_empty() => {
             NextAction::Act(commands, "restoring the servers' settings".to_owned())
         }
-        (Some(Role::Replica { is_in_sync: true }), _) => NextAction::Done,
+        (Some(ReplicationRole::Replica { is_in_sync: true }), _) => NextAction::Done,
         _ => NextAction::Wait(format!("pod {from} is not a replica in sync yet")),
     }
 }

@@ -110,7 +110,7 @@ impl ServerView {
 /// The state of a pod, as its agent reports it to other agents and to hooks.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Report {
+pub struct AgentReport {
     /// The pod's ordinal.
     pub ordinal: u32,
     /// The stored state.
@@ -129,7 +129,10 @@ pub struct Report {
     pub status: String,
 }
 
-impl Report {
+/// The former name of [`AgentReport`].
+pub use self::AgentReport as Report;
+
+impl AgentReport {
     /// Whether the volume holds data of a cluster, or is about to.
     #[must_use]
     pub fn has_data(&self) -> bool {

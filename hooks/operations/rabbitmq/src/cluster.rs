@@ -1,21 +1,21 @@
 //! Typed access to one observation.
 //!
-//! A step or planner is a single function over a [`Cluster`]. Reading something that has not been queried yet returns
+//! A step or planner is a single function over an [`ObservedCluster`]. Reading something that has not been queried yet returns
 //! [`PendingReason::Queries`], which the engine runs before it calls the function again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use midships_client_kubernetes::inventory::Inventory;
-use midships_client_kubernetes::{Claim, ConfigMap, Pod, StatefulSet};
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_kubernetes::inventory::ReleaseInventory;
+use midships_client_kubernetes::{ConfigMap, Pod, Pvc, StatefulSet};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
 use midships_engine::step::{Problem, Responses, Unanswered};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
-use crate::agent::{NodeMode, Report, ServerView};
+use crate::agent::{AgentReport, NodeMode, ServerView};
 use crate::{
-    AdditionalPodQuery, Answer, CommandActivity, Names, PodQuery, Query, StreamReplica, health,
+    AdditionalPodQuery, Answer, CommandActivity, NodeNames, PodQuery, Query, StreamReplica, health,
 };
 
 pub(crate) type Observation = Responses<Query, Answer>;
@@ -85,19 +85,23 @@ macro_rules! read {
 }
 
 /// The Kubernetes objects and agents of a release.
-pub(crate) struct Cluster<'a> {
+pub(crate) struct ObservedCluster<'a> {
     pub(crate) seen: &'a Observation,
-    pub(crate) names: &'a Names,
+    pub(crate) names: &'a NodeNames,
     /// The desired number of nodes.
     pub(crate) replicas: u32,
     pub(crate) activity: CommandActivity,
-    pub(crate) inventory: &'a Inventory,
+    pub(crate) inventory: &'a ReleaseInventory,
     /// The agents that responded.
-    pub(crate) reports: BTreeMap<u32, &'a Report>,
+    pub(crate) reports: BTreeMap<u32, &'a AgentReport>,
 }
 
-impl<'a> Cluster<'a> {
-    pub(crate) fn observe(seen: &'a Observation, names: &'a Names, replicas: u32) -> Result<Self> {
+impl<'a> ObservedCluster<'a> {
+    pub(crate) fn observe(
+        seen: &'a Observation,
+        names: &'a NodeNames,
+        replicas: u32,
+    ) -> Result<Self> {
         let activity = *read!(seen, Query::Activity, Activity);
         if activity.is_busy {
             return Err(PendingReason::Wait(
@@ -147,7 +151,7 @@ impl<'a> Cluster<'a> {
             .collect()
     }
 
-    pub(crate) fn claims(&self) -> Vec<Claim> {
+    pub(crate) fn claims(&self) -> Vec<Pvc> {
         self.inventory
             .volumes
             .iter()
@@ -159,7 +163,7 @@ impl<'a> Cluster<'a> {
         Ok(read!(self.seen, Query::Applied, Applied).as_ref())
     }
 
-    pub(crate) fn report(&self, ordinal: u32) -> Result<&'a Report> {
+    pub(crate) fn report(&self, ordinal: u32) -> Result<&'a AgentReport> {
         if self.pod(ordinal).is_none() {
             return Err(self.waiting_for(ordinal, "does not exist"));
         }
@@ -171,7 +175,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// The ordinals whose report satisfies a condition.
-    pub(crate) fn matching(&self, condition: impl Fn(&Report) -> bool) -> Vec<u32> {
+    pub(crate) fn matching(&self, condition: impl Fn(&AgentReport) -> bool) -> Vec<u32> {
         self.reports
             .iter()
             .filter(|(_, report)| condition(report))
@@ -206,7 +210,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Explains why a pod is not serving, and how the user can fix that.
-    pub(crate) fn explain(&self, report: &Report) -> String {
+    pub(crate) fn explain(&self, report: &AgentReport) -> String {
         let node = self.names.node(report.ordinal);
         let servers = self
             .reports
@@ -233,11 +237,11 @@ impl<'a> Cluster<'a> {
     }
 
     /// The running server of one pod.
-    pub(crate) fn broker(&self, ordinal: u32) -> Result<Broker<'a>> {
+    pub(crate) fn broker(&self, ordinal: u32) -> Result<RunningServer<'a>> {
         let report = self.report(ordinal)?;
         let server = report.server.as_ref();
         let server = server.ok_or_else(|| PendingReason::Wait(self.explain(report)))?;
-        Ok(Broker {
+        Ok(RunningServer {
             seen: self.seen,
             ordinal,
             server,
@@ -245,7 +249,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// The first server that sees a majority. It receives the cluster-wide queries and commands.
-    pub(crate) fn entry(&self) -> Result<Broker<'a>> {
+    pub(crate) fn entry(&self) -> Result<RunningServer<'a>> {
         // Also accept a server without a majority if its only peer is being removed. In a scale-in
         // to one node, that peer is stopped before it is removed from the cluster.
         let leaving =
@@ -279,7 +283,7 @@ impl<'a> Cluster<'a> {
         let brokers: Vec<_> = (0..self.replicas)
             .map(|ordinal| self.broker(ordinal))
             .collect::<Result<_>>()?;
-        for Broker {
+        for RunningServer {
             ordinal, server, ..
         } in brokers
         {
@@ -297,13 +301,13 @@ impl<'a> Cluster<'a> {
 
 /// One running server.
 #[derive(Clone, Copy)]
-pub(crate) struct Broker<'a> {
+pub(crate) struct RunningServer<'a> {
     seen: &'a Observation,
     pub(crate) ordinal: u32,
     pub(crate) server: &'a ServerView,
 }
 
-impl<'a> Broker<'a> {
+impl<'a> RunningServer<'a> {
     pub(crate) fn query(self, read: PodQuery) -> Query {
         Query::Pod(self.ordinal, read)
     }
@@ -336,13 +340,16 @@ impl<'a> Broker<'a> {
     }
 
     /// The definitions of those `ids` that exist.
-    pub(crate) fn objects(self, ids: impl IntoIterator<Item = Id>) -> Result<&'a Definitions> {
+    pub(crate) fn objects(
+        self,
+        ids: impl IntoIterator<Item = DefinitionId>,
+    ) -> Result<&'a Definitions> {
         self.definitions(AdditionalPodQuery::Objects(Arc::new(
             ids.into_iter().collect(),
         )))
     }
 
-    pub(crate) fn bindings(self, queues: BTreeSet<Id>) -> Result<&'a Definitions> {
+    pub(crate) fn bindings(self, queues: BTreeSet<DefinitionId>) -> Result<&'a Definitions> {
         self.definitions(AdditionalPodQuery::Bindings(Arc::new(queues)))
     }
 

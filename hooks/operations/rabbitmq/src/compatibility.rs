@@ -2,19 +2,28 @@
 
 use midships_model::rabbitmq::version::Version;
 
-use crate::agent::{MembershipState, Report, VolumeRecord};
-use crate::formation::Decision;
+use crate::agent::{AgentReport, MembershipState, VolumeRecord};
+use crate::formation::FormationDecision;
 
-/// Replaces a decision to start the server with [`Decision::Hold`] if the RabbitMQ release series
+/// Replaces a decision to start the server with [`FormationDecision::Hold`] if the RabbitMQ release series
 /// `image` cannot use the data on the volume.
 ///
 /// `flags` is the content of the file in which the server lists its enabled feature flags, if that
 /// exists.
-pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&str>) -> Decision {
-    let starts = own.server.is_none() && matches!(decision, Decision::Serve | Decision::Run(_));
+pub fn guard(
+    decision: FormationDecision,
+    own: &AgentReport,
+    image: Version,
+    flags: Option<&str>,
+) -> FormationDecision {
+    let starts = own.server.is_none()
+        && matches!(
+            decision,
+            FormationDecision::Serve | FormationDecision::Run(_)
+        );
     obstacle(&own.record, image, flags)
         .filter(|_| starts)
-        .map_or(decision, Decision::Hold)
+        .map_or(decision, FormationDecision::Hold)
 }
 
 /// The RabbitMQ release series that wrote the data. If the agent has recorded no version, the

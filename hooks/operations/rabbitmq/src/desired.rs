@@ -4,13 +4,13 @@ use midships_engine::journal::hash;
 use midships_model::rabbitmq::{self, Values};
 use serde_json::json;
 
-use crate::Names;
+use crate::NodeNames;
 
 /// The values of a release, with the names and digests that planning needs.
 #[derive(Clone, Debug)]
-pub struct Desired {
+pub struct DesiredRelease {
     /// The names of its pods and nodes.
-    pub names: Names,
+    pub names: NodeNames,
     /// The release's Helm values.
     pub values: Values,
     pub(crate) revision: Option<u64>,
@@ -19,7 +19,7 @@ pub struct Desired {
     pub(crate) fingerprint: String,
 }
 
-impl Desired {
+impl DesiredRelease {
     /// Combines `desired.json`, the Helm revision and the digest of the cookie in the Secret.
     #[must_use]
     pub fn new(file: &rabbitmq::Desired, revision: Option<u64>, cookie: String) -> Self {
@@ -31,7 +31,7 @@ impl Desired {
             ..
         } = file;
         Self {
-            names: Names {
+            names: NodeNames {
                 stateful_set: format!("{full_name}-server"),
                 domain: format!(
                     "{full_name}-nodes.{namespace}.svc.{}",

@@ -8,22 +8,22 @@ use std::collections::BTreeMap;
 
 use midships_engine::journal::hash;
 
-use crate::Names;
-use crate::agent::{MembershipState, NodeMode, Report, ServerView, VolumeRecord};
+use crate::NodeNames;
+use crate::agent::{AgentReport, MembershipState, NodeMode, ServerView, VolumeRecord};
 
 /// The inputs of an agent's decision.
 #[derive(Clone, Copy, Debug)]
 pub struct FormationInputs<'a> {
     /// The names of the release.
-    pub names: &'a Names,
+    pub names: &'a NodeNames,
     /// The ordinal of this pod.
     pub ordinal: u32,
     /// The desired number of nodes.
     pub replicas: u32,
     /// This pod's state.
-    pub own: &'a Report,
+    pub own: &'a AgentReport,
     /// The other agents that responded, by ordinal.
-    pub peers: &'a BTreeMap<u32, Report>,
+    pub peers: &'a BTreeMap<u32, AgentReport>,
 }
 
 /// The former name of [`FormationInputs`].
@@ -31,7 +31,7 @@ pub use self::FormationInputs as Situation;
 
 /// The agent's next action.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Decision {
+pub enum FormationDecision {
     /// Keep the server stopped, for this reason.
     Hold(String),
     /// Run the server without clients, for this reason.
@@ -47,12 +47,15 @@ pub enum Decision {
     Restart,
 }
 
+/// The former name of [`FormationDecision`].
+pub use self::FormationDecision as Decision;
+
 impl FormationInputs<'_> {
     /// Decides the next action from this pod's record and its peers' reports.
     #[must_use]
-    pub fn decide(&self) -> Decision {
+    pub fn decide(&self) -> FormationDecision {
         match self.own.record.role {
-            _ if self.own.record.restart => Decision::Restart,
+            _ if self.own.record.restart => FormationDecision::Restart,
             MembershipState::Blank | MembershipState::Removed => self.without_data(),
             MembershipState::Founding => self.founding(),
             MembershipState::Joining => self.joining(),
@@ -64,7 +67,7 @@ impl FormationInputs<'_> {
         self.names.node(self.ordinal)
     }
 
-    fn established(&self) -> impl Iterator<Item = (&Report, &ServerView)> {
+    fn established(&self) -> impl Iterator<Item = (&AgentReport, &ServerView)> {
         self.peers
             .values()
             .filter_map(|peer| Some((peer, peer.established()?)))
@@ -99,7 +102,7 @@ impl FormationInputs<'_> {
 
     /// Returns the report of a peer whose cluster does not include this node, if a majority of that
     /// cluster's members confirm this.
-    fn cluster_without_this_node(&self) -> Option<&Report> {
+    fn cluster_without_this_node(&self) -> Option<&AgentReport> {
         let (peer, _) = self.established().find(|(_, server)| {
             let confirming = self
                 .established()
@@ -120,12 +123,12 @@ impl FormationInputs<'_> {
     /// If this node then rejoins, the locked-out members cannot record that, and a scale-in relies
     /// on their records. Rejoining this way is therefore limited to a third node, without which
     /// neither of two members can restart.
-    fn former_cluster(&self) -> Option<&Report> {
+    fn former_cluster(&self) -> Option<&AgentReport> {
         let own = &self.own.record;
         let holders = || self.peers.values().filter(|peer| peer.has_data());
         // A peer confirms this node's removal if its record lists exactly the two other pods that
         // have data.
-        let confirms = |peer: &Report| {
+        let confirms = |peer: &AgentReport| {
             let record = &peer.record;
             let is_holder = |node: &String| holders().any(|other| other.record.node == *node);
             (peer.is_locked_out || peer.server.is_some())
@@ -159,13 +162,13 @@ impl FormationInputs<'_> {
         })
     }
 
-    fn without_data(&self) -> Decision {
-        let hold = |why: &str| Decision::Hold(why.to_owned());
+    fn without_data(&self) -> FormationDecision {
+        let hold = |why: &str| FormationDecision::Hold(why.to_owned());
         // New data gets a new volume identifier, so that a hook's instruction or a user's
         // confirmation for the former data does not apply to it.
         let volume = || hash(&self.own.record.volume);
         let initialize = |role, cluster: &str, members| {
-            Decision::Initialize(VolumeRecord {
+            FormationDecision::Initialize(VolumeRecord {
                 volume: volume(),
                 role,
                 node: self.node(),
@@ -199,11 +202,11 @@ impl FormationInputs<'_> {
             }
             return initialize(MembershipState::Joining, &peer.record.cluster, members);
         }
-        if self.peers.values().any(Report::has_data) {
+        if self.peers.values().any(AgentReport::has_data) {
             return hold("waiting for a majority of the cluster to run");
         }
         match self.silent_holder() {
-            Some(other) => Decision::Hold(format!(
+            Some(other) => FormationDecision::Hold(format!(
                 "waiting for pod {}, which may hold an existing cluster",
                 self.names.pod(other)
             )),
@@ -214,17 +217,17 @@ impl FormationInputs<'_> {
         }
     }
 
-    fn founding(&self) -> Decision {
+    fn founding(&self) -> FormationDecision {
         match &self.own.server {
             Some(server) if 2 * server.members.len() > self.replicas as usize => {
-                Decision::Become(MembershipState::Member)
+                FormationDecision::Become(MembershipState::Member)
             }
-            _ => Decision::Run("creating the cluster; waiting for a majority to join"),
+            _ => FormationDecision::Run("creating the cluster; waiting for a majority to join"),
         }
     }
 
-    fn joining(&self) -> Decision {
-        let is_origin = |peer: &Report| {
+    fn joining(&self) -> FormationDecision {
+        let is_origin = |peer: &AgentReport| {
             matches!(
                 peer.record.role,
                 MembershipState::Founding | MembershipState::Member
@@ -237,12 +240,12 @@ impl FormationInputs<'_> {
             // does that if the node's only peer restarted after the node did.
             Some(server) if server.members.len() == 1 => true,
             Some(_) if self.is_listed() || is_origin_lost => {
-                return Decision::Become(MembershipState::Member);
+                return FormationDecision::Become(MembershipState::Member);
             }
             Some(_) => self.is_barred(),
             // The members that this node joined have lost their data, so its volume may hold the only copy.
             None if is_origin_lost && has_run => {
-                return Decision::Run(
+                return FormationDecision::Run(
                     "the members that this node joined have lost their data; waiting for its server to respond. \
                      To give up this node's data too, delete its PVC and pod",
                 );
@@ -257,16 +260,16 @@ impl FormationInputs<'_> {
             }
         };
         if has_failed {
-            Decision::Become(MembershipState::Removed)
+            FormationDecision::Become(MembershipState::Removed)
         } else {
-            Decision::Run("joining the cluster")
+            FormationDecision::Run("joining the cluster")
         }
     }
 
-    fn member(&self) -> Decision {
+    fn member(&self) -> FormationDecision {
         let record = &self.own.record;
         if record.node != self.node() {
-            return Decision::Hold(format!(
+            return FormationDecision::Hold(format!(
                 "the volume belongs to node {}, which cannot be renamed; \
                  restore the release name, namespace and clusterDomain, or delete the PVC and the pod",
                 record.node
@@ -285,13 +288,13 @@ impl FormationInputs<'_> {
                 // still has the old member list. Stop the server first, and then decide from newer
                 // reports.
                 return if is_clustered {
-                    Decision::Hold("the other nodes no longer list this node".to_owned())
+                    FormationDecision::Hold("the other nodes no longer list this node".to_owned())
                 } else {
-                    Decision::Become(MembershipState::Removed)
+                    FormationDecision::Become(MembershipState::Removed)
                 };
             }
             if !is_clustered && 2 * self.established().count() > self.replicas as usize {
-                return Decision::Hold(
+                return FormationDecision::Hold(
                     "the volume holds the data of another cluster, which joining would erase; \
                      delete the PVC and the pod to join with an empty volume"
                         .to_owned(),
@@ -301,15 +304,15 @@ impl FormationInputs<'_> {
         // Both remaining members confirm the removal, so this data cannot rejoin. It is moved
         // aside, not deleted.
         if self.own.server.is_none() && self.former_cluster().is_some() {
-            return Decision::Become(MembershipState::Removed);
+            return FormationDecision::Become(MembershipState::Removed);
         }
         match record.mode {
-            NodeMode::Normal if self.is_disowned() => Decision::Run(
+            NodeMode::Normal if self.is_disowned() => FormationDecision::Run(
                 "another member does not list this node; if that lasts, delete the pods that the others do not list",
             ),
-            NodeMode::Normal => Decision::Serve,
-            NodeMode::Leaving => Decision::Run("a scale-in is removing this node"),
-            NodeMode::Recovering => Decision::Run("a forced recovery is in progress"),
+            NodeMode::Normal => FormationDecision::Serve,
+            NodeMode::Leaving => FormationDecision::Run("a scale-in is removing this node"),
+            NodeMode::Recovering => FormationDecision::Run("a forced recovery is in progress"),
         }
     }
 }

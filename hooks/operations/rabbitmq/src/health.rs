@@ -6,8 +6,8 @@ use midships_client_kubernetes::Pod;
 use midships_client_rabbitmq::Node;
 use midships_engine::remedy::Remedy::Rollback;
 
-use crate::Names;
-use crate::agent::{MembershipState, Report, ServerView};
+use crate::NodeNames;
+use crate::agent::{AgentReport, MembershipState, ServerView};
 use crate::names::{listed, short};
 
 const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
@@ -15,7 +15,7 @@ const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in 
 /// Explains why a node's management API does not respond, and how to fix that. `view` is what
 /// another node knows about the node.
 pub(crate) fn unresponsive_problem(
-    report: &Report,
+    report: &AgentReport,
     pod: Option<&Pod>,
     view: Option<&Node>,
 ) -> String {
@@ -45,7 +45,7 @@ pub(crate) fn unresponsive_problem(
 
 /// Why one node's view is not that of a complete, running and unpartitioned cluster of `replicas` nodes.
 #[must_use]
-pub fn membership_problem(names: &Names, replicas: u32, server: &ServerView) -> Option<String> {
+pub fn membership_problem(names: &NodeNames, replicas: u32, server: &ServerView) -> Option<String> {
     let expected: BTreeSet<String> = (0..replicas).map(|ordinal| names.node(ordinal)).collect();
     let found: BTreeSet<String> = server
         .members

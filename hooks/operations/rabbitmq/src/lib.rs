@@ -1,8 +1,8 @@
 //! Cluster formation and stateful operations for RabbitMQ.
 //!
-//! Nothing here performs I/O. An operation compares the [`Desired`] state with the [`Answer`]s to
+//! Nothing here performs I/O. An operation compares the [`DesiredRelease`] state with the [`Answer`]s to
 //! its [`Query`]s, and plans steps that issue [`Command`]s. An agent in each pod decides when its
-//! server may start, and sends [`agent::Report`]s to the hook Jobs.
+//! server may start, and sends [`agent::AgentReport`]s to the hook Jobs.
 //!
 //! Start with [`release`], which orders the operations of the hook Jobs. The planners in `plans`
 //! turn them into [`steps`]. [`formation`] holds the agent's decisions. See
@@ -23,8 +23,12 @@ pub mod steps;
 pub mod topology;
 mod vocabulary;
 
-pub use desired::Desired;
-pub use names::Names;
+pub use desired::DesiredRelease;
+/// The former name of [`DesiredRelease`].
+pub use desired::DesiredRelease as Desired;
+pub use names::NodeNames;
+/// The former name of [`NodeNames`].
+pub use names::NodeNames as Names;
 /// The former name of [`AdditionalPodCommand`].
 pub use vocabulary::AdditionalPodCommand as Action;
 /// The former name of [`AdditionalPodQuery`].

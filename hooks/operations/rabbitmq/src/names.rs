@@ -4,14 +4,14 @@ use serde::{Deserialize, Serialize};
 
 /// Derives pod, host and node names from an ordinal.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Names {
+pub struct NodeNames {
     /// The name of the StatefulSet.
     pub stateful_set: String,
     /// The DNS name of the headless Service.
     pub domain: String,
 }
 
-impl Names {
+impl NodeNames {
     /// Splits a node name, `rabbit@STATEFULSET-ORDINAL.DOMAIN`.
     #[must_use]
     pub fn parse(node: &str) -> Option<(Self, u32)> {

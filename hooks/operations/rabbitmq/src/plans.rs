@@ -13,11 +13,11 @@ use midships_model::input::stored_values;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
-use crate::Desired;
-use crate::agent::{MembershipState, Report};
-use crate::cluster::{Cluster, PendingReason, Result};
+use crate::DesiredRelease;
+use crate::agent::{AgentReport, MembershipState};
+use crate::cluster::{ObservedCluster, PendingReason, Result};
 use crate::steps::StepGoal;
-use crate::steps::condition::Condition;
+use crate::steps::condition::StepBehavior;
 
 /// Which Job is running.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -29,8 +29,8 @@ pub(crate) enum JobKind {
 
 /// The input of a planner.
 pub(crate) struct PlanContext<'a> {
-    pub(crate) desired: &'a Desired,
-    pub(crate) cluster: Cluster<'a>,
+    pub(crate) desired: &'a DesiredRelease,
+    pub(crate) cluster: ObservedCluster<'a>,
     pub(crate) run: JobKind,
 }
 
@@ -40,7 +40,7 @@ pub(crate) const NOTHING: Plan = Ok(Vec::new());
 
 impl PlanContext<'_> {
     /// Plans one step unless its condition already holds.
-    fn ensure(&self, step: impl Condition + Into<StepGoal>) -> Plan {
+    fn ensure(&self, step: impl StepBehavior + Into<StepGoal>) -> Plan {
         match step.assess(&self.cluster)? {
             Verdict::Done => NOTHING,
             Verdict::Fail(problem) => Err(PendingReason::Refused(problem)),
@@ -63,7 +63,7 @@ impl PlanContext<'_> {
     /// Whether any node may ever have accepted a message.
     fn has_served(&self) -> bool {
         let cluster = &self.cluster;
-        let is_member = |report: &Report| report.record.role == MembershipState::Member;
+        let is_member = |report: &AgentReport| report.record.role == MembershipState::Member;
         let is_unknown = |workload: &Workload| {
             (0..).zip(workload.pods()).any(|(ordinal, pod)| {
                 !cluster.reports.contains_key(&ordinal)

@@ -6,12 +6,12 @@ use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
-use crate::cluster::{Cluster, Observation, PendingReason};
+use crate::cluster::{Observation, ObservedCluster, PendingReason};
 use crate::plans::{
     JobKind, Plan, PlanContext, definitions, membership, recovery, rollout, storage, version,
 };
 use crate::steps::{ROUNDS, RabbitmqStep};
-use crate::{Desired, Query};
+use crate::{DesiredRelease, Query};
 
 type Planner = fn(&PlanContext<'_>) -> Plan;
 
@@ -88,13 +88,13 @@ const SCHEDULED: &[(&str, Planner)] = &[
 pub struct RabbitmqOperation {
     name: &'static str,
     planner: Planner,
-    desired: Arc<Desired>,
+    desired: Arc<DesiredRelease>,
     run: JobKind,
 }
 
 /// The operations of a hook phase.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<RabbitmqOperation> {
+pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<RabbitmqOperation> {
     match phase {
         Phase::Before => bind(BEFORE, desired, JobKind::Before),
         Phase::After => bind(AFTER, desired, JobKind::After),
@@ -103,7 +103,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<RabbitmqOperation> {
 
 /// The self-healing repairs.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
+pub fn repairs(desired: &DesiredRelease) -> Vec<RabbitmqOperation> {
     bind(SCHEDULED, desired, JobKind::Scheduled)
 }
 
@@ -119,7 +119,7 @@ pub fn surveys(phase: Phase) -> PlanningTime {
 
 fn bind(
     table: &[(&'static str, Planner)],
-    desired: &Desired,
+    desired: &DesiredRelease,
     run: JobKind,
 ) -> Vec<RabbitmqOperation> {
     let desired = Arc::new(desired.clone());
@@ -137,7 +137,7 @@ fn bind(
 impl RabbitmqOperation {
     fn evaluate(&self, seen: &Observation) -> Result<PlanningOutcome<RabbitmqStep>, PendingReason> {
         let desired = &*self.desired;
-        let cluster = Cluster::observe(seen, &desired.names, desired.values.replicas)?;
+        let cluster = ObservedCluster::observe(seen, &desired.names, desired.values.replicas)?;
         let is_installed = cluster.set().is_some();
         let goals = (self.planner)(&PlanContext {
             desired,

@@ -1,4 +1,4 @@
-//! The steps. Each is one type that implements `Condition`, with one line in the list below.
+//! The steps. Each is one type that implements `StepBehavior`, with one line in the list below.
 //!
 //! No step is undone. Each leaves a state from which the next run can plan for any values, so every plan is safe to abandon.
 
@@ -17,58 +17,59 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use self::condition::{Assessment, Condition};
-use crate::cluster::{Cluster, Observation, PendingReason};
-use crate::{Answer, Command, Desired, Names, Query};
+use self::condition::{Assessment, StepBehavior};
+use crate::cluster::{Observation, ObservedCluster, PendingReason};
+use crate::{Answer, Command, DesiredRelease, NodeNames, Query};
 
 macro_rules! goals {
-    ($($module:ident::$step:ident,)*) => {
+    ($($variant:ident => $module:ident::$step:ident,)*) => {
         /// Any step, as the journal stores it.
         #[derive(Clone, Debug, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
         pub(crate) enum StepGoal {
-            $($step($module::$step),)*
+            $($variant($module::$step),)*
         }
 
         impl StepGoal {
-            fn condition(&self) -> &dyn Condition {
+            fn condition(&self) -> &dyn StepBehavior {
                 match self {
-                    $(Self::$step(step) => step,)*
+                    $(Self::$variant(step) => step,)*
                 }
             }
         }
 
         $(impl From<$module::$step> for StepGoal {
             fn from(step: $module::$step) -> Self {
-                Self::$step(step)
+                Self::$variant(step)
             }
         })*
     };
 }
 
+// The journal stores the variant names on the left, so they must not change.
 goals! {
-    classic::ClassicQueuesMoved,
-    classic::QueuesRestored,
-    credentials::AccessGranted,
-    credentials::CookieAdopted,
-    definitions::DefinitionsApplied,
-    definitions::FlagsEnabled,
-    lockout::UnmanagedPodReplaced,
-    membership::JoinsLimited,
-    membership::NodeForgotten,
-    membership::NodeRemoved,
-    membership::NodesJoined,
-    recovery::LostReplicasRemoved,
-    recovery::MajorityForced,
-    replicas::CoordinatorGrown,
-    replicas::LeadersBalanced,
-    replicas::ReplicasAdded,
-    replicas::ReplicasRemoved,
-    restart::DeadPodsReplaced,
-    restart::NodeRestarted,
-    storage::ClaimsExpanded,
-    storage::PodsOrphaned,
-    storage::StatefulSetReset,
+    ClassicQueuesMoved => classic::MoveClassicQueuesStep,
+    QueuesRestored => classic::RedeclareQueuesStep,
+    AccessGranted => credentials::GrantHookAccessStep,
+    CookieAdopted => credentials::ApplyErlangCookieStep,
+    DefinitionsApplied => definitions::ApplyDefinitionsStep,
+    FlagsEnabled => definitions::EnableFeatureFlagsStep,
+    UnmanagedPodReplaced => lockout::ReplaceUnmanagedPodStep,
+    JoinsLimited => membership::LimitJoinsStep,
+    NodeForgotten => membership::ForgetNodeStep,
+    NodeRemoved => membership::RemoveNodeStep,
+    NodesJoined => membership::AwaitNodesJoinedStep,
+    LostReplicasRemoved => recovery::RemoveLostReplicasStep,
+    MajorityForced => recovery::ForceMajorityStep,
+    CoordinatorGrown => replicas::AwaitStreamCoordinatorStep,
+    LeadersBalanced => replicas::RebalanceLeadersStep,
+    ReplicasAdded => replicas::AddReplicasStep,
+    ReplicasRemoved => replicas::RemoveReplicasStep,
+    DeadPodsReplaced => restart::ReplaceDeadPodsStep,
+    NodeRestarted => restart::RestartNodeStep,
+    ClaimsExpanded => storage::ExpandPvcsStep,
+    PodsOrphaned => storage::OrphanPodsStep,
+    StatefulSetReset => storage::ResetStatefulSetStep,
 }
 
 /// The maximum number of query rounds in one observation.
@@ -77,14 +78,14 @@ pub(crate) const ROUNDS: u32 = 20;
 /// A step of a RabbitMQ operation.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RabbitmqStep {
-    names: Names,
+    names: NodeNames,
     replicas: u32,
     seconds: u32,
     goal: StepGoal,
 }
 
 impl RabbitmqStep {
-    pub(crate) fn new(desired: &Desired, goal: StepGoal) -> Self {
+    pub(crate) fn new(desired: &DesiredRelease, goal: StepGoal) -> Self {
         Self {
             names: desired.names.clone(),
             replicas: desired.values.replicas,
@@ -96,7 +97,7 @@ impl RabbitmqStep {
     fn evaluate(&self, seen: &Observation) -> Assessment {
         self.goal
             .condition()
-            .assess(&Cluster::observe(seen, &self.names, self.replicas)?)
+            .assess(&ObservedCluster::observe(seen, &self.names, self.replicas)?)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Converts the declared topology to definitions and compares them with the cluster's.
 
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::topology::DEFAULT_VHOST;
 use serde::Serialize;
@@ -20,7 +20,7 @@ pub const IMPORTED: &str = "midships-definitions";
 pub(crate) fn imported(values: &Values) -> Definitions {
     let entry = || {
         (
-            Id::Parameter(IMPORTED.to_owned()),
+            DefinitionId::Parameter(IMPORTED.to_owned()),
             json!({MATCHES_SECRET: true}),
         )
     };
@@ -43,7 +43,7 @@ pub fn full_access() -> Value {
 pub(crate) fn users(values: &Values) -> Definitions {
     let user = |name: &String, tags: Value| {
         (
-            Id::User(name.clone()),
+            DefinitionId::User(name.clone()),
             json!({"tags": tags, MATCHES_SECRET: true}),
         )
     };
@@ -73,15 +73,18 @@ pub fn declared(values: &Values) -> Definitions {
         )
     });
     for (name, fields) in [(DEFAULT_VHOST, json!({}))].into_iter().chain(vhosts) {
-        all.insert(Id::Vhost(name.to_owned()), fields);
+        all.insert(DefinitionId::Vhost(name.to_owned()), fields);
         all.insert(
-            Id::Permission(name.to_owned(), values.authentication.username.clone()),
+            DefinitionId::Permission(name.to_owned(), values.authentication.username.clone()),
             full_access(),
         );
     }
     for one in &topology.permissions {
         let fields = json!({"configure": one.configure, "write": one.write, "read": one.read});
-        all.insert(Id::Permission(one.vhost.clone(), one.user.clone()), fields);
+        all.insert(
+            DefinitionId::Permission(one.vhost.clone(), one.user.clone()),
+            fields,
+        );
     }
     for one in &topology.federation_upstreams {
         let mut settings = one.settings();
@@ -89,12 +92,16 @@ pub fn declared(values: &Values) -> Definitions {
         // upstream deletes the messages that wait for it in the remote cluster.
         settings.insert("resource-cleanup-mode".to_owned(), "never".into());
         all.insert(
-            Id::Upstream(one.vhost.clone(), one.name.clone()),
+            DefinitionId::Upstream(one.vhost.clone(), one.name.clone()),
             json!({"value": settings, MATCHES_SECRET: true}),
         );
     }
     for one in &topology.topic_permissions {
-        let id = Id::TopicPermission(one.vhost.clone(), one.user.clone(), one.exchange.clone());
+        let id = DefinitionId::TopicPermission(
+            one.vhost.clone(),
+            one.user.clone(),
+            one.exchange.clone(),
+        );
         all.insert(
             id,
             json!({"exchange": one.exchange, "write": one.write, "read": one.read}),
@@ -102,47 +109,59 @@ pub fn declared(values: &Values) -> Definitions {
     }
     for one in &topology.shovels {
         let fields = json!({"value": one.settings(), MATCHES_SECRET: true});
-        all.insert(Id::Shovel(one.vhost.clone(), one.name.clone()), fields);
+        all.insert(
+            DefinitionId::Shovel(one.vhost.clone(), one.name.clone()),
+            fields,
+        );
     }
     for one in &topology.policies {
         let fields = json!({
             "pattern": one.pattern, "apply-to": one.apply_to, "priority": one.priority, "definition": one.definition,
         });
-        all.insert(Id::Policy(one.vhost.clone(), one.name.clone()), fields);
+        all.insert(
+            DefinitionId::Policy(one.vhost.clone(), one.name.clone()),
+            fields,
+        );
     }
     for one in &topology.exchanges {
         let fields = json!({
             "type": one.kind.name(), "durable": one.durable, "auto_delete": one.auto_delete,
             "internal": one.internal, "arguments": one.arguments,
         });
-        all.insert(Id::Exchange(one.vhost.clone(), one.name.clone()), fields);
+        all.insert(
+            DefinitionId::Exchange(one.vhost.clone(), one.name.clone()),
+            fields,
+        );
     }
     for one in &topology.queues {
         let fields =
             json!({"durable": true, "auto_delete": false, "arguments": one.all_arguments()});
-        all.insert(Id::Queue(one.vhost.clone(), one.name.clone()), fields);
+        all.insert(
+            DefinitionId::Queue(one.vhost.clone(), one.name.clone()),
+            fields,
+        );
     }
     for one in &topology.bindings {
         let fields = json!({
             "vhost": one.vhost, "source": one.source, "destination": one.destination,
             "destination_type": one.destination_type.name(), "routing_key": one.routing_key, "arguments": one.arguments,
         });
-        all.extend(Id::of("bindings", &fields).map(|id| (id, Value::Null)));
+        all.extend(DefinitionId::of("bindings", &fields).map(|id| (id, Value::Null)));
     }
     all
 }
 
 /// Describes the first declared field that an existing definition does not have.
 #[must_use]
-pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
+pub fn difference(id: &DefinitionId, wanted: &Value, found: &Value) -> Option<String> {
     wanted.as_object()?.iter().find_map(|(key, wanted)| {
         let mut found = match id {
             // A binding's ID includes all its fields, so an existing binding cannot differ.
-            Id::Binding(_) => return None,
-            Id::Vhost(_) => found["metadata"][key].clone(),
+            DefinitionId::Binding(_) => return None,
+            DefinitionId::Vhost(_) => found["metadata"][key].clone(),
             _ => found[key].clone(),
         };
-        if let (Id::Queue(..), Some(arguments)) = (id, found.as_object_mut()) {
+        if let (DefinitionId::Queue(..), Some(arguments)) = (id, found.as_object_mut()) {
             arguments
                 .entry("x-queue-type")
                 .or_insert_with(|| "classic".into());
@@ -153,8 +172,11 @@ pub fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
 
 /// Whether a definition is deleted from the cluster when it is removed from the Helm values. Those
 /// that hold messages, or receive them from publishers, are kept.
-pub(crate) fn is_pruned(id: &Id) -> bool {
-    !matches!(id, Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..))
+pub(crate) fn is_pruned(id: &DefinitionId) -> bool {
+    !matches!(
+        id,
+        DefinitionId::Vhost(_) | DefinitionId::Exchange(..) | DefinitionId::Queue(..)
+    )
 }
 
 /// A list that the hook keeps in a global runtime parameter, where it outlives plans and releases.
@@ -167,8 +189,8 @@ impl RuntimeParameterList {
     /// The queues and bindings to declare again after their node is removed.
     pub(crate) const DISPLACED: Self = Self("midships-displaced-queues");
 
-    pub(crate) fn id(self) -> Id {
-        Id::Parameter(self.0.to_owned())
+    pub(crate) fn id(self) -> DefinitionId {
+        DefinitionId::Parameter(self.0.to_owned())
     }
 
     /// A list that does not exist is empty. One that cannot be parsed is refused, because the caller would overwrite it.

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use midships_client_kubernetes::growth::OrphanPermit;
-use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::inventory::{Change, ReleaseInventory};
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::agent::{AgentInstruction, Report};
+use crate::agent::{AgentInstruction, AgentReport};
 use crate::cli::CliCommand;
 
 /// A read-only request to Kubernetes, to this process, or to a pod.
@@ -61,9 +61,9 @@ pub enum AdditionalPodQuery {
     Bookkeeping,
     /// The definitions of the given objects that exist, without secrets, as
     /// [`Answer::Definitions`].
-    Objects(Arc<BTreeSet<Id>>),
+    Objects(Arc<BTreeSet<DefinitionId>>),
     /// The bindings to these queues, as [`Answer::Definitions`].
-    Bindings(Arc<BTreeSet<Id>>),
+    Bindings(Arc<BTreeSet<DefinitionId>>),
     /// The classic queues that clients are using, as [`Answer::Queues`].
     BusyQueues,
     /// The node's mirrored queues that have no synchronized mirror.
@@ -90,7 +90,7 @@ pub enum AdditionalPodCommand {
         /// The cause of the loss on that pod, as a phrase such as "lost its data".
         cause: &'static str,
         /// The queues whose messages are lost.
-        queues: Vec<Id>,
+        queues: Vec<DefinitionId>,
     },
 }
 
@@ -121,13 +121,13 @@ pub enum Answer {
     /// The response has not arrived yet. Unlike a failure, this does not mean that the pod is down.
     Slow,
     /// The response to [`Query::Inventory`].
-    Inventory(Inventory),
+    Inventory(ReleaseInventory),
     /// The response to [`Query::Applied`].
     Applied(Option<ConfigMap>),
     /// The response to [`Query::Activity`].
     Activity(CommandActivity),
     /// The response to [`PodQuery::Report`].
-    Report(Box<Report>),
+    Report(Box<AgentReport>),
     /// The response to [`PodQuery::Queues`] and [`PodQuery::Depths`].
     Queues(Vec<Queue>),
     /// The response to [`PodQuery::Definitions`].
@@ -160,9 +160,9 @@ pub enum PodCommand {
     Cli(CliCommand),
     /// Creates or updates a definition. The code that sends the command adds any password or URI
     /// from its Secret.
-    Declare(Id, Value),
+    Declare(DefinitionId, Value),
     /// Deletes a definition.
-    Delete(Id),
+    Delete(DefinitionId),
     /// Deletes a classic queue unless it has messages or consumers: virtual host and name.
     DeleteIfEmpty(String, String),
     /// Adds a quorum queue replica: virtual host, queue and node.

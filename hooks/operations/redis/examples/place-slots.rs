@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 use midships_client_redis::migration::{LiveProgress, MigrationProgress, carry};
 use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
 use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
-use midships_model::redis::persistence::Flush;
+use midships_model::redis::persistence::FsyncPolicy;
 use midships_operations_redis::flushing::FsyncPolicies;
 use midships_operations_redis::layout;
 use midships_operations_redis::steps::{RedisStep, ShardSlots};
-use midships_operations_redis::view::{ClusterTopology, View};
+use midships_operations_redis::view::{ClusterTopology, ObservationReader};
 use midships_operations_redis::{Answer, Command, Query, Server, Shard};
 
 /// How long one go takes.
@@ -87,7 +87,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         shards: shards.clone(),
     };
     let seen = look(&client, &first).await;
-    let (before, after) = match View::new(&seen).landscape(&shards) {
+    let (before, after) = match ObservationReader::new(&seen).landscape(&shards) {
         Ok(landscape) => places(&landscape, staying),
         Err(silent) => return Err(format!("{silent:?}").into()),
     };
@@ -97,8 +97,8 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         after,
         // As with the chart's defaults, whether or not these have replicas.
         flushing: Some(FsyncPolicies {
-            moving: Flush::Never,
-            otherwise: Flush::EverySecond,
+            moving: FsyncPolicy::Never,
+            otherwise: FsyncPolicy::EverySecond,
         }),
     };
     let begun = Instant::now();

@@ -3,17 +3,17 @@
 //! An upgrade after a failed one is computed against the last deployed revision. Helm therefore keeps the StatefulSets that only the failed
 //! revision created, and Helm 3 keeps the fields that only it added, such as a wrong `nodeSelector`.
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Unanswered, Verdict};
 use midships_operations_workloads::reset::Reset;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::workloads::StatefulSetChange;
 use crate::survey::{OperationTrigger, absent, nothing};
-use crate::view::{View, ask_stateful_sets, describe_failures};
+use crate::view::{ObservationReader, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Selects the operation to plan: `pin_host_paths`, `recreate_stateful_sets` or `remove_leftovers`.
@@ -25,22 +25,25 @@ pub(crate) enum StatefulSetChangeKind {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct AdjustWorkloads {
-    desired: Desired,
+pub(crate) struct ChangeStatefulSetsOperation {
+    desired: DesiredRelease,
     task: StatefulSetChangeKind,
     run: OperationTrigger,
 }
 
-impl AdjustWorkloads {
+impl ChangeStatefulSetsOperation {
     pub(crate) fn new(
-        desired: Desired,
+        desired: DesiredRelease,
         task: StatefulSetChangeKind,
         run: OperationTrigger,
     ) -> Self {
         Self { desired, task, run }
     }
 
-    fn adjustment(&self, view: View<'_>) -> Result<Option<StatefulSetChange>, Unanswered> {
+    fn adjustment(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Option<StatefulSetChange>, Unanswered> {
         let desired = &self.desired;
         Ok(match self.task {
             StatefulSetChangeKind::Pin => self.pin(),
@@ -79,7 +82,7 @@ impl AdjustWorkloads {
         Some(StatefulSetChange::Pin(policies.collect()))
     }
 
-    fn recreate(&self, inventory: &Inventory) -> StatefulSetChange {
+    fn recreate(&self, inventory: &ReleaseInventory) -> StatefulSetChange {
         let (desired, requirements) = (&self.desired, &self.desired.requirements);
         let servers = desired.shards.iter().map(|shard| {
             (
@@ -113,7 +116,7 @@ impl AdjustWorkloads {
     }
 }
 
-impl Operation for AdjustWorkloads {
+impl Operation for ChangeStatefulSetsOperation {
     type Step = RedisStep;
 
     fn name(&self) -> &'static str {
@@ -138,7 +141,7 @@ impl Operation for AdjustWorkloads {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let cluster = &self.desired.full_name;
-        seen.unasked(match self.adjustment(View::new(seen)) {
+        seen.unasked(match self.adjustment(ObservationReader::new(seen)) {
             Ok(adjustment) => adjustment
                 .map(|one| one.queries(cluster))
                 .unwrap_or_default(),
@@ -150,7 +153,7 @@ impl Operation for AdjustWorkloads {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
-        let (view, cluster) = (View::new(seen), self.desired.full_name.clone());
+        let (view, cluster) = (ObservationReader::new(seen), self.desired.full_name.clone());
         let planned = self.adjustment(view).and_then(|adjustment| {
             Ok(match adjustment {
                 Some(adjustment)

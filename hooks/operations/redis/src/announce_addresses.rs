@@ -13,31 +13,31 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswer
 use midships_operations_workloads::operation;
 
 use crate::announcement::AnnouncedAddress;
-use crate::desired::{Desired, Server, Shard};
+use crate::desired::{DesiredRelease, Server, Shard};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::addresses::{self, AnnounceSettings};
 use crate::steps::restart::is_outdated;
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
+use crate::view::{ObservationReader, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Changes the announced addresses of a cluster without restarting its servers.
 #[derive(Clone, Debug)]
 pub struct AnnounceAddresses {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl AnnounceAddresses {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
     /// The shards, limited to the servers that exist and are not being removed.
-    fn staying(&self, view: View<'_>) -> Vec<Shard> {
+    fn staying(&self, view: ObservationReader<'_>) -> Vec<Shard> {
         let sets = view.stateful_sets(&self.desired.full_name);
         let standing = sets.map(|sets| self.desired.standing(sets));
         let standing = standing.unwrap_or_default();
@@ -71,7 +71,11 @@ impl AnnounceAddresses {
     }
 
     /// Plans the pre-upgrade phase: servers whose address will change announce their pod address.
-    fn plan_before(&self, shards: &[Shard], view: View<'_>) -> PlanningOutcome<RedisStep> {
+    fn plan_before(
+        &self,
+        shards: &[Shard],
+        view: ObservationReader<'_>,
+    ) -> PlanningOutcome<RedisStep> {
         let mut changes = Vec::new();
         for (server, wanted) in self.wanted(shards) {
             // Skip a server that is down, because it announces no address that would have to
@@ -101,7 +105,10 @@ impl AnnounceAddresses {
 
     /// Plans the post-upgrade phase: servers announce the configured address. Outdated pods are
     /// skipped, because they read it when they restart.
-    fn plan_after(&self, view: View<'_>) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
+    fn plan_after(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut changes = Vec::new();
@@ -126,7 +133,7 @@ impl AnnounceAddresses {
 fn planned(
     shards: &[Shard],
     mut changes: Vec<(&Server, AnnouncedAddress, AnnouncedAddress)>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     nothing: &str,
 ) -> PlanningOutcome<RedisStep> {
     if changes.is_empty() {
@@ -160,7 +167,7 @@ impl Operation for AnnounceAddresses {
             ask_pods(&self.desired.full_name),
         ];
         let shards = if self.phase == Phase::Before {
-            self.staying(View::new(seen))
+            self.staying(ObservationReader::new(seen))
         } else if self.desired.version.has_hostnames() {
             self.desired.shards.clone()
         } else {
@@ -173,7 +180,7 @@ impl Operation for AnnounceAddresses {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if self.phase == Phase::Before {
             // Do not wait for a server that is down or has not joined the cluster. It may need the
             // new values to start, and it reads its announced address at startup.

@@ -4,7 +4,7 @@
 //! One command starts a migration, and the masters are then polled until it ends. If the Job is
 //! killed, the migration continues, and the next run finds it.
 
-use midships_client_redis::migration::Task;
+use midships_client_redis::migration::SlotMigrationTask;
 use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage};
 use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait_with;
@@ -12,7 +12,7 @@ use midships_operations_workloads::verdict::wait_with;
 use crate::desired::Shard;
 use crate::imports::{MasterSlotImports, batch_size};
 use crate::query::Observation;
-use crate::view::{ClusterTopology, ServerClusterView, View};
+use crate::view::{ClusterTopology, ObservationReader, ServerClusterView};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// The number of consecutive failed migrations between two masters that fails the step.
@@ -42,7 +42,7 @@ impl<'a> AtomicSlotMigrations<'a> {
     /// Fails if a server did not respond.
     pub(crate) fn seen(
         landscape: &ClusterTopology<'a>,
-        view: View<'a>,
+        view: ObservationReader<'a>,
     ) -> Result<Self, Unanswered> {
         let (mut told, mut can) = (Vec::new(), true);
         for one in landscape.servers() {
@@ -87,7 +87,7 @@ impl<'a> AtomicSlotMigrations<'a> {
     /// Starts the migrations for `tasks`, or waits for the running ones.
     pub(crate) fn assess(
         &self,
-        tasks: &[Task],
+        tasks: &[SlotMigrationTask],
         why: String,
         seen: &Observation,
     ) -> Verdict<Command> {
@@ -181,7 +181,7 @@ impl<'a> AtomicSlotMigrations<'a> {
 
 /// The queries that count the keys of migrating slots at both ends, if a progress report is due.
 pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let Ok(landscape) = view.landscape(shards) else {
         return Vec::new();
     };

@@ -6,7 +6,7 @@ use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_pods, describe_failures};
+use crate::view::{ObservationReader, ask_pods, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const AWAIT_PODS: Planner = Planner {
@@ -21,7 +21,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let pods = match View::new(seen).pods(&job.desired.full_name) {
+    let pods = match ObservationReader::new(seen).pods(&job.desired.full_name) {
         Ok(pods) => pods,
         Err(unanswered) => return absent(&describe_failures(&[unanswered])),
     };

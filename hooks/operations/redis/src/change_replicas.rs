@@ -12,13 +12,13 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::departure::{self, ScaleInServers};
-use crate::desired::{Desired, Server, Shard, Watch};
+use crate::desired::{DesiredRelease, Server, Shard, Watch};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::condition::Condition;
+use crate::steps::condition::StepBehavior;
 use crate::steps::leaving::{LEAST, SentinelScaleIn};
 use crate::survey::{absent, nothing, waiting};
-use crate::view::{View, ask_keyspace, ask_stateful_sets, describe_failures};
+use crate::view::{ObservationReader, ask_keyspace, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
@@ -27,12 +27,12 @@ const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
 /// journal.
 #[derive(Clone, Debug)]
 pub struct ChangeReplicas {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 /// The existing shards that are kept, and their servers split into remaining and removed ones.
-struct ServerSplit {
+struct KeptAndRemovedServers {
     standing: Vec<Shard>,
     staying: Vec<Shard>,
     leaving: Vec<Shard>,
@@ -41,13 +41,13 @@ struct ServerSplit {
 impl ChangeReplicas {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
     /// Splits the existing servers into remaining and removed ones. Returns `None` until the
     /// StatefulSets have been listed.
-    fn split_servers(&self, view: View<'_>) -> Option<ServerSplit> {
+    fn split_servers(&self, view: ObservationReader<'_>) -> Option<KeptAndRemovedServers> {
         let sets = view.stateful_sets(&self.desired.full_name).ok()?;
         let mut standing = self.desired.standing(sets);
         let find = |number| {
@@ -67,7 +67,7 @@ impl ChangeReplicas {
         let parts = |stays| standing.iter().map(move |shard| part(shard, stays));
         let mut leaving: Vec<Shard> = parts(false).collect();
         leaving.retain(|shard| !shard.servers.is_empty());
-        Some(ServerSplit {
+        Some(KeptAndRemovedServers {
             staying: parts(true).collect(),
             leaving,
             standing,
@@ -77,7 +77,7 @@ impl ChangeReplicas {
 
 impl ChangeReplicas {
     /// The removed and remaining servers of a Sentinel release, or `None` if none is removed.
-    fn leaving(&self, watch: &Watch, view: View<'_>) -> Option<SentinelScaleIn> {
+    fn leaving(&self, watch: &Watch, view: ObservationReader<'_>) -> Option<SentinelScaleIn> {
         let parted = self.split_servers(view)?;
         let servers = |shards: Vec<Shard>| shards.into_iter().flat_map(|shard| shard.servers);
         let least = self.desired.settings.get(LEAST);
@@ -97,7 +97,7 @@ impl ChangeReplicas {
         watch: &Watch,
         seen: &Observation,
     ) -> PlanningOutcome<RedisStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if view.stateful_sets(&self.desired.full_name).is_err() {
             return absent(UNTOLD);
         }
@@ -132,7 +132,7 @@ impl Operation for ChangeReplicas {
             return Vec::new();
         }
         let mut wanted = vec![ask_stateful_sets(&self.desired.full_name)];
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if let Some(watch) = self.desired.watch() {
             let set = self.leaving(watch, view);
             wanted.extend(set.iter().flat_map(|set| set.queries(seen)));
@@ -155,7 +155,7 @@ impl Operation for ChangeReplicas {
         if self.phase == Phase::After {
             return nothing("replicas are removed in the pre-upgrade hook");
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if let Some(watch) = self.desired.watch() {
             return self.plan_sentinel_scale_in(watch, seen);
         }

@@ -6,16 +6,16 @@ use midships_client_kubernetes::growth;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{PlanningOutcome, Problem, Verdict};
 use midships_model::redis::replication::Role;
-use midships_model::redis::takeover::SourceWrites;
-use midships_model::view::{Choice, ReleaseValues};
+use midships_model::redis::takeover::SourceWritePolicy;
+use midships_model::view::{EnumFieldValue, ReleaseValues};
 
 use crate::desired::Server;
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
-use crate::standby::{self, ReplicationSite, Takeover};
+use crate::standby::{self, ReplicationSite, TakeoverMigration};
 use crate::steps::RedisStep;
 use crate::survey::{OperationTrigger, absent, nothing};
-use crate::view::{View, ask_config_map, describe_failures};
+use crate::view::{ObservationReader, ask_config_map, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const CHANGE_ROLE: Planner = Planner {
@@ -26,7 +26,7 @@ pub(crate) const CHANGE_ROLE: Planner = Planner {
 };
 
 fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
-    let site = site(job, View::new(seen));
+    let site = site(job, ObservationReader::new(seen));
     let mut queries = if site.is_involved(seen) {
         site.queries(seen)
     } else {
@@ -42,7 +42,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let site = site(job, View::new(seen));
+    let site = site(job, ObservationReader::new(seen));
     if let Some(problem) = check_last_copy(job, &site, seen) {
         return PlanningOutcome::Refused(problem);
     }
@@ -66,7 +66,11 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
 
 /// How writes to the external master are stopped, if this run promotes the standby of a master that
 /// midships does not manage. Otherwise `None`.
-fn cutover(job: &PlanInput, site: &ReplicationSite, seen: &Observation) -> Option<SourceWrites> {
+fn cutover(
+    job: &PlanInput,
+    site: &ReplicationSite,
+    seen: &Observation,
+) -> Option<SourceWritePolicy> {
     let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
     let takeover = job.desired.requirements.takeover.as_ref()?;
     (promotes && job.run != OperationTrigger::Scheduled && !site.replication.force_promotion)
@@ -76,7 +80,7 @@ fn cutover(job: &PlanInput, site: &ReplicationSite, seen: &Observation) -> Optio
 fn take_over(
     job: &PlanInput,
     site: &ReplicationSite,
-    writes: SourceWrites,
+    writes: SourceWritePolicy,
     seen: &Observation,
 ) -> PlanningOutcome<RedisStep> {
     if let Some(why) = site.unknown(seen, |_| false) {
@@ -84,7 +88,7 @@ fn take_over(
     }
     // Do not promote while a pod restart is due. The pod's probe persists the promotion, so a pod
     // that restarts before its next probe would come back as a standby.
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     if job.desired.servers().any(|server| {
         changes_template(job, server, view) == Some(true) || site.is_outdated(server, view)
     }) {
@@ -94,7 +98,7 @@ fn take_over(
             "apply the other changes while the role is still Standby, then promote",
         ));
     }
-    match Takeover::plan(site, writes, seen) {
+    match TakeoverMigration::plan(site, writes, seen) {
         Err(problem) => PlanningOutcome::Refused(problem),
         Ok(_) if job.run == OperationTrigger::Before => nothing("the source can be taken over"),
         Ok(takeover) => PlanningOutcome::Steps(vec![
@@ -107,7 +111,7 @@ fn take_over(
     }
 }
 
-fn site(job: &PlanInput, view: View<'_>) -> ReplicationSite {
+fn site(job: &PlanInput, view: ObservationReader<'_>) -> ReplicationSite {
     let mut site = ReplicationSite::of(&job.desired);
     let applied = view
         .config_map(&job.desired.after_config_map())
@@ -128,7 +132,7 @@ fn validate(
     site: &ReplicationSite,
     seen: &Observation,
 ) -> PlanningOutcome<RedisStep> {
-    let (view, name) = (View::new(seen), job.desired.after_config_map());
+    let (view, name) = (ObservationReader::new(seen), job.desired.after_config_map());
     if let Err(unanswered) = view.config_map(&name) {
         return absent(&describe_failures(&[unanswered]));
     }
@@ -158,7 +162,7 @@ fn validate(
 
 /// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
 fn check_last_copy(job: &PlanInput, site: &ReplicationSite, seen: &Observation) -> Option<Problem> {
-    let (view, required) = (View::new(seen), &job.desired.requirements);
+    let (view, required) = (ObservationReader::new(seen), &job.desired.requirements);
     let server = site
         .stranded(seen)
         .filter(|_| site.is_standby() && job.run != OperationTrigger::Scheduled)?;
@@ -189,7 +193,7 @@ fn check_last_copy(job: &PlanInput, site: &ReplicationSite, seen: &Observation) 
 }
 
 /// Whether the values differ from the pod template of a server's StatefulSet, if that exists.
-fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<bool> {
+fn changes_template(job: &PlanInput, server: &Server, view: ObservationReader<'_>) -> Option<bool> {
     let sets = view.stateful_sets(&job.desired.full_name).ok()?;
     let set = sets.iter().find(|set| set.name == server.stateful_set())?;
     Some(set.template.as_ref() != job.desired.requirements.templates.get("server"))
@@ -200,11 +204,11 @@ fn changes_template(job: &PlanInput, server: &Server, view: View<'_>) -> Option<
 fn obstacle(
     job: &PlanInput,
     site: &ReplicationSite,
-    applied: Choice<Role>,
+    applied: EnumFieldValue<Role>,
     seen: &Observation,
 ) -> Option<Problem> {
     let desired = &job.desired;
-    let sets = View::new(seen)
+    let sets = ObservationReader::new(seen)
         .stateful_sets(&desired.full_name)
         .unwrap_or_default();
     let is_scaled = desired

@@ -7,13 +7,13 @@ use midships_engine::step::{PlanningOutcome, Problem};
 use midships_model::redis::authentication::PasswordSource;
 use midships_model::view::ReleaseValues;
 
-use crate::desired::{Desired, ProvidedPasswords, Server};
+use crate::desired::{DesiredRelease, ProvidedPasswords, Server};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{
-    View, ask_config_map, ask_configuration, ask_pods, ask_program, describe_failures,
+    ObservationReader, ask_config_map, ask_configuration, ask_pods, ask_program, describe_failures,
 };
 use crate::vocabulary::Query;
 
@@ -28,14 +28,19 @@ const TLS_REPLICATION: &str = "tls-replication";
 const ACROSS_A_STOP: &str = "set `stopped: true` in the same upgrade, then start the release. Before a rollback, stop the release";
 
 /// Whether the servers connect to each other, and will do so without TLS.
-fn links_in_plaintext(desired: &Desired) -> bool {
+fn links_in_plaintext(desired: &DesiredRelease) -> bool {
     desired.requirements.tls_secret.is_empty()
         && (desired.is_cluster() || desired.watch().is_some())
 }
 
 fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let cluster = &job.desired.full_name;
-    let ready = ready(job, View::new(seen).pods(cluster).unwrap_or_default());
+    let ready = ready(
+        job,
+        ObservationReader::new(seen)
+            .pods(cluster)
+            .unwrap_or_default(),
+    );
     let servers = ready.iter().map(|(server, _)| ask_program(server));
     let links = ready
         .iter()
@@ -48,7 +53,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     match view.pods(&job.desired.full_name) {
         Ok(pods) => refusal(job, &ready(job, pods), view).map_or_else(
             || nothing("authentication and TLS allow a rolling restart"),
@@ -73,7 +78,11 @@ fn ready<'a>(job: &'a PlanInput, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> 
         .collect()
 }
 
-fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
+fn refusal(
+    job: &PlanInput,
+    ready: &[(&Server, &Pod)],
+    view: ObservationReader<'_>,
+) -> Option<Problem> {
     let desired = &job.desired;
     let (_, first) = ready.first()?;
     let applied = view.applied(&desired.after_config_map());
@@ -171,7 +180,7 @@ fn refusal(job: &PlanInput, ready: &[(&Server, &Pod)], view: View<'_>) -> Option
 
 /// The error that blocks an upgrade when the Secret no longer contains the password that the
 /// servers use.
-pub(crate) fn rejected_password(desired: &Desired) -> Problem {
+pub(crate) fn rejected_password(desired: &DesiredRelease) -> Problem {
     problem(
         desired,
         "authentication",
@@ -180,8 +189,8 @@ pub(crate) fn rejected_password(desired: &Desired) -> Problem {
     )
 }
 
-fn problem(desired: &Desired, field: &str, why: &str, remedy: &str) -> Problem {
-    let Desired {
+fn problem(desired: &DesiredRelease, field: &str, why: &str, remedy: &str) -> Problem {
+    let DesiredRelease {
         namespace,
         full_name,
         ..

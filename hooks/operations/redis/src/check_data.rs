@@ -15,7 +15,8 @@ use crate::spelling;
 use crate::steps::RedisStep;
 use crate::survey::{OperationTrigger, absent, nothing};
 use crate::view::{
-    View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets, describe_failures,
+    ObservationReader, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets,
+    describe_failures,
 };
 use crate::vocabulary::Query;
 
@@ -35,10 +36,11 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     if job.run == OperationTrigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
-    for shard in job
-        .desired
-        .standing(View::new(seen).stateful_sets(cluster).unwrap_or_default())
-    {
+    for shard in job.desired.standing(
+        ObservationReader::new(seen)
+            .stateful_sets(cluster)
+            .unwrap_or_default(),
+    ) {
         queries.extend(
             shard
                 .servers
@@ -50,7 +52,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let sets = match view.stateful_sets(&job.desired.full_name) {
         Ok(sets) => sets,
         Err(unanswered) => return absent(&describe_failures(&[unanswered])),
@@ -74,7 +76,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     )
 }
 
-fn databases(job: &PlanInput, server: &Server, view: View<'_>) -> Option<Problem> {
+fn databases(job: &PlanInput, server: &Server, view: ObservationReader<'_>) -> Option<Problem> {
     let databases = job.desired.requirements.databases?;
     let (highest, keys) = view.keyspace(server).ok()?.pop_last()?;
     (highest >= databases).then(|| Problem {
@@ -93,7 +95,12 @@ fn databases(job: &PlanInput, server: &Server, view: View<'_>) -> Option<Problem
 
 /// Checks that a server's data fits the new memory limit. `shards` is the current number of shards:
 /// after a scale-out, each server will hold less.
-fn memory(job: &PlanInput, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
+fn memory(
+    job: &PlanInput,
+    server: &Server,
+    shards: usize,
+    view: ObservationReader<'_>,
+) -> Option<Problem> {
     let desired = &job.desired;
     let memory = view.memory(server).ok()?;
     let wanted = u64::try_from(desired.shards.len()).ok()?;
@@ -187,7 +194,7 @@ fn claim_template(job: &PlanInput, set: &StatefulSet) -> Option<Problem> {
 /// Detects that a shard's only server would lose its HostPath data directory. Kubernetes rejects
 /// changes of a volume claim template, but would accept this change and restart the server on an
 /// empty directory.
-fn directory(job: &PlanInput, shard: &Shard, view: View<'_>) -> Option<Problem> {
+fn directory(job: &PlanInput, shard: &Shard, view: ObservationReader<'_>) -> Option<Problem> {
     let [server] = shard.servers.as_slice() else {
         return None;
     };

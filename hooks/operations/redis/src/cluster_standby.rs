@@ -27,8 +27,8 @@ pub use self::site::configuration;
 /// The former name of [`RoleChangeStep`].
 pub use self::step::RoleChangeStep as OwnStep;
 pub use self::step::{RoleChangeStep, SiteStep};
-use crate::desired::{Desired, TopologyKind};
-use crate::formats::ReleaseLine;
+use crate::desired::{DesiredRelease, TopologyKind};
+use crate::formats::ProductMinorVersion;
 use crate::query::{Observation, Query};
 use crate::release;
 use crate::steps::RedisStep;
@@ -38,7 +38,11 @@ type Operations = Vec<Box<dyn Operation<Step = SiteStep>>>;
 /// Returns the operations that the pre-upgrade or post-upgrade Job runs for any Redis release,
 /// including cross-site role changes.
 #[must_use]
-pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Phase) -> Operations {
+pub fn operations(
+    desired: &DesiredRelease,
+    replication: &ClusterReplication,
+    phase: Phase,
+) -> Operations {
     let usual = release::operations(desired, phase);
     if desired.kind != TopologyKind::Cluster {
         return wrap(usual, |_| None);
@@ -92,7 +96,7 @@ pub fn operations(desired: &Desired, replication: &ClusterReplication, phase: Ph
 
 /// Returns the operations of a scheduled self-healing run. They never promote or demote a site.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Operations {
+pub fn repairs(desired: &DesiredRelease) -> Operations {
     wrap(release::repairs(desired), |_| None)
 }
 
@@ -100,8 +104,8 @@ pub fn repairs(desired: &Desired) -> Operations {
 #[must_use]
 pub fn incompatibility(server: &Information, product: &str, version: &str) -> Option<String> {
     let (reader, writer) = (
-        ReleaseLine::running(server)?,
-        ReleaseLine::recorded(product, version)?,
+        ProductMinorVersion::running(server)?,
+        ProductMinorVersion::recorded(product, version)?,
     );
     (!reader.reads(writer))
         .then(|| format!("the primary runs {writer}, whose files {reader} cannot load"))

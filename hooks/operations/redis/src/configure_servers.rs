@@ -15,14 +15,15 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswer
 use midships_model::redis::version::Version;
 use midships_operations_workloads::operation;
 
-use crate::desired::{Desired, Server};
-use crate::formats::ReleaseLine;
+use crate::desired::{DesiredRelease, Server};
+use crate::formats::ProductMinorVersion;
 use crate::query::Observation;
 use crate::steps::restart::is_outdated;
 use crate::steps::{RedisStep, settings};
 use crate::survey::{absent, nothing, patient_limits};
 use crate::view::{
-    View, ask_configuration, ask_pods, ask_program, ask_stateful_sets, describe_failures,
+    ObservationReader, ask_configuration, ask_pods, ask_program, ask_stateful_sets,
+    describe_failures,
 };
 use crate::vocabulary::Query;
 
@@ -31,7 +32,7 @@ use crate::vocabulary::Query;
 /// The AOF is only ever turned on. Turning it off would leave a stale file, which the next start loads instead of the snapshot. The
 /// standby of a cluster keeps no AOF.
 #[must_use]
-pub fn enforced_settings(desired: &Desired) -> BTreeMap<String, String> {
+pub fn enforced_settings(desired: &DesiredRelease) -> BTreeMap<String, String> {
     let mut settings = desired.settings.clone();
     if settings.contains_key("appendfsync") && !desired.is_cluster_standby() {
         settings.insert("appendonly".to_owned(), "yes".to_owned());
@@ -42,19 +43,19 @@ pub fn enforced_settings(desired: &Desired) -> BTreeMap<String, String> {
 /// Validates settings before an upgrade, and applies them to running servers after it.
 #[derive(Clone, Debug)]
 pub struct ConfigureServers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl ConfigureServers {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
     /// The servers that will not be restarted, because their pods are on the current revision.
-    fn not_restarting(&self, view: View<'_>) -> Result<Vec<&Server>, Unanswered> {
+    fn not_restarting(&self, view: ObservationReader<'_>) -> Result<Vec<&Server>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut going_on = Vec::new();
@@ -84,7 +85,7 @@ impl ConfigureServers {
 
     /// The servers on which the names of custom settings are checked with `CONFIG GET`: those of
     /// the first existing shard.
-    fn validating_servers(&self, view: View<'_>) -> Vec<Server> {
+    fn validating_servers(&self, view: ObservationReader<'_>) -> Vec<Server> {
         let sets = view.stateful_sets(&self.desired.full_name);
         let standing = sets.map(|sets| self.desired.standing(sets));
         let first = standing.unwrap_or_default().into_iter().next();
@@ -92,7 +93,7 @@ impl ConfigureServers {
     }
 
     /// All existing servers.
-    fn standing(&self, view: View<'_>) -> Vec<Server> {
+    fn standing(&self, view: ObservationReader<'_>) -> Vec<Server> {
         let sets = view.stateful_sets(&self.desired.full_name);
         let standing = sets.map(|sets| self.desired.standing(sets));
         let shards = standing.unwrap_or_default().into_iter();
@@ -100,12 +101,12 @@ impl ConfigureServers {
     }
 
     /// Refuses a version that would not start, because it cannot read the data of a running server.
-    fn unreadable(&self, view: View<'_>) -> Option<Problem> {
+    fn unreadable(&self, view: ObservationReader<'_>) -> Option<Problem> {
         let tag = &self.desired.requirements.image_tag;
-        let wanted = ReleaseLine::wanted(self.desired.version, tag)?;
+        let wanted = ProductMinorVersion::wanted(self.desired.version, tag)?;
         let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         self.standing(view).into_iter().find_map(|server| {
-            let runs = ReleaseLine::running(view.program(&server).ok()?)?;
+            let runs = ProductMinorVersion::running(view.program(&server).ok()?)?;
             // Skip the version check for a pod that already runs the desired image tag. A tag such
             // as `latest` names no version, but keeping it is no downgrade.
             let keeps_tag = pods
@@ -131,7 +132,7 @@ impl ConfigureServers {
     }
 
     /// Refuses settings that a running server of the desired version does not support.
-    fn check_supported(&self, view: View<'_>) -> PlanningOutcome<RedisStep> {
+    fn check_supported(&self, view: ObservationReader<'_>) -> PlanningOutcome<RedisStep> {
         for server in self.validating_servers(view) {
             let (Ok(program), Ok(known)) = (
                 view.program(&server),
@@ -183,7 +184,7 @@ impl Operation for ConfigureServers {
     operation!(self, "configure_servers", patient_limits(&self.desired));
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut wanted = vec![
             ask_stateful_sets(&self.desired.full_name),
             ask_pods(&self.desired.full_name),
@@ -205,7 +206,7 @@ impl Operation for ConfigureServers {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if self.phase == Phase::Before {
             if let Some(problem) = self.unreadable(view) {
                 return PlanningOutcome::Refused(problem);

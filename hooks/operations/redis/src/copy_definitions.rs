@@ -6,7 +6,7 @@ use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, definitions};
 use crate::survey::{OperationTrigger, absent, nothing};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
 pub(crate) const COPY_DEFINITIONS: Planner = Planner {
@@ -20,12 +20,12 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     seen.unasked(definitions::queries(
         &job.desired.shards,
         job.desired.is_cluster(),
-        View::new(seen),
+        ObservationReader::new(seen),
     ))
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let (view, is_cluster) = (View::new(seen), job.desired.is_cluster());
+    let (view, is_cluster) = (ObservationReader::new(seen), job.desired.is_cluster());
     let mut shards = job.desired.shards.clone();
     // Skip servers that do not respond, except in an upgrade of a cluster. There, slots migrate
     // next, so every server must first have the functions and ACL users.

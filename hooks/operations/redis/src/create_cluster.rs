@@ -9,27 +9,29 @@ use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem};
 use midships_operations_workloads::operation;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::layout;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, patient_limits};
-use crate::view::{ClusterTopology, View, ask_nodes, describe_failures, without_master};
+use crate::view::{
+    ClusterTopology, ObservationReader, ask_nodes, describe_failures, without_master,
+};
 use crate::vocabulary::Query;
 
 /// Forms or extends a cluster once Helm has created its pods. Before the upgrade, it only resumes
 /// an unfinished plan from the journal.
 #[derive(Clone, Debug)]
 pub struct CreateCluster {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl CreateCluster {
     /// Creates the operation for one phase of an install or upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 }
@@ -83,7 +85,7 @@ impl Operation for CreateCluster {
         if self.phase == Phase::Before {
             return Vec::new();
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut wanted: Vec<Query> = ask_nodes(&self.desired.shards).collect();
         let is_lacking = view
             .landscape(&self.desired.shards)
@@ -99,7 +101,7 @@ impl Operation for CreateCluster {
         if self.phase == Phase::Before {
             return nothing("servers join the cluster in the post-upgrade hook");
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let landscape = match view.landscape(&self.desired.shards) {
             Ok(landscape) => landscape,
             Err(silent) => return wait_for_unresponsive(&describe_failures(&silent)),

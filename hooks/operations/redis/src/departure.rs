@@ -6,7 +6,7 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Unanswered;
 
 use crate::desired::{Server, Shard};
-use crate::view::{ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::view::{ClusterTopology, ObservationReader, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// The advice shown to the user when a scale-in is blocked by a server that is down.
@@ -47,7 +47,7 @@ impl ScaleInServers {
         cluster: &str,
         standing: &[Shard],
         leaves: impl Fn(&Shard, &Server) -> bool,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Self, Vec<Unanswered>> {
         let landscape = view.answering(standing);
         let is_formed = !landscape.assigned().is_empty();
@@ -127,7 +127,7 @@ impl ScaleInServers {
 }
 
 /// Whether a server's PVC is missing or unbound.
-fn has_no_volume(cluster: &str, server: &Server, view: View<'_>) -> bool {
+fn has_no_volume(cluster: &str, server: &Server, view: ObservationReader<'_>) -> bool {
     view.inventory(cluster).is_ok_and(|inventory| {
         let is_claimed = inventory
             .workload(server.stateful_set())
@@ -141,7 +141,7 @@ fn has_no_volume(cluster: &str, server: &Server, view: View<'_>) -> bool {
 
 /// Whether no pod has ever been ready on a server's volume. A broken sidecar also keeps a pod with
 /// data unready, so callers should prefer what the other servers report.
-pub(crate) fn never_served(cluster: &str, server: &Server, view: View<'_>) -> bool {
+pub(crate) fn never_served(cluster: &str, server: &Server, view: ObservationReader<'_>) -> bool {
     view.inventory(cluster).is_ok_and(|inventory| {
         inventory
             .workload(server.stateful_set())

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_engine::journal::hash;
 use midships_model::fields::{Storage, StorageMode};
-use midships_model::manifest::values::{ClusterReplication, Redirects};
+use midships_model::manifest::values::{ClientRedirectFields, ClusterReplication};
 use midships_model::redis::cluster_standby::SAVE_POINTS;
 use midships_model::redis::replication::Role;
 use midships_model::redis::servers::Servers;
@@ -83,7 +83,7 @@ pub use self::ExternalAccess as Outside;
 
 /// The desired state of a Redis release, derived from its values.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Desired {
+pub struct DesiredRelease {
     /// The release's full name.
     pub full_name: String,
     /// The replication topology.
@@ -124,7 +124,10 @@ pub struct Desired {
     pub requirements: ServerRequirements,
 }
 
-impl Desired {
+/// The former name of [`DesiredRelease`].
+pub use self::DesiredRelease as Desired;
+
+impl DesiredRelease {
     /// Builds the desired state of a Redis Cluster release.
     #[must_use]
     pub fn of(file: &redis_cluster::Desired, revision: Option<u64>) -> Self {
@@ -162,7 +165,7 @@ impl Desired {
     /// Applies `shards.announceHostnames`, unless other values already decide what the servers announce.
     #[doc(hidden)]
     #[must_use]
-    pub fn redirecting(mut self, redirects: Redirects) -> Self {
+    pub fn redirecting(mut self, redirects: ClientRedirectFields) -> Self {
         if redirects.announce_hostnames && self.redirects_to_pod_ips() {
             self.outside = ExternalAccess::Balanced;
             self.digest = hash(&format!("{} {:?}", self.digest, self.outside));
@@ -232,7 +235,7 @@ impl Desired {
 
     /// Fills in the fields that all Redis charts share.
     fn without_servers<V: Servers>(
-        file: &midships_model::desired::Desired<V>,
+        file: &midships_model::desired::DesiredRelease<V>,
         kind: TopologyKind,
         revision: Option<u64>,
     ) -> Self {

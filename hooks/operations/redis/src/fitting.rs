@@ -5,7 +5,7 @@ use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Server;
 use crate::shard_slots::ShardSlots;
-use crate::view::{ClusterTopology, View, another, ask_memory};
+use crate::view::{ClusterTopology, ObservationReader, another, ask_memory};
 use crate::vocabulary::Query;
 
 pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
@@ -46,7 +46,7 @@ fn changes<'a>(
 /// data of their source masters. Individual slots are measured only if there is such a master.
 fn at_risk<'a>(
     changes: &'a [MasterSlotChange<'a>],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<&'a MasterSlotChange<'a>>, Unanswered> {
     let mut at_risk = Vec::new();
     for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
@@ -71,7 +71,7 @@ pub(crate) fn queries(
     landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Vec<Query> {
     let changes = changes(landscape, before, after);
     let mut queries: Vec<Query> = changes.iter().map(|one| ask_memory(one.master)).collect();
@@ -94,7 +94,7 @@ pub(crate) fn overfull(
     landscape: &ClusterTopology<'_>,
     before: &[ShardSlots],
     after: &[ShardSlots],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Problem>, Unanswered> {
     let changes = changes(landscape, before, after);
     for taker in at_risk(&changes, view)? {

@@ -9,12 +9,12 @@
 
 use midships_client_redis::Request;
 use midships_engine::step::Verdict;
-use midships_model::redis::persistence::Flush;
+use midships_model::redis::persistence::FsyncPolicy;
 use serde::{Deserialize, Serialize};
 
-use crate::desired::{Desired, Server, Shard};
+use crate::desired::{DesiredRelease, Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_configuration, describe_failures, members};
+use crate::view::{ObservationReader, ask_configuration, describe_failures, members};
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
 
@@ -25,9 +25,9 @@ pub const SETTING: &str = "appendfsync";
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct FsyncPolicies {
     /// The policy that replaces `everysec` while slots migrate.
-    pub moving: Flush,
+    pub moving: FsyncPolicy,
     /// The configured policy, which is restored after the migration.
-    pub otherwise: Flush,
+    pub otherwise: FsyncPolicy,
 }
 
 /// The former name of [`FsyncPolicies`].
@@ -38,13 +38,20 @@ impl FsyncPolicies {
     ///
     /// An fsync per batch of keys makes both masters and their clients wait for the disks. `always`
     /// is therefore used only if some shard has no replica to fail over to after a power loss.
-    pub(crate) fn of(desired: &Desired, shards: &[Shard]) -> Option<Self> {
+    pub(crate) fn of(desired: &DesiredRelease, shards: &[Shard]) -> Option<Self> {
         let word = desired.settings.get(SETTING)?;
-        let mut all = [Flush::Always, Flush::EverySecond, Flush::Never].into_iter();
+        let mut all = [
+            FsyncPolicy::Always,
+            FsyncPolicy::EverySecond,
+            FsyncPolicy::Never,
+        ]
+        .into_iter();
         let otherwise = all.find(|flush| flush.word() == word)?;
         let moving = match otherwise {
-            Flush::EverySecond if shards.iter().all(|one| one.servers.len() > 1) => Flush::Never,
-            Flush::EverySecond => Flush::Always,
+            FsyncPolicy::EverySecond if shards.iter().all(|one| one.servers.len() > 1) => {
+                FsyncPolicy::Never
+            }
+            FsyncPolicy::EverySecond => FsyncPolicy::Always,
             same => same,
         };
         Some(Self { moving, otherwise })
@@ -58,7 +65,7 @@ impl FsyncPolicies {
         shards: &[Shard],
         seen: &Observation,
     ) -> Verdict<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let begins =
             matches!(&verdict, Verdict::Act { commands, .. } if commands.iter().any(moves_keys));
         if !begins && !matches!(verdict, Verdict::Done) {
@@ -74,7 +81,7 @@ impl FsyncPolicies {
             let is_master =
                 |server: &&Server| view.nodes(server).is_ok_and(|all| all.myself.is_master());
             let masters = members(shards).filter(is_master);
-            let first = changed(masters, Flush::EverySecond, self.moving, view);
+            let first = changed(masters, FsyncPolicy::EverySecond, self.moving, view);
             let commands = [first, commands].concat();
             return Verdict::Act { commands, why };
         }
@@ -96,7 +103,7 @@ impl FsyncPolicies {
         if self.moving == self.otherwise {
             return Vec::new();
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         changed(members(shards), self.moving, self.otherwise, view)
     }
 }
@@ -125,9 +132,9 @@ fn moves_keys(command: &Command) -> bool {
 /// The commands that set the policy `to` on the servers that currently have `from`.
 fn changed<'a>(
     servers: impl Iterator<Item = &'a Server>,
-    from: Flush,
-    to: Flush,
-    view: View<'_>,
+    from: FsyncPolicy,
+    to: FsyncPolicy,
+    view: ObservationReader<'_>,
 ) -> Vec<Command> {
     let has = |server: &&Server| {
         let found = view.configuration(server, &names()).ok();

@@ -8,12 +8,12 @@ use midships_model::redis::version::Version;
 
 /// A product with its major and minor version.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct ReleaseLine {
+pub(crate) struct ProductMinorVersion {
     is_valkey: bool,
     number: (u32, u32),
 }
 
-impl ReleaseLine {
+impl ProductMinorVersion {
     /// The product and the major and minor version of a running server, from `INFO server`.
     pub(crate) fn running(program: &Information) -> Option<Self> {
         let valkey = program.text("valkey_version");
@@ -59,7 +59,7 @@ impl ReleaseLine {
     }
 }
 
-impl fmt::Display for ReleaseLine {
+impl fmt::Display for ProductMinorVersion {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let product = if self.is_valkey { "Valkey" } else { "Redis" };
         write!(formatter, "{product} {}.{}", self.number.0, self.number.1)
@@ -96,8 +96,8 @@ mod tests {
             ("redis_version:7.4.1", Version::Valkey9_0, "", false),
             ("valkey_version:9.0.0", Version::Redis8_0, "", false),
         ] {
-            let writer = ReleaseLine::running(&Information::of(runs)).unwrap();
-            let reader = ReleaseLine::wanted(version, tag).unwrap();
+            let writer = ProductMinorVersion::running(&Information::of(runs)).unwrap();
+            let reader = ProductMinorVersion::wanted(version, tag).unwrap();
             assert_eq!(reader.reads(writer), reads, "{writer} to {reader}");
         }
     }

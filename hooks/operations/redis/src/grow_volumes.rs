@@ -6,25 +6,27 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED, has_bound_claim};
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, describe_failures};
+use crate::view::{
+    ObservationReader, ask_claims, ask_config_map, ask_stateful_sets, describe_failures,
+};
 use crate::vocabulary::Query;
 
 /// Expands the PVCs of a release. After the upgrade, it only resumes an unfinished plan from the
 /// journal.
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl GrowVolumes {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 }
@@ -65,7 +67,7 @@ impl Operation for GrowVolumes {
         }
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster)];
-        let sets = View::new(seen).stateful_sets(cluster);
+        let sets = ObservationReader::new(seen).stateful_sets(cluster);
         if sets.is_ok_and(|sets| !self.resized(sets).is_empty()) {
             wanted.push(ask_claims(cluster));
             wanted.push(ask_config_map(&self.desired.after_config_map()));
@@ -77,7 +79,7 @@ impl Operation for GrowVolumes {
         if self.phase == Phase::After {
             return nothing("volumes are expanded in the pre-upgrade hook");
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {
             Ok(sets) => sets,

@@ -8,7 +8,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::Information;
 
 use crate::desired::{Server, Shard, Watch};
-use crate::view::{ClusterTopology, View, describe_failures};
+use crate::view::{ClusterTopology, ObservationReader, describe_failures};
 
 /// The replication lag, in bytes, up to which a replica counts as in sync while clients write.
 const LAG: u64 = 1024 * 1024;
@@ -55,7 +55,7 @@ pub fn clear(
     pod: &Pod,
     pods: &[Pod],
     landscape: &ClusterTopology<'_>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<EvictionPermit, String> {
     for other in landscape.servers().filter(|one| one.server != server) {
         let name = &other.server.pod;
@@ -113,7 +113,7 @@ pub fn clear_of_set(
     pods: &[Pod],
     servers: &[Server],
     watch: Option<&Watch>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<EvictionPermit, String> {
     if servers.len() == 1 {
         return Ok(EvictionPermit::of(pod));
@@ -142,7 +142,7 @@ pub fn clear_leaving(
     pods: &[Pod],
     staying: &[Server],
     watch: &Watch,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<EvictionPermit, String> {
     let pod = pods.iter().find(|pod| pod.name == master.pod);
     let pod = pod.ok_or_else(|| format!("pod {} does not exist", master.pod))?;
@@ -163,7 +163,7 @@ pub fn clear_sentinel(
     pod: &Pod,
     pods: &[Pod],
     watch: &Watch,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<EvictionPermit, String> {
     for other in watch.sentinels.iter().filter(|other| *other != sentinel) {
         serving(&other.pod, pods)?;
@@ -173,7 +173,11 @@ pub fn clear_sentinel(
 }
 
 /// Checks that a Sentinel reports the quorum for a failover.
-fn check_quorum(sentinel: &Server, watch: &Watch, view: View<'_>) -> Result<(), String> {
+fn check_quorum(
+    sentinel: &Server,
+    watch: &Watch,
+    view: ObservationReader<'_>,
+) -> Result<(), String> {
     let quorum = view.quorum(sentinel, &watch.master_name);
     quorum.map_err(|one| describe_failures(&[one]))
 }
@@ -183,7 +187,7 @@ fn all_may_replace(
     watch: &Watch,
     pods: &[Pod],
     replicas: usize,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<(), String> {
     for sentinel in &watch.sentinels {
         serving(&sentinel.pod, pods)?;
@@ -200,7 +204,7 @@ pub fn may_replace(
     sentinel: &Server,
     watch: &Watch,
     replicas: usize,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<(), String> {
     check_quorum(sentinel, watch, view)?;
     let known = view.replicas(sentinel, &watch.master_name);
@@ -229,7 +233,10 @@ fn is_failover_candidate(replica: &Information) -> bool {
 ///
 /// # Errors
 /// Fails if a server did not respond, or if there is not exactly one master.
-pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Server, String> {
+pub fn sole_master<'a>(
+    servers: &'a [Server],
+    view: ObservationReader<'_>,
+) -> Result<&'a Server, String> {
     let mut masters = Vec::new();
     for server in servers {
         let replication = view
@@ -253,7 +260,11 @@ pub fn sole_master<'a>(servers: &'a [Server], view: View<'_>) -> Result<&'a Serv
 ///
 /// # Errors
 /// Fails if the replica is disconnected or too far behind, or if an offset is unknown.
-pub fn in_step(replica: &Server, master: &Server, view: View<'_>) -> Result<(), String> {
+pub fn in_step(
+    replica: &Server,
+    master: &Server,
+    view: ObservationReader<'_>,
+) -> Result<(), String> {
     let behind = master_offset(master, view)?.saturating_sub(copied(replica, view)?);
     if behind > LAG {
         return Err(lag_message(replica, behind));
@@ -267,7 +278,7 @@ fn lag_message(replica: &Server, bytes: u64) -> String {
 }
 
 /// The replication offset of a master, in bytes.
-fn master_offset(master: &Server, view: View<'_>) -> Result<u64, String> {
+fn master_offset(master: &Server, view: ObservationReader<'_>) -> Result<u64, String> {
     let replication = view
         .replication(master)
         .map_err(|one| describe_failures(&[one]))?;
@@ -288,7 +299,7 @@ fn serving(name: &str, pods: &[Pod]) -> Result<(), String> {
 ///
 /// # Errors
 /// Fails if the replica does not report it, or is not connected to its master.
-pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
+pub fn copied(replica: &Server, view: ObservationReader<'_>) -> Result<u64, String> {
     let replication = view
         .replication(replica)
         .map_err(|one| describe_failures(&[one]))?;
@@ -308,7 +319,7 @@ pub fn heir<'a>(
     shard: &'a Shard,
     master: &Server,
     landscape: &ClusterTopology<'a>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<&'a Server, String> {
     let written = master_offset(master, view)?;
     let (mut heirs, mut lacking) = (Vec::new(), Vec::new());

@@ -3,13 +3,13 @@
 //! Redis retries a failed import forever, so one that keeps failing is canceled and started again with fewer slots. Canceling is safe
 //! at any time, because it goes to the target, which alone decides whether it takes the slots over.
 
-use midships_client_redis::migration::Task;
+use midships_client_redis::migration::SlotMigrationTask;
 use midships_client_redis::slot_imports::SlotImports;
 use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage};
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
-use crate::view::{ClusterTopology, ServerClusterView, View};
+use crate::view::{ClusterTopology, ObservationReader, ServerClusterView};
 use crate::vocabulary::Command;
 
 /// After this many retries, an import is canceled.
@@ -24,7 +24,10 @@ pub(crate) struct MasterSlotImports<'a>(Vec<(ServerClusterView<'a>, &'a SlotImpo
 impl<'a> MasterSlotImports<'a> {
     /// Collects the slot imports that the masters report. Returns `None` if no master supports
     /// `CLUSTER MIGRATION`.
-    pub(crate) fn seen(landscape: &ClusterTopology<'a>, view: View<'a>) -> Option<Self> {
+    pub(crate) fn seen(
+        landscape: &ClusterTopology<'a>,
+        view: ObservationReader<'a>,
+    ) -> Option<Self> {
         let masters = landscape.servers().filter(|one| one.myself().is_master());
         let masters: Vec<_> = masters
             .filter_map(
@@ -39,7 +42,7 @@ impl<'a> MasterSlotImports<'a> {
 
     /// Starts the slot migrations whose source and target masters are both idle, and otherwise
     /// waits for the running imports.
-    pub(crate) fn assess(&self, tasks: &[Task], why: &str) -> Verdict<Command> {
+    pub(crate) fn assess(&self, tasks: &[SlotMigrationTask], why: &str) -> Verdict<Command> {
         if let Some((target, import)) = self.failing().next() {
             let failure = format!(
                 "pod {} keeps failing to import slots: {}",
@@ -69,7 +72,7 @@ impl<'a> MasterSlotImports<'a> {
         let free = tasks
             .iter()
             .filter(|task| !is_busy(&task.from.id) && !is_busy(&task.to.id));
-        let free: Vec<Task> = free.map(|task| self.sized(task)).collect();
+        let free: Vec<SlotMigrationTask> = free.map(|task| self.sized(task)).collect();
         if !free.is_empty() {
             let why = format!("{why} (CLUSTER MIGRATION)");
             return act([Command::Import(free)], why);
@@ -128,10 +131,10 @@ impl<'a> MasterSlotImports<'a> {
             .collect()
     }
 
-    fn sized(&self, task: &Task) -> Task {
+    fn sized(&self, task: &SlotMigrationTask) -> SlotMigrationTask {
         let history = self.history(Some(&task.from.id), &task.to.id);
         let size = batch_size(&history, |stage| stage != Stage::Success);
-        Task {
+        SlotMigrationTask {
             slots: task.slots.iter().take(size).collect(),
             ..task.clone()
         }

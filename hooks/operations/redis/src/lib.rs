@@ -1,10 +1,10 @@
 //! The stateful operations on running Redis and Valkey servers: standalone, with Sentinels, or in a
 //! cluster.
 //!
-//! An operation compares the [`Desired`] state of a release with an observation, and plans
+//! An operation compares the [`DesiredRelease`] state of a release with an observation, and plans
 //! [`steps::RedisStep`]s. The engine runs each step until its condition holds. Operations and steps
 //! do no I/O: they return [`Query`] and [`Command`] values, and read each [`Answer`] through a
-//! [`view::View`].
+//! [`view::ObservationReader`].
 //!
 //! Start with [`release::operations`], which lists the operations of an upgrade in order. Then read
 //! a small one, such as [`restart_nodes`], and its step in [`steps`]. [`guard`] decides when a pod
@@ -58,13 +58,17 @@ pub mod view;
 pub mod vocabulary;
 mod waits;
 
+/// The former name of [`DesiredRelease`].
+pub use desired::DesiredRelease as Desired;
 /// The former name of [`ExternalAccess`].
 pub use desired::ExternalAccess as Outside;
 /// The former name of [`ProvidedPasswords`].
 pub use desired::ProvidedPasswords as Shown;
 /// The former name of [`TopologyKind`].
 pub use desired::TopologyKind as Kind;
-pub use desired::{Desired, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch};
+pub use desired::{
+    DesiredRelease, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
+};
 pub use vocabulary::{Answer, Command, Query};
 
 /// Exports the data that the journal stores for the step `pods_replaced`, which replaces Pending

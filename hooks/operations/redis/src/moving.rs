@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::migration::{MigrationPeer, Task};
+use midships_client_redis::migration::{MigrationPeer, SlotMigrationTask};
 use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait_with};
@@ -11,7 +11,9 @@ use crate::atomic::AtomicSlotMigrations;
 use crate::fitting;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{ClusterTopology, ServerClusterView, View, describe_failures, without_master};
+use crate::view::{
+    ClusterTopology, ObservationReader, ServerClusterView, describe_failures, without_master,
+};
 use crate::vocabulary::Command;
 use crate::waits::patient;
 
@@ -52,7 +54,7 @@ impl ShardMaster<'_> {
 /// Compares the slot owners with `wanted`, and migrates the slots that differ.
 pub(crate) fn assess(
     landscape: &ClusterTopology<'_>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     before: &[ShardSlots],
     wanted: &[ShardSlots],
     seen: &Observation,
@@ -148,7 +150,7 @@ pub(crate) fn reopened(landscape: &ClusterTopology<'_>) -> Vec<Command> {
 /// Fails if a master did not report in which slots it has keys.
 pub(crate) fn repair(
     landscape: &ClusterTopology<'_>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     seen: &Observation,
 ) -> Result<Verdict<Command>, Unanswered> {
     let migrations = AtomicSlotMigrations::seen(landscape, view)?;
@@ -214,7 +216,7 @@ fn orphans(landscape: &ClusterTopology<'_>, holders: &[ShardMaster<'_>]) -> Vec<
 /// Migrates slots once the servers agree on ownership and every master is healthy.
 fn moved(
     landscape: &ClusterTopology<'_>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     holders: &[ShardMaster<'_>],
     seen: &Observation,
     why: impl Fn(u16) -> String,
@@ -266,11 +268,11 @@ fn moved(
 ///
 /// Open slots go first, unless their target is known to be full: moving other slots off it makes room for them.
 fn compatible_tasks(
-    mut tasks: Vec<Task>,
+    mut tasks: Vec<SlotMigrationTask>,
     holders: &[ShardMaster<'_>],
-    view: View<'_>,
-) -> Vec<Task> {
-    let has_room = |task: &Task| {
+    view: ObservationReader<'_>,
+) -> Vec<SlotMigrationTask> {
+    let has_room = |task: &SlotMigrationTask| {
         let target = holders.iter().find(|holder| *holder.id() == task.to.id);
         !target.is_some_and(|target| {
             view.memory(target.master.server)
@@ -283,7 +285,7 @@ fn compatible_tasks(
     // Put the tasks with open (partly migrated) slots first. A source master with open slots has
     // only one task, so the tasks of each source stay adjacent.
     tasks.sort_by_key(|task| task.under_way.is_empty());
-    let mut chosen: Vec<Task> = Vec::new();
+    let mut chosen: Vec<SlotMigrationTask> = Vec::new();
     for task in tasks {
         if !chosen
             .iter()
@@ -471,7 +473,7 @@ fn tasks(
     holders: &[ShardMaster<'_>],
     mut begun: BTreeMap<(usize, usize), OpenSlots>,
     can_migrate: bool,
-) -> (Vec<Task>, u16) {
+) -> (Vec<SlotMigrationTask>, u16) {
     let is_alone = can_migrate && !begun.is_empty();
     let mut tasks = Vec::new();
     let mut left = 0;
@@ -506,7 +508,7 @@ fn tasks(
             }
             let others = holders.iter().enumerate();
             let uninvolved = others.filter(|(other, _)| *other != place && *other != to);
-            tasks.push(Task {
+            tasks.push(SlotMigrationTask {
                 from: from.party(),
                 to: holders[to].party(),
                 slots,

@@ -10,14 +10,14 @@ use midships_client_redis::{NodeId, Slot, Slots};
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
 
 use crate::departure::{self, ScaleInServers};
-use crate::desired::{Desired, SHARD_LABEL, Shard};
+use crate::desired::{DesiredRelease, SHARD_LABEL, Shard};
 use crate::flushing::FsyncPolicies;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
 use crate::view::{
-    ClusterTopology, View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures,
+    ClusterTopology, ObservationReader, ask_nodes, ask_pods, ask_stateful_sets, describe_failures,
     without_master,
 };
 use crate::vocabulary::Query;
@@ -38,12 +38,15 @@ pub use self::MigrationPurpose as Placing;
 
 /// Migrates slots for a scale-in or a scale-out.
 #[derive(Clone, Debug)]
-pub struct PlaceSlots {
-    desired: Desired,
+pub struct MigrateSlotsOperation {
+    desired: DesiredRelease,
     placing: MigrationPurpose,
     phase: Phase,
     may_defer: bool,
 }
+
+/// The former name of [`MigrateSlotsOperation`].
+pub use self::MigrateSlotsOperation as PlaceSlots;
 
 /// The slots of each shard before and after the operation.
 struct SlotRedistribution {
@@ -54,11 +57,11 @@ struct SlotRedistribution {
     after: Vec<ShardSlots>,
 }
 
-impl PlaceSlots {
+impl MigrateSlotsOperation {
     /// Creates the operation. If `placing` belongs to the other hook phase, the operation only
     /// resumes an unfinished plan.
     #[must_use]
-    pub fn new(desired: Desired, placing: MigrationPurpose, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, placing: MigrationPurpose, phase: Phase) -> Self {
         Self {
             desired,
             placing,
@@ -89,7 +92,7 @@ impl PlaceSlots {
 
     /// Finds a pod of a removed shard that has no StatefulSet, and that Helm would therefore not
     /// delete. This happens when an upgrade deletes the StatefulSet and fails before recreating it.
-    fn orphan(&self, view: View<'_>) -> Option<String> {
+    fn orphan(&self, view: ObservationReader<'_>) -> Option<String> {
         let pods = view.pods(&self.desired.full_name).ok()?;
         let sets = view.stateful_sets(&self.desired.full_name).ok()?;
         let orphan = pods.iter().find(|pod| {
@@ -107,7 +110,10 @@ impl PlaceSlots {
 
     /// Returns the servers that take part in the slot migration. Returns the final planning result
     /// as `Err` if it is known before any slot moves are computed.
-    fn involved(&self, view: View<'_>) -> Result<ScaleInServers, PlanningOutcome<RedisStep>> {
+    fn involved(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<ScaleInServers, PlanningOutcome<RedisStep>> {
         let desired = &self.desired;
         if self.placing == MigrationPurpose::RebalanceSlots {
             return Ok(ScaleInServers {
@@ -150,7 +156,10 @@ impl PlaceSlots {
 
     /// Computes the current and the desired slots of each shard. Returns the final planning result
     /// as `Err` if no slot can or must move.
-    fn placement(&self, view: View<'_>) -> Result<SlotRedistribution, PlanningOutcome<RedisStep>> {
+    fn placement(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<SlotRedistribution, PlanningOutcome<RedisStep>> {
         let ScaleInServers {
             staying,
             leaving,
@@ -260,7 +269,7 @@ fn placed(before: &[(ShardSlots, NodeId)], staying: &[Shard]) -> Vec<ShardSlots>
     slots.collect()
 }
 
-impl Operation for PlaceSlots {
+impl Operation for MigrateSlotsOperation {
     type Step = RedisStep;
 
     fn name(&self) -> &'static str {
@@ -286,7 +295,7 @@ impl Operation for PlaceSlots {
         if self.is_other_phase() {
             return Vec::new();
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut wanted = Vec::new();
         if self.placing == MigrationPurpose::DrainShards {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
@@ -326,7 +335,7 @@ impl Operation for PlaceSlots {
                 self.phase.as_str()
             ));
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let SlotRedistribution {
             shards,
             staying,

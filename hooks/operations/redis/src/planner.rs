@@ -3,7 +3,7 @@
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome};
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{OperationTrigger, patient_limits};
@@ -11,7 +11,7 @@ use crate::vocabulary::Query;
 
 /// The desired state that an operation plans for, and the hook or schedule that started it.
 pub(crate) struct PlanInput {
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub run: OperationTrigger,
 }
 
@@ -28,7 +28,7 @@ pub(crate) struct Planner {
 impl Planner {
     pub(crate) fn bind(
         self,
-        desired: Desired,
+        desired: DesiredRelease,
         run: OperationTrigger,
     ) -> impl Operation<Step = RedisStep> {
         PlannerOperation(self, PlanInput { desired, run })

@@ -1,6 +1,6 @@
 //! The queries of an observation, and their responses.
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::step::Responses;
 use {midships_client_kubernetes as kubernetes, midships_client_redis as redis};
 
@@ -28,7 +28,7 @@ pub enum Answer {
     /// A response from the Kubernetes API.
     Kubernetes(kubernetes::Answer),
     /// The response to [`Query::Inventory`].
-    Inventory(Inventory),
+    Inventory(ReleaseInventory),
     /// The response to [`Query::Zones`].
     Zones(kubernetes::inventory::zones::PodZones),
     /// A response from a Redis server or a Sentinel.

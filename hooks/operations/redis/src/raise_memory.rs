@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use midships_engine::step::PlanningOutcome;
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 use midships_model::view::ReleaseValues;
 
 use crate::desired::{Server, Shard};
@@ -16,7 +16,7 @@ use crate::query::Observation;
 use crate::spelling;
 use crate::steps::RedisStep;
 use crate::survey::nothing;
-use crate::view::{View, ask_config_map, ask_memory, ask_nodes, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_config_map, ask_memory, ask_nodes, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 const MAXMEMORY: &str = "maxmemory";
@@ -32,7 +32,7 @@ pub(crate) const RAISE_MEMORY: Planner = Planner {
 };
 
 fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let mut queries = vec![
         ask_stateful_sets(&job.desired.full_name),
         ask_config_map(&job.desired.after_config_map()),
@@ -43,7 +43,7 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let bytes = bytes(job, view).unwrap_or(0);
     let mut servers = importing(job, view);
     servers.retain(|server| {
@@ -59,7 +59,7 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
     }])
 }
 
-fn standing(job: &PlanInput, view: View<'_>) -> Vec<Shard> {
+fn standing(job: &PlanInput, view: ObservationReader<'_>) -> Vec<Shard> {
     job.desired.standing(
         view.stateful_sets(&job.desired.full_name)
             .unwrap_or_default(),
@@ -67,7 +67,7 @@ fn standing(job: &PlanInput, view: View<'_>) -> Vec<Shard> {
 }
 
 /// The servers that import slots.
-fn importing(job: &PlanInput, view: View<'_>) -> Vec<Server> {
+fn importing(job: &PlanInput, view: ObservationReader<'_>) -> Vec<Server> {
     let servers = standing(job, view)
         .into_iter()
         .flat_map(|shard| shard.servers);
@@ -79,10 +79,10 @@ fn importing(job: &PlanInput, view: View<'_>) -> Vec<Server> {
         .collect()
 }
 
-fn bytes(job: &PlanInput, view: View<'_>) -> Option<u64> {
+fn bytes(job: &PlanInput, view: ObservationReader<'_>) -> Option<u64> {
     let wanted = u64::try_from(spelling::bytes(job.desired.settings.get(MAXMEMORY)?)?).ok()?;
     let applied = view.applied(&job.desired.after_config_map());
     let limits = ReleaseValues::of(&applied).server().resources().limits();
-    let limit = Bytes(limits.memory().to_owned()).mebibytes()?;
+    let limit = ByteQuantity(limits.memory().to_owned()).mebibytes()?;
     Some(wanted.min(limit.saturating_mul(MEBIBYTE) / 100 * HIGHEST_PERCENT))
 }

@@ -6,7 +6,7 @@ use midships_client_redis::Information;
 use midships_engine::step::PlanningOutcome;
 use midships_model::redis::replication::Role;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::guard::sole_master;
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -14,7 +14,7 @@ use crate::spelling;
 use crate::steps::RedisStep;
 use crate::steps::leaving::PRIORITY;
 use crate::survey::nothing;
-use crate::view::{View, ask_configuration, ask_pods, ask_replication};
+use crate::view::{ObservationReader, ask_configuration, ask_pods, ask_replication};
 use crate::vocabulary::Query;
 
 /// The name of the operation.
@@ -36,7 +36,7 @@ pub(crate) const PLANNER: Planner = Planner {
 /// The start script deliberately uses other values until a server has joined replication, so a
 /// replica's settings are corrected only after its first sync.
 #[must_use]
-pub fn settings(desired: &Desired, replication: &Information) -> BTreeMap<String, String> {
+pub fn settings(desired: &DesiredRelease, replication: &Information) -> BTreeMap<String, String> {
     let mut settings = BTreeMap::new();
     if desired.watch().is_none() || desired.is_standby() {
         return settings;
@@ -59,7 +59,7 @@ fn names() -> [String; 3] {
 }
 
 /// Whether a server's pod runs without being ready.
-fn has_unready_server(desired: &Desired, view: View<'_>) -> bool {
+fn has_unready_server(desired: &DesiredRelease, view: ObservationReader<'_>) -> bool {
     let pods = view.pods(&desired.full_name).unwrap_or_default();
     pods.iter().any(|pod| {
         pod.phase == "Running"
@@ -70,7 +70,7 @@ fn has_unready_server(desired: &Desired, view: View<'_>) -> bool {
 
 fn observe(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&desired.full_name)];
-    if has_unready_server(desired, View::new(seen)) {
+    if has_unready_server(desired, ObservationReader::new(seen)) {
         wanted.extend(ask_replication(desired.servers()));
         wanted.extend(
             desired
@@ -82,7 +82,7 @@ fn observe(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Vec<Que
 }
 
 fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let servers: Vec<_> = desired.servers().cloned().collect();
     let is_settled = has_unready_server(desired, view) && sole_master(&servers, view).is_ok();
     let steps = servers

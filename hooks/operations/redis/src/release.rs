@@ -3,7 +3,7 @@
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::{Operation, Phase};
 
-use crate::adjust_workloads::{AdjustWorkloads, StatefulSetChangeKind};
+use crate::adjust_workloads::{ChangeStatefulSetsOperation, StatefulSetChangeKind};
 use crate::announce_addresses::AnnounceAddresses;
 use crate::await_pods::AWAIT_PODS;
 use crate::change_replicas::ChangeReplicas;
@@ -13,9 +13,9 @@ use crate::check_data::CHECK_DATA;
 use crate::configure_servers::ConfigureServers;
 use crate::copy_definitions::COPY_DEFINITIONS;
 use crate::create_cluster::CreateCluster;
-use crate::desired::{Desired, TopologyKind};
+use crate::desired::{DesiredRelease, TopologyKind};
 use crate::grow_volumes::GrowVolumes;
-use crate::place_slots::{MigrationPurpose, PlaceSlots};
+use crate::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use crate::raise_memory::RAISE_MEMORY;
 use crate::readiness;
 use crate::repair_members::REPAIR_MEMBERS;
@@ -35,7 +35,7 @@ type BoxedOperation = Box<dyn Operation<Step = RedisStep>>;
 ///
 /// Before Helm applies anything, no operation waits for a pod that the new values may fix. Afterwards, such pods are replaced first.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation> {
     let (is_before, is_after) = (phase == Phase::Before, phase == Phase::After);
     let run = if is_before {
         OperationTrigger::Before
@@ -47,8 +47,8 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
         desired.requirements.host_path().is_some(),
     );
     let own = || desired.clone();
-    let adjust = |task| AdjustWorkloads::new(own(), task, run);
-    let place = |placing| PlaceSlots::new(own(), placing, phase);
+    let adjust = |task| ChangeStatefulSetsOperation::new(own(), task, run);
+    let place = |placing| MigrateSlotsOperation::new(own(), placing, phase);
     [
         when(
             is_before && desired.kind != TopologyKind::Single,
@@ -118,12 +118,12 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
 
 /// The repairs of a scheduled run. None loses data, scales or restarts a healthy pod, and all plan nothing on a healthy release.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
+pub fn repairs(desired: &DesiredRelease) -> Vec<BoxedOperation> {
     let (own, run) = (|| desired.clone(), OperationTrigger::Scheduled);
     [
         when(
             desired.requirements.host_path().is_some(),
-            AdjustWorkloads::new(own(), StatefulSetChangeKind::Pin, run),
+            ChangeStatefulSetsOperation::new(own(), StatefulSetChangeKind::Pin, run),
         ),
         when(true, REPLACE_PODS.bind(own(), run)),
         when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),

@@ -6,7 +6,7 @@ use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::{RedisStep, membership};
 use crate::survey::{OperationTrigger, absent, nothing};
-use crate::view::{View, ask_nodes, describe_failures};
+use crate::view::{ObservationReader, ask_nodes, describe_failures};
 use crate::vocabulary::Query;
 
 pub(crate) const REPAIR_MEMBERS: Planner = Planner {
@@ -18,11 +18,11 @@ pub(crate) const REPAIR_MEMBERS: Planner = Planner {
 
 fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     let shards = &job.desired.shards;
-    seen.unasked(ask_nodes(shards).chain(membership::queries(shards, View::new(seen))))
+    seen.unasked(ask_nodes(shards).chain(membership::queries(shards, ObservationReader::new(seen))))
 }
 
 fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
-    let (view, shards) = (View::new(seen), &job.desired.shards);
+    let (view, shards) = (ObservationReader::new(seen), &job.desired.shards);
     let is_upgrade = job.run == OperationTrigger::After;
     // In an upgrade, wait until every server responds, because the later operations need them all.
     // A scheduled run does not wait, and repairs the shards that it can.

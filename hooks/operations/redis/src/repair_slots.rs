@@ -11,14 +11,14 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Verdict};
 use midships_operations_workloads::operation;
 
 use crate::departure::{self, ScaleInServers};
-use crate::desired::{Desired, Shard};
+use crate::desired::{DesiredRelease, Shard};
 use crate::flushing::FsyncPolicies;
 use crate::moving;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::survey::{absent, nothing};
 use crate::view::{
-    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets,
+    ObservationReader, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets,
     describe_failures,
 };
 use crate::vocabulary::Query;
@@ -26,7 +26,7 @@ use crate::vocabulary::Query;
 /// Closes open slots and moves misplaced keys.
 #[derive(Clone, Debug)]
 pub struct RepairSlots {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
     is_scheduled: bool,
 }
@@ -34,7 +34,7 @@ pub struct RepairSlots {
 impl RepairSlots {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             desired,
             phase,
@@ -43,7 +43,7 @@ impl RepairSlots {
     }
 
     /// The repair for a scheduled run, which does not wait for replicas that are down.
-    pub(crate) fn scheduled(desired: Desired) -> Self {
+    pub(crate) fn scheduled(desired: DesiredRelease) -> Self {
         Self {
             desired,
             phase: Phase::After,
@@ -53,7 +53,7 @@ impl RepairSlots {
 
     /// The shards to check, or `None` until the StatefulSets have been listed. Before the upgrade,
     /// they are checked only for a scale-in, because no slots move otherwise.
-    fn shards(&self, view: View<'_>) -> Option<Vec<Shard>> {
+    fn shards(&self, view: ObservationReader<'_>) -> Option<Vec<Shard>> {
         let desired = &self.desired;
         if self.is_scheduled {
             let landscape = view.answering(&desired.shards);
@@ -93,7 +93,7 @@ impl Operation for RepairSlots {
     operation!(self, "repair_slots");
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut wanted = Vec::new();
         if self.phase == Phase::Before {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
@@ -116,7 +116,7 @@ impl Operation for RepairSlots {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RedisStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let Some(shards) = self.shards(view) else {
             return absent("cannot list StatefulSets from the Kubernetes API");
         };

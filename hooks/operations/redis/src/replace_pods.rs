@@ -5,7 +5,7 @@ use midships_engine::step::{PlanningOutcome, Verdict};
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::condition::{Condition, PendingReason};
+use crate::steps::condition::{PendingReason, StepBehavior};
 use crate::steps::dead_pods::ReleasePods;
 use crate::survey::{OperationTrigger, absent, nothing};
 use crate::vocabulary::Query;

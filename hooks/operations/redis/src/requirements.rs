@@ -6,7 +6,7 @@ use midships_model::fields::{Storage, StorageMode};
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Replication;
 use midships_model::redis::servers::Groups;
-use midships_model::redis::takeover::Takeover;
+use midships_model::redis::takeover::TakeoverSettings;
 use midships_model::zones::Zones;
 
 /// The requirements that a release's values place on its servers. A missing value is not checked.
@@ -37,7 +37,7 @@ pub struct ServerRequirements {
     pub replication: Replication,
     /// The `takeover` values, if the release is to replace a Redis master that midships does not
     /// manage.
-    pub takeover: Option<Takeover>,
+    pub takeover: Option<TakeoverSettings>,
     /// The `zones` values of a Redis Cluster.
     pub zones: Zones,
 }

@@ -8,30 +8,33 @@
 use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{ServerRestart, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
+use crate::view::{ObservationReader, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a cluster, one at a time.
 #[derive(Clone, Debug)]
 pub struct RestartNodes {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RestartNodes {
     /// Creates the operation. It only plans steps after the upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
     /// The servers on an outdated revision, in shard order, each with whether it is a master.
-    fn outdated(&self, view: View<'_>) -> Result<Vec<(bool, ServerRestart)>, Unanswered> {
+    fn outdated(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Vec<(bool, ServerRestart)>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut outdated = Vec::new();
@@ -76,7 +79,7 @@ impl Operation for RestartNodes {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
-        let mut outdated = match self.outdated(View::new(seen)) {
+        let mut outdated = match self.outdated(ObservationReader::new(seen)) {
             Ok(outdated) => outdated,
             Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
@@ -85,7 +88,8 @@ impl Operation for RestartNodes {
         }
         // Unready pods go first, because the others would wait for them, and replicas precede
         // masters. The sort is stable, so ties stay in shard and pod order.
-        let is_ready = |server: &_| !View::new(seen).is_unready(&self.desired.full_name, server);
+        let is_ready =
+            |server: &_| !ObservationReader::new(seen).is_unready(&self.desired.full_name, server);
         outdated.sort_by_key(|(is_master, renewal)| (is_ready(&renewal.server), *is_master));
         let steps = outdated
             .into_iter()

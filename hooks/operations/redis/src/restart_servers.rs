@@ -9,25 +9,27 @@ use midships_client_kubernetes::{Pod, StatefulSet};
 use midships_engine::step::{Operation, Phase, PlanningOutcome, Unanswered};
 use midships_operations_workloads::operation;
 
-use crate::desired::{Desired, Server};
+use crate::desired::{DesiredRelease, Server};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 use crate::steps::restart::{ServerRestart, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
-use crate::view::{View, ask_pods, ask_replication, ask_stateful_sets, describe_failures};
+use crate::view::{
+    ObservationReader, ask_pods, ask_replication, ask_stateful_sets, describe_failures,
+};
 use crate::vocabulary::Query;
 
 /// Restarts the outdated pods of a standalone or Sentinel release, one at a time.
 #[derive(Clone, Debug)]
 pub struct RestartServers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RestartServers {
     /// Creates the operation. It only plans steps after the upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
@@ -59,7 +61,7 @@ impl RestartServers {
         self.desired.servers().cloned().collect()
     }
 
-    fn steps(&self, view: View<'_>) -> Result<Vec<RedisStep>, Unanswered> {
+    fn steps(&self, view: ObservationReader<'_>) -> Result<Vec<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let servers = self.servers();
@@ -123,7 +125,7 @@ enum RestartOrder {
     Master,
 }
 
-fn turn(server: &Server, view: View<'_>) -> RestartOrder {
+fn turn(server: &Server, view: ObservationReader<'_>) -> RestartOrder {
     match view.replication(server).map(|told| told.text("role")) {
         Err(_) => RestartOrder::Silent,
         Ok(Some("master")) => RestartOrder::Master,
@@ -151,7 +153,7 @@ impl Operation for RestartServers {
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }
-        match self.steps(View::new(seen)) {
+        match self.steps(ObservationReader::new(seen)) {
             Ok(steps) if steps.is_empty() => nothing("all pods are on the current revision"),
             Ok(steps) => PlanningOutcome::Steps(steps),
             Err(unanswered) => absent(&describe_failures(&[unanswered])),

@@ -14,7 +14,7 @@ use midships_engine::step::{Operation, Phase, PlanningOutcome, Problem, Unanswer
 use midships_operations_workloads::operation;
 
 use crate::check_access::rejected_password;
-use crate::desired::{Desired, ProvidedPasswords, Server, TopologyKind};
+use crate::desired::{DesiredRelease, ProvidedPasswords, Server, TopologyKind};
 use crate::query::Observation;
 use crate::steps::RedisStep;
 pub use crate::steps::passwords::RotationTargets;
@@ -22,7 +22,9 @@ pub use crate::steps::passwords::RotationTargets;
 pub use crate::steps::passwords::RotationTargets as Told;
 use crate::steps::passwords::TAKEN;
 use crate::survey::{absent, nothing};
-use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets, describe_failures};
+use crate::view::{
+    ObservationReader, ask_passwords, ask_pods, ask_stateful_sets, describe_failures,
+};
 use crate::vocabulary::Query;
 
 /// The values field that configures the passwords.
@@ -31,14 +33,14 @@ const FIELD: &str = "authentication";
 /// Synchronizes the passwords of running servers with the release's Secret.
 #[derive(Clone, Debug)]
 pub struct RotatePasswords {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RotatePasswords {
     /// Creates the operation for one phase of an upgrade.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
@@ -80,7 +82,7 @@ impl RotatePasswords {
 
     /// The servers and Sentinels to configure: those with ready pods. The others read the Secret
     /// when they start.
-    fn rotation_targets(&self, view: View<'_>) -> Result<RotationTargets, Unanswered> {
+    fn rotation_targets(&self, view: ObservationReader<'_>) -> Result<RotationTargets, Unanswered> {
         let pods = view.pods(&self.desired.full_name)?;
         let is_ready = |server: &Server| {
             let mut pods = pods.iter().filter(|pod| pod.ready && !pod.terminating);
@@ -112,7 +114,7 @@ impl RotatePasswords {
 
     /// Whether this is a standalone release whose server is about to be restarted. That server
     /// reads the Secret at startup, and may be unreachable with the new values until then.
-    fn is_restarted(&self, view: View<'_>) -> bool {
+    fn is_restarted(&self, view: ObservationReader<'_>) -> bool {
         let cluster = &self.desired.full_name;
         let (TopologyKind::Single, Ok([set]), Ok(pods)) = (
             &self.desired.kind,
@@ -158,7 +160,7 @@ impl Operation for RotatePasswords {
                     .map(|server| ask_passwords(server, PasswordHolder::Server)),
             );
         }
-        if let Ok(told) = self.rotation_targets(View::new(seen)) {
+        if let Ok(told) = self.rotation_targets(ObservationReader::new(seen)) {
             wanted.extend(told.queries());
         }
         seen.unasked(wanted)
@@ -173,7 +175,7 @@ impl Operation for RotatePasswords {
                 "authentication is off, or this version reads its password only at startup",
             );
         }
-        let everybody = match self.rotation_targets(View::new(seen)) {
+        let everybody = match self.rotation_targets(ObservationReader::new(seen)) {
             Ok(everybody) => everybody,
             Err(unanswered) => return absent(&describe_failures(&[unanswered])),
         };
@@ -188,7 +190,7 @@ impl Operation for RotatePasswords {
             Verdict::Wait { memory, .. } if memory.contains_key(TAKEN) => {
                 PlanningOutcome::Steps(vec![step(everybody)])
             }
-            Verdict::Wait { .. } if self.is_restarted(View::new(seen)) => {
+            Verdict::Wait { .. } if self.is_restarted(ObservationReader::new(seen)) => {
                 nothing("the server reads the password when it restarts")
             }
             Verdict::Wait { why, .. } if is_about_credentials(&why) => {

@@ -31,7 +31,7 @@ use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 
 use crate::desired::{
-    Desired, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
+    DesiredRelease, ExternalAccess, ProvidedPasswords, Server, Shard, TopologyKind, Watch,
 };
 use crate::requirements::ServerRequirements;
 use crate::steps::leaving::LEAST;
@@ -186,9 +186,9 @@ struct SimulatedSentinel {
 
 /// The simulated world of one release.
 #[derive(Clone, Debug)]
-pub struct Cluster {
+pub struct SimulatedCluster {
     now: Moment,
-    desired: Desired,
+    desired: DesiredRelease,
     sentinels: BTreeMap<String, SimulatedSentinel>,
     shards: Vec<Shard>,
     servers: BTreeMap<String, SimulatedServer>,
@@ -228,10 +228,13 @@ pub struct Cluster {
     breach: Option<String>,
 }
 
+/// The former name of [`SimulatedCluster`].
+pub use self::SimulatedCluster as Cluster;
+
 /// An example cluster with `shards` shards and `replicas` replicas per shard.
 #[must_use]
-pub fn desired(shards: u32, replicas: u32) -> Desired {
-    let mut desired = Desired {
+pub fn desired(shards: u32, replicas: u32) -> DesiredRelease {
+    let mut desired = DesiredRelease {
         full_name: "shop-redis-cluster".to_owned(),
         kind: TopologyKind::Cluster,
         digest: format!("{shards}x{replicas}"),
@@ -260,7 +263,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
 
 /// An example Sentinel release with a master, `replicas` replicas and three Sentinels.
 #[must_use]
-pub fn watched(replicas: u32) -> Desired {
+pub fn watched(replicas: u32) -> DesiredRelease {
     let stateful_set = "shop-redis-sentinel-sentinel".to_owned();
     let sentinel = |number| {
         let pod = format!("{stateful_set}-{number}");
@@ -272,7 +275,7 @@ pub fn watched(replicas: u32) -> Desired {
         sentinels: (0..3).map(sentinel).collect(),
         stateful_set: stateful_set.clone(),
     });
-    Desired {
+    DesiredRelease {
         sentinel_mebibytes: Some(64),
         ..alone("shop-redis-sentinel", kind, replicas + 1)
     }
@@ -280,7 +283,7 @@ pub fn watched(replicas: u32) -> Desired {
 
 /// An example Sentinel release whose `min-replicas-to-write` is `least`.
 #[must_use]
-pub fn watched_waiting(replicas: u32, least: u32) -> Desired {
+pub fn watched_waiting(replicas: u32, least: u32) -> DesiredRelease {
     let mut desired = watched(replicas);
     desired.settings.insert(LEAST.to_owned(), least.to_string());
     desired
@@ -288,12 +291,12 @@ pub fn watched_waiting(replicas: u32, least: u32) -> Desired {
 
 /// An example standalone release.
 #[must_use]
-pub fn single() -> Desired {
+pub fn single() -> DesiredRelease {
     alone("shop-redis", TopologyKind::Single, 1)
 }
 
-fn alone(full_name: &str, kind: TopologyKind, servers: u32) -> Desired {
-    let mut desired = Desired {
+fn alone(full_name: &str, kind: TopologyKind, servers: u32) -> DesiredRelease {
+    let mut desired = DesiredRelease {
         full_name: full_name.to_owned(),
         kind,
         settings: midships_model::redis::Values::default().online_settings(),

@@ -22,7 +22,9 @@ pub use self::source::CUTOVER_FENCE;
 pub use self::status::lineage;
 #[doc(hidden)]
 pub use self::takeover::CONFIG_FILE;
-pub use self::takeover::Takeover;
+pub use self::takeover::TakeoverMigration;
+/// The former name of [`TakeoverMigration`].
+pub use self::takeover::TakeoverMigration as Takeover;
 use crate::query::Observation;
 use crate::vocabulary::Command;
 

@@ -1,4 +1,4 @@
-//! The steps. Each is one type that implements `Condition`, with one entry in the list below.
+//! The steps. Each is one type that implements `StepBehavior`, with one entry in the list below.
 
 pub(crate) mod addresses;
 pub(crate) mod condition;
@@ -28,7 +28,7 @@ use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use self::condition::{Condition, PendingReason};
+use self::condition::{PendingReason, StepBehavior};
 use self::dead_pods::ReleasePods;
 use self::leaving::SentinelScaleIn;
 use self::migration::{MigrateSlotsStep, SlotGoal};
@@ -40,8 +40,8 @@ use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
 use crate::flushing::FsyncPolicies;
 pub use crate::query::Observation;
 pub use crate::shard_slots::ShardSlots;
-use crate::standby::{ReplicationSite, Takeover};
-use crate::view::{View, ask_nodes};
+use crate::standby::{ReplicationSite, TakeoverMigration};
+use crate::view::{ObservationReader, ask_nodes};
 use crate::vocabulary::{Answer, Command, Query};
 
 steps! {
@@ -242,12 +242,12 @@ steps! {
         /// of its data.
         SourceFenced {
             /// The standby release and the external master that it replaces.
-            takeover: Takeover,
+            takeover: TakeoverMigration,
         } as "source_fenced" => &takeover::BlockSourceWritesStep(takeover),
         /// The standby has been promoted in place of the external master that it replicated from.
         StandbyPromoted {
             /// The standby release and the external master that it replaces.
-            takeover: Takeover,
+            takeover: TakeoverMigration,
         } as "standby_promoted" => &takeover::PromoteStandbyStep(takeover),
     }
 }
@@ -270,7 +270,10 @@ impl Step for RedisStep {
             let mut wanted = step.queries(seen);
             wanted.extend(ask_nodes(step.shards()));
             if step.rejoins() {
-                wanted.extend(membership::queries(step.shards(), View::new(seen)));
+                wanted.extend(membership::queries(
+                    step.shards(),
+                    ObservationReader::new(seen),
+                ));
             }
             if direction == Direction::Undoing {
                 wanted.extend(step.undo_queries());
@@ -280,7 +283,7 @@ impl Step for RedisStep {
     }
 
     fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         self.dispatch(|step| {
             if step.rejoins()
                 && let Ok(landscape) = view.landscape(step.shards())

@@ -3,7 +3,7 @@
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Phase, PlanningOutcome, Problem};
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::steps::RedisStep;
 
 /// The trigger of an operation.
@@ -56,7 +56,7 @@ pub(crate) fn absent(why: &str) -> PlanningOutcome<RedisStep> {
 }
 
 /// Limits under which planning waits as long as servers may take to start.
-pub(crate) fn patient_limits(desired: &Desired) -> Limits {
+pub(crate) fn patient_limits(desired: &DesiredRelease) -> Limits {
     Limits {
         seconds: desired.patience_seconds,
         ..Limits::default()

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::{self as kubernetes, Claim, ConfigMap, Pod, StatefulSet};
+use midships_client_kubernetes::{self as kubernetes, ConfigMap, Pod, Pvc, StatefulSet};
 use midships_client_redis::{
-    self as redis, Information, Node, NodeId, Nodes, PasswordHolder, Passwords, Request,
+    self as redis, ClusterNodes, Information, Node, NodeId, PasswordHolder, Passwords, Request,
     SlotMigration, Slots,
 };
 use midships_engine::step::{Problem, Responses, Unanswered};
@@ -24,11 +24,14 @@ const KEYSPACE: &str = "keyspace";
 
 /// Typed accessors for the responses in an observation.
 #[derive(Clone, Copy, Debug)]
-pub struct View<'a> {
+pub struct ObservationReader<'a> {
     seen: &'a Responses<Query, Answer>,
 }
 
-impl<'a> View<'a> {
+/// The former name of [`ObservationReader`].
+pub use self::ObservationReader as View;
+
+impl<'a> ObservationReader<'a> {
     /// Wraps an observation.
     #[must_use]
     pub fn new(seen: &'a Responses<Query, Answer>) -> Self {
@@ -63,7 +66,7 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// Fails if the Kubernetes API did not respond.
-    pub fn claims(self, cluster: &str) -> Result<&'a [Claim], Unanswered> {
+    pub fn claims(self, cluster: &str) -> Result<&'a [Pvc], Unanswered> {
         match self.seen.answer(&ask_claims(cluster)) {
             Some(Ok(Answer::Kubernetes(kubernetes::Answer::Claims(claims)))) => Ok(claims),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -107,7 +110,7 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub fn nodes(self, server: &Server) -> Result<&'a Nodes, Unanswered> {
+    pub fn nodes(self, server: &Server) -> Result<&'a ClusterNodes, Unanswered> {
         match self.answer(server, Request::Nodes)? {
             redis::Answer::Nodes(nodes) => Ok(nodes),
             _ => Err(another(server)),
@@ -153,7 +156,7 @@ impl<'a> View<'a> {
     pub(crate) fn inventory(
         self,
         cluster: &str,
-    ) -> Result<&'a kubernetes::inventory::Inventory, Unanswered> {
+    ) -> Result<&'a kubernetes::inventory::ReleaseInventory, Unanswered> {
         match self.seen.answer(&Query::Inventory(cluster.to_owned())) {
             Some(Ok(Answer::Inventory(inventory))) => Ok(inventory),
             Some(Err(unanswered)) => Err(unanswered.clone()),
@@ -430,7 +433,7 @@ pub fn ask_configuration(server: &Server, names: &[String]) -> Query {
 /// The queries for each master's key count per slot. Servers whose role is not known yet are
 /// skipped.
 #[must_use]
-pub fn ask_filled(view: View<'_>, shards: &[Shard]) -> Vec<Query> {
+pub fn ask_filled(view: ObservationReader<'_>, shards: &[Shard]) -> Vec<Query> {
     let servers = shards.iter().flat_map(|shard| &shard.servers);
     let masters = servers.filter(|server| {
         view.nodes(server)
@@ -445,7 +448,7 @@ pub fn ask_filled(view: View<'_>, shards: &[Shard]) -> Vec<Query> {
 #[derive(Clone, Debug)]
 pub struct ClusterTopology<'a> {
     shards: &'a [Shard],
-    servers: BTreeMap<&'a str, &'a Nodes>,
+    servers: BTreeMap<&'a str, &'a ClusterNodes>,
 }
 
 /// The former name of [`ClusterTopology`].
@@ -457,7 +460,7 @@ pub struct ServerClusterView<'a> {
     /// The server that responded.
     pub server: &'a Server,
     /// The nodes that it knows, including itself.
-    pub nodes: &'a Nodes,
+    pub nodes: &'a ClusterNodes,
 }
 
 /// The former name of [`ServerClusterView`].

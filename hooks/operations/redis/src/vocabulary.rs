@@ -3,7 +3,7 @@
 use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_redis as redis;
-use midships_client_redis::migration::Task;
+use midships_client_redis::migration::SlotMigrationTask;
 
 use crate::guard::EvictionPermit;
 pub use crate::query::{Answer, Query};
@@ -27,15 +27,18 @@ pub enum Command {
     /// Change a StatefulSet, a pod or a PVC.
     Change(Box<Change>),
     /// Migrate slots key by key, running the tasks concurrently for a short, bounded time.
-    Move(Vec<Task>),
+    Move(Vec<SlotMigrationTask>),
     /// Migrate slots atomically on Redis 8.4 and later, starting as many of the tasks as a short time allows.
-    Import(Vec<Task>),
+    Import(Vec<SlotMigrationTask>),
 }
 
 impl Command {
     /// Promotes a replica, in agreement with its master.
     pub(crate) fn switchover(replica: &str) -> Self {
-        Self::redis(replica, redis::Request::Failover(redis::Failover::Agreed))
+        Self::redis(
+            replica,
+            redis::Request::Failover(redis::FailoverMode::Agreed),
+        )
     }
 
     /// Creates a command for the server at `address`.

@@ -28,21 +28,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{ElectedBroker, Request, TopicConfiguration};
 use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
 use midships_model::fields::StorageMode;
-use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
+use midships_model::rocketmq::{OrderedTopicPolicy, RetainedPvcPolicy};
 use midships_operations_workloads::operation;
 
-use crate::desired::{Broker, Desired, Phase};
+use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::health::{self, ReleaseHealth};
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
 use crate::scene::PlanContext;
 use crate::steps::addition::{agreed_order, copied_topics, version};
 use crate::steps::key_values::order_queries;
-use crate::steps::{AdditionPart, DeletedBrokers, RocketmqStep, ScaleOutCopy};
+use crate::steps::{DeletedBrokers, RocketmqStep, ScaleOutCopy, ScaleOutStepKind};
 use crate::survey::{self, nothing, wait_for_unresponsive};
 use crate::view::{
-    View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
-    ask_stateful_sets,
+    ObservationReader, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end,
+    ask_pods, ask_stateful_sets,
 };
 use crate::vocabulary::{Answer, Query};
 
@@ -52,7 +52,7 @@ const NAMED: usize = 5;
 /// Copies topics, subscription groups and the order configuration to a release's new broker groups.
 #[derive(Clone, Debug)]
 pub struct AddBrokers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
     /// Whether to copy topics only to masters that lost their volume or whose earlier copy was
     /// interrupted.
@@ -76,7 +76,7 @@ type AdditionFindings = (ScaleOutCopy, Vec<(Broker, MasterState)>);
 impl AddBrokers {
     /// Creates the operation that fills a release's new groups.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             desired,
             phase,
@@ -86,7 +86,7 @@ impl AddBrokers {
 
     /// Creates an operation that copies topics only to masters that lost their volume or whose
     /// earlier copy was interrupted. Other groups may be empty on purpose.
-    pub(crate) fn repairing(desired: Desired, phase: Phase) -> Self {
+    pub(crate) fn repairing(desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             desired,
             phase,
@@ -95,11 +95,11 @@ impl AddBrokers {
     }
 
     fn reuses_volumes(&self) -> bool {
-        self.desired.kept_volumes == KeptVolumes::Reuse
+        self.desired.kept_volumes == RetainedPvcPolicy::Reuse
     }
 
     /// The brokers that this upgrade adds. Empty on the first install.
-    fn added_brokers(&self, view: View<'_>) -> Vec<&Broker> {
+    fn added_brokers(&self, view: ObservationReader<'_>) -> Vec<&Broker> {
         let Ok((sets, pods)) = view.sets_and_pods(&self.desired.full_name) else {
             return Vec::new();
         };
@@ -121,7 +121,7 @@ impl AddBrokers {
     fn stale_registrations(
         &self,
         coming: &[&Broker],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<DeletedBrokers, Unanswered> {
         let mut gone = DeletedBrokers {
             controllers: self.desired.controllers.clone(),
@@ -197,7 +197,10 @@ impl AddBrokers {
     }
 
     /// Refuses to add brokers that would start on retained PVCs, unless the values allow it.
-    fn plan_before(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+    fn plan_before(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         let (sets, _) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -249,7 +252,10 @@ impl AddBrokers {
     }
 
     /// Finds the new masters and the master to copy from.
-    fn addition(&self, view: View<'_>) -> Result<Option<AdditionFindings>, Unanswered> {
+    fn addition(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Option<AdditionFindings>, Unanswered> {
         view.inventory(&self.desired.full_name)?;
         let is_lost = |master: &Broker| {
             ReleaseHealth::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
@@ -286,12 +292,15 @@ impl AddBrokers {
             source: source.clone(),
             targets,
             name_servers: self.desired.name_servers.clone(),
-            spread: self.desired.ordered_topics == OrderedTopics::Spread,
+            spread: self.desired.ordered_topics == OrderedTopicPolicy::Spread,
         };
         Ok(Some((addition, found)))
     }
 
-    fn survey(&self, view: View<'_>) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
+    fn survey(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         let nothing = |why: String| Ok(PlanningOutcome::Nothing { why });
         let Some((addition, found)) = self.addition(view)? else {
             return Ok(PlanningOutcome::Refused(Problem {
@@ -347,7 +356,7 @@ impl AddBrokers {
     fn check_attributes(
         addition: &ScaleOutCopy,
         topics: &[&TopicConfiguration],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
         let from = version(&addition.source, view)?;
         for target in &addition.targets {
@@ -375,19 +384,19 @@ impl AddBrokers {
     fn steps(&self, addition: &ScaleOutCopy, unmarked: Vec<String>) -> Vec<RocketmqStep> {
         let mut parts = Vec::new();
         if !unmarked.is_empty() {
-            parts.push(AdditionPart::GroupsMarked(unmarked));
+            parts.push(ScaleOutStepKind::GroupsMarked(unmarked));
         }
         for part in [
-            AdditionPart::SubscriptionGroupsCopied,
-            AdditionPart::TopicsCopied,
-            AdditionPart::OffsetsBegun,
+            ScaleOutStepKind::SubscriptionGroupsCopied,
+            ScaleOutStepKind::TopicsCopied,
+            ScaleOutStepKind::OffsetsBegun,
         ] {
             let names = addition.targets.iter().map(|target| target.name.clone());
             parts.extend(names.map(part));
         }
-        parts.push(AdditionPart::TopicsEqual);
+        parts.push(ScaleOutStepKind::TopicsEqual);
         if addition.spread {
-            parts.push(AdditionPart::OrderConfigurationExtended);
+            parts.push(ScaleOutStepKind::OrderConfigurationExtended);
         }
         let step = |part| RocketmqStep::GroupsAdded {
             addition: addition.clone(),
@@ -397,7 +406,7 @@ impl AddBrokers {
         steps.push(RocketmqStep::BrokersRegistered {
             scene: PlanContext::of(&self.desired, self.desired.name_servers.clone()),
         });
-        steps.push(step(AdditionPart::MarksRemoved));
+        steps.push(step(ScaleOutStepKind::MarksRemoved));
         steps
     }
 }
@@ -407,7 +416,11 @@ fn claim_of(broker: &Broker) -> String {
     format!("data-{}", broker.pod)
 }
 
-fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<MasterState, Unanswered> {
+fn state(
+    master: &Broker,
+    lost_volume: bool,
+    view: ObservationReader<'_>,
+) -> Result<MasterState, Unanswered> {
     if view
         .subscription_groups(&master.address)?
         .contains_key(MARK)
@@ -443,7 +456,7 @@ impl Operation for AddBrokers {
     );
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_pods(cluster)];
         if self.phase == Phase::Before {
@@ -481,7 +494,7 @@ impl Operation for AddBrokers {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if self.phase == Phase::Before {
             return self.plan_before(view).unwrap_or_else(|unanswered| {
                 wait_for_unresponsive(&unanswered.object, &unanswered.why)

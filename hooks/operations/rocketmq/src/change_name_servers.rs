@@ -23,14 +23,16 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Respons
 use midships_model::fields::StorageMode;
 use sha2::{Digest, Sha256};
 
-use crate::desired::{Broker, Desired, Phase};
+use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::fixed;
 use crate::health::{self, ReleaseHealth};
 use crate::recovery::stateful_sets;
 use crate::scene::PlanContext;
 use crate::steps::{self, BrokerNameServers, RestartReason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait};
-use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
+use crate::view::{
+    BrokerSettings, ObservationReader, ask_config_map, ask_pods, ask_stateful_sets, list_of,
+};
 use crate::vocabulary::{Answer, Query};
 
 /// How long a name server keeps listing a broker that stopped registering, plus a margin, in
@@ -45,14 +47,14 @@ type Observation = Responses<Query, Answer>;
 /// Moves a release's brokers to the desired name server list.
 #[derive(Clone, Debug)]
 pub struct ChangeNameServers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl ChangeNameServers {
     /// Creates the operation that applies a release's name server list.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 }
@@ -117,7 +119,7 @@ impl Operation for ChangeNameServers {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![
             ask_stateful_sets(cluster),
@@ -149,7 +151,7 @@ impl Operation for ChangeNameServers {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),
@@ -200,7 +202,7 @@ impl ChangeNameServers {
     }
 
     /// Whether the upgrade changes the name servers that brokers must use.
-    fn changes(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
+    fn changes(&self, view: ObservationReader<'_>, leaving: &ServerChanges<'_>) -> bool {
         let read = view
             .config_map(&self.desired.broker_config_map())
             .ok()
@@ -210,7 +212,7 @@ impl ChangeNameServers {
             || applied.map(|list| list.trim()) != Some(self.desired.list().as_str())
     }
 
-    fn queries_before(&self, view: View<'_>) -> Vec<Query> {
+    fn queries_before(&self, view: ObservationReader<'_>) -> Vec<Query> {
         let Ok(sets) = view.stateful_sets(&self.desired.full_name) else {
             return Vec::new();
         };
@@ -240,7 +242,7 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_before(&self, view: View<'_>) -> PlanningResult {
+    fn plan_before(&self, view: ObservationReader<'_>) -> PlanningResult {
         let (sets, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -327,7 +329,11 @@ impl ChangeNameServers {
 
     /// Whether only the upgrade can restore service: every name server that stays is failing, and
     /// those being removed hold no key-value configuration that would be lost.
-    fn only_new_values_help(&self, view: View<'_>, leaving: &ServerChanges<'_>) -> bool {
+    fn only_new_values_help(
+        &self,
+        view: ObservationReader<'_>,
+        leaving: &ServerChanges<'_>,
+    ) -> bool {
         let health = ReleaseHealth::of(&self.desired.full_name, view);
         let namespaces = &self.desired.key_value_namespaces;
         let is_empty = |server: &String| {
@@ -346,7 +352,7 @@ impl ChangeNameServers {
     /// Waits, then refuses, while a name server to be removed lists brokers of other releases.
     fn check_foreign_brokers(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         leaving: &ServerChanges<'_>,
     ) -> Option<PlanningOutcome<RocketmqStep>> {
         let going = leaving.brokers.iter();
@@ -388,7 +394,7 @@ impl ChangeNameServers {
     /// name servers disagree on the key-value configuration that new ones must receive.
     fn check_lists(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
     ) -> Option<PlanningOutcome<RocketmqStep>> {
         let list = self.desired.list();
@@ -473,7 +479,7 @@ impl ChangeNameServers {
     /// read-only or a broker is stopping, because clients would have fewer brokers to switch to.
     fn check_restarts(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
         sets: &[kubernetes::StatefulSet],
     ) -> Option<PlanningOutcome<RocketmqStep>> {
@@ -533,7 +539,7 @@ impl ChangeNameServers {
     /// Plans the steps that move brokers off the name servers that Helm will remove.
     fn plan_leaving(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         leaving: &ServerChanges<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
         remaining: Vec<String>,
@@ -600,7 +606,11 @@ impl ChangeNameServers {
     }
 
     /// The name servers that list no broker of this release, which means that they are new.
-    fn servers_without_brokers(&self, view: View<'_>, servers: &[String]) -> Vec<String> {
+    fn servers_without_brokers(
+        &self,
+        view: ObservationReader<'_>,
+        servers: &[String],
+    ) -> Vec<String> {
         servers
             .iter()
             .filter(|server| {
@@ -616,7 +626,7 @@ impl ChangeNameServers {
             .collect()
     }
 
-    fn queries_after(&self, view: View<'_>) -> Vec<Query> {
+    fn queries_after(&self, view: ObservationReader<'_>) -> Vec<Query> {
         let Ok(_) = view.stateful_sets(&self.desired.full_name) else {
             return Vec::new();
         };
@@ -635,7 +645,7 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_after(&self, view: View<'_>) -> PlanningResult {
+    fn plan_after(&self, view: ObservationReader<'_>) -> PlanningResult {
         let (_, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if let Some(planning) = self.check_name_servers(view, pods) {
             return Ok(planning);
@@ -660,7 +670,7 @@ impl ChangeNameServers {
     /// Waits until every desired name server responds and the pods of the removed ones are gone.
     fn check_name_servers(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         pods: &[kubernetes::Pod],
     ) -> Option<PlanningOutcome<RocketmqStep>> {
         let mut missing = Vec::new();
@@ -715,7 +725,10 @@ impl ChangeNameServers {
     }
 
     /// Refuses if the ConfigMap would give brokers a different list at their next start.
-    fn check_config_map(&self, view: View<'_>) -> Option<PlanningOutcome<RocketmqStep>> {
+    fn check_config_map(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Option<PlanningOutcome<RocketmqStep>> {
         let name = self.desired.broker_config_map();
         let found = match view.config_map(&name) {
             Ok(found) => found.and_then(|map| map.data.get("name-servers")),
@@ -744,7 +757,7 @@ impl ChangeNameServers {
 
     fn plan_list_update(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         settings: &[(&Broker, BrokerSettings<'_>)],
     ) -> PlanningOutcome<RocketmqStep> {
         let list = self.desired.list();
@@ -801,7 +814,10 @@ impl ChangeNameServers {
 
     /// Returns the planning result when every broker already has the desired name server list:
     /// nothing to do, or a wait for the registrations that are still missing.
-    fn plan_nothing(view: View<'_>, scene: &PlanContext) -> PlanningOutcome<RocketmqStep> {
+    fn plan_nothing(
+        view: ObservationReader<'_>,
+        scene: &PlanContext,
+    ) -> PlanningOutcome<RocketmqStep> {
         let scene = scene.as_seen(view);
         let (missing, done, total) = steps::registration::missing(&scene, view);
         if missing.is_empty() {

@@ -5,22 +5,22 @@ mod tests;
 
 use midships_client_rocketmq::{Request, TopicConfiguration, system};
 use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unanswered};
-use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
+use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
 use midships_operations_workloads::operation;
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::scene::PlanContext;
-use crate::steps::condition::Condition;
+use crate::steps::condition::StepBehavior;
 use crate::steps::{RocketmqStep, TopicAndGroupDeclarations};
 use crate::survey::{self, nothing};
-use crate::view::{View, ask_config_map};
+use crate::view::{ObservationReader, ask_config_map};
 use crate::vocabulary::{Answer, Command, Query};
 use crate::{health, metadata};
 
 /// Creates and updates the topics and consumer groups that a release's values declare.
 #[derive(Clone, Debug)]
 pub struct DeclareTopics {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
     declaration: TopicAndGroupDeclarations,
 }
@@ -28,7 +28,7 @@ pub struct DeclareTopics {
 /// The error to report if the values declare a topic or consumer group with a name that RocketMQ
 /// reserves.
 #[must_use]
-pub fn reserved_name(desired: &Desired) -> Option<Problem> {
+pub fn reserved_name(desired: &DesiredRelease) -> Option<Problem> {
     let cluster = &desired.brokers.first()?.cluster;
     let is_own_name =
         |name: &str| name == cluster || desired.brokers.iter().any(|broker| broker.name == name);
@@ -58,11 +58,11 @@ pub fn reserved_name(desired: &Desired) -> Option<Problem> {
 impl DeclareTopics {
     /// Validates the declarations before an upgrade, and applies them after it.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         let declaration = TopicAndGroupDeclarations {
             scene: PlanContext::of(&desired, Vec::new()),
             declared: desired.declared.clone(),
-            spread: desired.ordered_topics == OrderedTopics::Spread,
+            spread: desired.ordered_topics == OrderedTopicPolicy::Spread,
         };
         Self {
             desired,
@@ -76,7 +76,7 @@ impl DeclareTopics {
     /// # Errors
     /// When a master or a name server did not respond.
     pub fn differences(&self, seen: &Responses<Query, Answer>) -> Result<Vec<String>, Unanswered> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut differences = Vec::new();
         for command in self.declaration.commands(view)? {
             let Command::Rocketmq { address, request } = command else {
@@ -124,7 +124,7 @@ impl DeclareTopics {
 
     /// Refuses a new queue count for an ordered topic. It checks only the servers that respond,
     /// because those that are down or not created yet must not block the upgrade.
-    fn remapping(&self, view: View<'_>) -> Option<Problem> {
+    fn remapping(&self, view: ObservationReader<'_>) -> Option<Problem> {
         // Do not block a rollback, because the user cannot change its values. It leaves the topic's
         // queues as they are.
         if health::is_rollback(&self.desired, view) {
@@ -184,7 +184,9 @@ impl Operation for DeclareTopics {
     );
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let mut queries = self.declaration.queries(false, View::new(seen));
+        let mut queries = self
+            .declaration
+            .queries(false, ObservationReader::new(seen));
         if self.phase == Phase::Before {
             queries.push(ask_config_map(&self.desired.after_config_map()));
         }
@@ -192,7 +194,7 @@ impl Operation for DeclareTopics {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         if let Some(problem) = reserved_name(&self.desired) {
             return PlanningOutcome::Refused(problem);
         }

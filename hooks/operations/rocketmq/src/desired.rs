@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
-use midships_client_rocketmq::{ClusterInfo, Election};
+use midships_client_rocketmq::{ClusterInfo, MasterElectionState};
 use midships_engine::journal::hexadecimal;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
-use midships_model::manifest::values::Naming;
-use midships_model::rocketmq::names::{Names, Role};
+use midships_model::manifest::values::BrokerNamingScheme;
+use midships_model::rocketmq::names::{BrokerRole, ReleaseObjectNames};
 use midships_model::rocketmq::topics::{ConsumerGroup, Topic};
 use midships_model::rocketmq::{
-    KeptVolumes, NAME_SERVER_PORT, NameServerSource, ORDER_CONFIGURATION, OrderedTopics, Timing,
-    Values,
+    NAME_SERVER_PORT, NameServerSource, ORDER_CONFIGURATION, OrderedTopicPolicy, RetainedPvcPolicy,
+    SyncMode, Values,
 };
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -87,7 +87,7 @@ impl Broker {
 
     /// Whether the controllers count it as in sync with the master of its group.
     #[must_use]
-    pub fn is_in_sync(&self, election: &Election) -> bool {
+    pub fn is_in_sync(&self, election: &MasterElectionState) -> bool {
         election
             .in_sync
             .iter()
@@ -96,7 +96,7 @@ impl Broker {
 
     /// Whether the controllers have a broker at its address in their record of its group.
     #[must_use]
-    pub fn is_known_to(&self, election: &Election) -> bool {
+    pub fn is_known_to(&self, election: &MasterElectionState) -> bool {
         election.brokers().any(|known| self.is_at(&known.address))
     }
 
@@ -159,7 +159,7 @@ pub use self::DeclaredMetadata as Declared;
 
 /// The desired state of a release.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Desired {
+pub struct DesiredRelease {
     /// The release's full name, which labels its objects.
     pub full_name: String,
     /// The DNS zone of its namespace's Services, such as `shop.svc.cluster.local`.
@@ -202,9 +202,9 @@ pub struct Desired {
     /// The name of the group from which new groups get topics and subscription groups.
     pub source_group: String,
     /// Whether new groups get ordered topics as well.
-    pub ordered_topics: OrderedTopics,
+    pub ordered_topics: OrderedTopicPolicy,
     /// How to treat retained PVCs of earlier brokers that had the same names as new ones.
-    pub kept_volumes: KeptVolumes,
+    pub kept_volumes: RetainedPvcPolicy,
     /// How broker groups are drained during a scale-in.
     pub drain: DrainSettings,
     /// How the StatefulSets with HostPath volumes are pinned to the nodes that hold their data.
@@ -219,18 +219,25 @@ pub struct Desired {
     pub digest: String,
 }
 
-impl Desired {
+/// The former name of [`DesiredRelease`].
+pub use self::DesiredRelease as Desired;
+
+impl DesiredRelease {
     /// Resolves a release's values, with the default `brokers.naming`.
     #[must_use]
-    pub fn of(file: &desired::Desired<Values>, revision: Option<u64>) -> Self {
-        Self::named(file, Naming::Auto, revision)
+    pub fn of(file: &desired::DesiredRelease<Values>, revision: Option<u64>) -> Self {
+        Self::named(file, BrokerNamingScheme::Auto, revision)
     }
 
     /// Resolves a release's values, with the given `brokers.naming`.
     #[must_use]
-    pub fn named(file: &desired::Desired<Values>, naming: Naming, revision: Option<u64>) -> Self {
+    pub fn named(
+        file: &desired::DesiredRelease<Values>,
+        naming: BrokerNamingScheme,
+        revision: Option<u64>,
+    ) -> Self {
         let values = &file.values;
-        let names = Names {
+        let names = ReleaseObjectNames {
             full_name: file.full_name.clone(),
             namespace: file.namespace.clone(),
             cluster_domain: values.cluster_domain.clone(),
@@ -239,15 +246,15 @@ impl Desired {
             NameServerSource::Own => values.name_servers.count,
             NameServerSource::Release | NameServerSource::Addresses => 0,
         };
-        let broker = |(group, role): (u32, Role)| {
-            let name = Role::of(
+        let broker = |(group, role): (u32, BrokerRole)| {
+            let name = BrokerRole::of(
                 role.number(),
-                values.controllers.enabled && naming == Naming::Auto,
+                values.controllers.enabled && naming == BrokerNamingScheme::Auto,
             );
             let host = names.broker_host(group, name);
             let id = match role {
-                Role::Master | Role::Replica(_) => Some(role.number().into()),
-                Role::Elected(_) => None,
+                BrokerRole::Master | BrokerRole::Replica(_) => Some(role.number().into()),
+                BrokerRole::Elected(_) => None,
             };
             let port = values.outside.broker_port(group, role.number());
             Broker {
@@ -286,7 +293,7 @@ impl Desired {
             source_group: values.broker_name(&names, values.brokers.new_groups_from),
             full_name: names.full_name,
             encrypted: !values.tls.secret_name.is_empty(),
-            synchronous: values.brokers.replication == Timing::Synchronous,
+            synchronous: values.brokers.replication == SyncMode::Synchronous,
             name_server_tag: values.name_servers.image.tag.clone(),
             broker_tag: values.brokers.image.tag.clone(),
             name_server_template: file.templates.get("nameServer").cloned(),
@@ -501,7 +508,7 @@ impl Desired {
 }
 
 /// A digest of a release's names, templates and values.
-fn digest(file: &desired::Desired<Values>) -> String {
+fn digest(file: &desired::DesiredRelease<Values>) -> String {
     hexadecimal(&Sha256::digest(file.fingerprint_json().unwrap_or_default()))
 }
 

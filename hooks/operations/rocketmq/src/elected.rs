@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
 
-use crate::desired::{Broker, Desired, Phase, without_one_master};
+use crate::desired::{Broker, DesiredRelease, Phase, without_one_master};
 use crate::steps::RocketmqStep;
 use crate::survey::waiting;
-use crate::view::{View, ask_pods, ask_stateful_sets, settings_query};
+use crate::view::{ObservationReader, ask_pods, ask_stateful_sets, settings_query};
 use crate::vocabulary::{Answer, Query};
 
 /// An operation on a release whose masters are elected.
 pub struct ElectedMastersOperation<O> {
-    desired: Desired,
-    make: fn(Desired, Phase) -> O,
+    desired: DesiredRelease,
+    make: fn(DesiredRelease, Phase) -> O,
     phase: Phase,
     /// The operation without broker IDs, which supplies the name, fingerprint and limits.
     unseen: O,
@@ -26,7 +26,11 @@ pub use self::ElectedMastersOperation as Elected;
 impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
     /// Wraps the operation that `make` builds from the desired state and the observed broker IDs.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase, make: fn(Desired, Phase) -> O) -> Self {
+    pub fn new(
+        desired: DesiredRelease,
+        phase: Phase,
+        make: fn(DesiredRelease, Phase) -> O,
+    ) -> Self {
         let unseen = make(desired.clone(), phase);
         Self {
             desired,
@@ -37,7 +41,7 @@ impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
     }
 
     /// The brokers that have a pod, including those that the new values remove.
-    fn existing_brokers(&self, view: View<'_>) -> Vec<Broker> {
+    fn existing_brokers(&self, view: ObservationReader<'_>) -> Vec<Broker> {
         let cluster = &self.desired.full_name;
         let Ok((sets, pods)) = view.sets_and_pods(cluster) else {
             return Vec::new();
@@ -55,12 +59,12 @@ impl<O: Operation<Step = RocketmqStep>> ElectedMastersOperation<O> {
     }
 
     /// The desired state with the currently observed broker IDs.
-    fn desired(&self, view: View<'_>) -> Desired {
+    fn desired(&self, view: ObservationReader<'_>) -> DesiredRelease {
         self.desired
             .with_ids(view.ids(self.existing_brokers(view).iter()))
     }
 
-    fn seen(&self, view: View<'_>) -> O {
+    fn seen(&self, view: ObservationReader<'_>) -> O {
         (self.make)(self.desired(view), self.phase)
     }
 }
@@ -90,7 +94,7 @@ impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O>
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
         wanted.extend(self.existing_brokers(view).iter().map(settings_query));
@@ -103,7 +107,7 @@ impl<O: Operation<Step = RocketmqStep>> Operation for ElectedMastersOperation<O>
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         // Require exactly one master per group only in the post-upgrade phase, because the new
         // values may be the fix for a group without a master.
         if self.phase == Phase::After

@@ -13,7 +13,7 @@ use crate::creation::{
     CONSENSUS_VARIABLE, ENCRYPTION_VARIABLE, NAME_VARIABLE, cluster_of, host_of, port_of,
 };
 pub use crate::creation::{CreateOnlySettings, DesiredStorage};
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 
 /// The `broker.conf` key for the size of a commit log file, in bytes.
 const FILE_SIZE_KEY: &str = "mappedFileSizeCommitLog=";
@@ -22,7 +22,7 @@ const MEBIBYTE: u64 = 1_048_576;
 /// The error for the first create-only field that the new values change, if any.
 #[must_use]
 pub fn changed(
-    desired: &Desired,
+    desired: &DesiredRelease,
     sets: &[StatefulSet],
     broker_configuration: Option<&ConfigMap>,
 ) -> Option<Problem> {
@@ -112,7 +112,7 @@ pub fn changed(
 }
 
 /// The error for values that would give a broker another name, and so another volume.
-fn renamed(desired: &Desired, set: &str) -> Problem {
+fn renamed(desired: &DesiredRelease, set: &str) -> Problem {
     if desired.is_numbered() {
         Problem::new(
             "brokers.naming",
@@ -132,7 +132,7 @@ fn renamed(desired: &Desired, set: &str) -> Problem {
 /// the existing ones are restarted. Kubernetes restarts the controllers before any broker.
 #[must_use]
 pub fn encrypted_together(
-    desired: &Desired,
+    desired: &DesiredRelease,
     sets: &[StatefulSet],
     pods: &[Pod],
 ) -> Option<Problem> {
@@ -180,7 +180,7 @@ pub fn encrypted_together(
 }
 
 /// Whether any broker pod's use of TLS differs from the desired one.
-pub(crate) fn is_encryption_changing(desired: &Desired, pods: &[Pod]) -> bool {
+pub(crate) fn is_encryption_changing(desired: &DesiredRelease, pods: &[Pod]) -> bool {
     let speaks_tls = |pod: &Pod| pod.environment.contains_key(ENCRYPTION_VARIABLE);
     desired.brokers.iter().any(|broker| {
         let pod = pods.iter().find(|pod| pod.name == broker.pod);
@@ -190,7 +190,7 @@ pub(crate) fn is_encryption_changing(desired: &Desired, pods: &[Pod]) -> bool {
 
 /// The error for a changed create-only field of the controllers, if any. Disabling the controllers
 /// is detected from the brokers instead.
-fn other_controllers(desired: &Desired, set: &StatefulSet) -> Option<Problem> {
+fn other_controllers(desired: &DesiredRelease, set: &StatefulSet) -> Option<Problem> {
     if !desired.is_elected() {
         return None;
     }

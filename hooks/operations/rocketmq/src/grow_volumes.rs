@@ -6,25 +6,25 @@ use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::volumes::{Planner, UNCHANGED};
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::health;
 use crate::recovery::stateful_sets::is_recreated;
 use crate::steps::RocketmqStep;
 use crate::survey::{self, nothing, wait_for_unresponsive};
-use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_claims, ask_config_map, ask_stateful_sets};
 use crate::vocabulary::{Answer, Query};
 
 /// Expands the PVCs of a release. It runs only in the pre-upgrade phase.
 #[derive(Clone, Debug)]
 pub struct GrowVolumes {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl GrowVolumes {
     /// Grows the volumes of a release.
     #[must_use]
-    pub fn new(desired: Desired) -> Self {
+    pub fn new(desired: DesiredRelease) -> Self {
         let phase = Phase::Before;
         Self { desired, phase }
     }
@@ -66,7 +66,7 @@ impl Operation for GrowVolumes {
     operation!(self, "grow_volumes");
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = vec![ask_stateful_sets(cluster)];
         let resized = view
@@ -81,7 +81,7 @@ impl Operation for GrowVolumes {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let sets = match view.stateful_sets(cluster) {
             Ok(sets) => sets,

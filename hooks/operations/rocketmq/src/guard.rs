@@ -8,7 +8,7 @@ use midships_engine::step::Responses;
 use crate::desired::Broker;
 use crate::query::{Answer, Query};
 use crate::restart_targets::{NameServerRestart, UnresponsivePod};
-use crate::view::View;
+use crate::view::ObservationReader;
 
 /// Permission to evict one pod, based on the latest observation. Its fields are private, so that
 /// only [`clear`] and the other checks of this module can create one.
@@ -52,7 +52,7 @@ pub fn clear(
     affected: Option<&Broker>,
     seen: &Responses<Query, Answer>,
 ) -> Result<EvictionPermit, String> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let pods = view.pods(cluster).map_err(|unanswered| unanswered.why)?;
     let others: BTreeSet<&str> = brokers
         .iter()
@@ -115,7 +115,7 @@ pub fn clear_name_server(
     pod: &Pod,
     seen: &Responses<Query, Answer>,
 ) -> Result<EvictionPermit, String> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     // Read which brokers the name server to restart lists, because the other name servers must list
     // them too. If it does not respond, it provides no routes that they must cover.
     let listed = view.cluster_info(&renewal.address).ok();

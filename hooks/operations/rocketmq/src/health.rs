@@ -3,16 +3,16 @@
 
 use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::growth;
-use midships_client_kubernetes::inventory::{CREATED_TOGETHER, Inventory};
+use midships_client_kubernetes::inventory::{CREATED_TOGETHER, ReleaseInventory};
 use midships_engine::step::Moment;
 
-use crate::desired::{Broker, Desired};
-use crate::view::{View, ask_inventory, ask_pods, ask_stateful_sets};
+use crate::desired::{Broker, DesiredRelease};
+use crate::view::{ObservationReader, ask_inventory, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// The queries that [`ReleaseHealth`] needs. The inventory of the release's StatefulSets, pods and
 /// PVCs is requested only if a pod is not ready.
-pub(crate) fn queries(cluster: &str, view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(cluster: &str, view: ObservationReader<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
     if let Ok((sets, pods)) = view.sets_and_pods(cluster) {
         let mut names = sets.iter().flat_map(|set| {
@@ -26,7 +26,7 @@ pub(crate) fn queries(cluster: &str, view: View<'_>) -> Vec<Query> {
 }
 
 /// Whether Helm is returning to an earlier revision. Needs the ConfigMap of the post-upgrade Job.
-pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
+pub(crate) fn is_rollback(desired: &DesiredRelease, view: ObservationReader<'_>) -> bool {
     let applied = view.config_map(&desired.after_config_map());
     growth::is_rollback(desired.revision, applied.ok().flatten())
 }
@@ -34,16 +34,16 @@ pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
 /// The health of a release's pods, read from the inventory of its StatefulSets, pods and PVCs. If
 /// the inventory was not queried, every check returns `false`.
 #[derive(Clone, Copy)]
-pub(crate) struct ReleaseHealth<'a>(Option<&'a Inventory>);
+pub(crate) struct ReleaseHealth<'a>(Option<&'a ReleaseInventory>);
 
-impl<'a> From<&'a Inventory> for ReleaseHealth<'a> {
-    fn from(inventory: &'a Inventory) -> Self {
+impl<'a> From<&'a ReleaseInventory> for ReleaseHealth<'a> {
+    fn from(inventory: &'a ReleaseInventory) -> Self {
         Self(Some(inventory))
     }
 }
 
 impl<'a> ReleaseHealth<'a> {
-    pub(crate) fn of(cluster: &str, view: View<'a>) -> Self {
+    pub(crate) fn of(cluster: &str, view: ObservationReader<'a>) -> Self {
         Self(view.inventory(cluster).ok())
     }
 
@@ -99,7 +99,7 @@ impl<'a> ReleaseHealth<'a> {
     /// Whether a master's volume was lost and recreated. That is the case if the volume is younger
     /// than the master's StatefulSet, or than the volume of a later broker in the release, which
     /// cannot have been added before this master.
-    pub(crate) fn lost_volume(self, master: &Broker, desired: &Desired) -> bool {
+    pub(crate) fn lost_volume(self, master: &Broker, desired: &DesiredRelease) -> bool {
         let Some(created) = self.volume_created(master, desired) else {
             return false;
         };
@@ -116,7 +116,7 @@ impl<'a> ReleaseHealth<'a> {
             .any(|earlier| created > earlier + CREATED_TOGETHER)
     }
 
-    fn volume_created(self, broker: &Broker, desired: &Desired) -> Option<Moment> {
+    fn volume_created(self, broker: &Broker, desired: &DesiredRelease) -> Option<Moment> {
         let found = self.0?;
         match found.workload(broker.stateful_set())?.set.data {
             DataVolume::Claim { .. } => Some(found.volume(&broker.pod)?.created),

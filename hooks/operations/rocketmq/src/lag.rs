@@ -13,7 +13,7 @@ use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Broker;
 use crate::metadata::{is_dead_letters, is_system_group, user_groups, user_topics};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
 /// The key prefix of the runtime entries for each delay level. A value such as `7,9` gives the
@@ -108,7 +108,7 @@ pub(crate) struct MasterBacklog {
 /// The error to report if a master's settings make its undelivered messages impossible to count.
 pub(crate) fn check_countable(
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Problem>, Unanswered> {
     let settings = view.settings(&master.address)?;
     let is_hidden = settings
@@ -127,7 +127,11 @@ pub(crate) fn check_countable(
 }
 
 /// The queries needed to count a master's undelivered messages, given the responses so far.
-pub(crate) fn queries(master: &Broker, discard_unread: bool, view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(
+    master: &Broker,
+    discard_unread: bool,
+    view: ObservationReader<'_>,
+) -> Vec<Query> {
     let ask = |request: Request| Query::rocketmq(&master.address, request);
     let mut wanted = vec![
         ask(Request::BrokerConfiguration),
@@ -182,7 +186,7 @@ pub(crate) fn queries(master: &Broker, discard_unread: bool, view: View<'_>) -> 
 /// in the statistics of a consumer group.
 fn topics_with_read_only_queues<'a>(
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
     if view.settings(&master.address)?.version >= ProductVersion::FIRST_OF_FIVE {
         return Ok(Vec::new());
@@ -204,7 +208,7 @@ fn waiting<'a>(
     master: &Broker,
     topic: &TopicConfiguration,
     broadcast: &BTreeSet<String>,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     let groups = view.subscription_groups(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
@@ -239,7 +243,7 @@ pub(crate) fn internal_groups(master: &Broker) -> [(String, &'static str); 2] {
 /// The groups that subscribe to topics without having an offset for them, with those topics.
 fn unrecorded<'a>(
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeMap<&'a str, BTreeSet<&'a str>>, Unanswered> {
     let offsets = view.consumer_offsets(&master.address)?;
     let mut found: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
@@ -265,7 +269,7 @@ fn unrecorded<'a>(
 pub(crate) fn lag(
     master: &Broker,
     discard_unread: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<MasterBacklog, Unanswered> {
     let settings = view.settings(&master.address)?;
     let mut lag = MasterBacklog {
@@ -316,7 +320,7 @@ pub(crate) fn lag(
 pub(crate) fn without_consumer(
     master: &Broker,
     topic: &TopicConfiguration,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<UndeliveredMessages>, Unanswered> {
     // Retry and dead-letter topics belong to one group and have their own rules.
     if topic.name.starts_with(RETRY_PREFIX) || is_dead_letters(&topic.name) {
@@ -366,7 +370,7 @@ pub(crate) fn behind(
     topic: &TopicConfiguration,
     group: &str,
     version: ProductVersion,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<(u32, i64)>, Unanswered> {
     let offsets = view.consumer_offsets(&master.address)?;
     let places = view.topic_statistics(&master.address, &topic.name)?;
@@ -410,7 +414,7 @@ fn remainder(
 /// The undelivered messages of each delay level, as the level, its delivered offset and the count.
 pub(crate) fn delayed<'a>(
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<(&'a str, i64, UndeliveredMessages)>, Unanswered> {
     let mut found = Vec::new();
     for (key, value) in view.runtime(&master.address)? {
@@ -439,7 +443,7 @@ pub(crate) fn delayed<'a>(
 /// The undelivered timer messages. These include pending POP revive entries.
 pub(crate) fn timed(
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<UndeliveredMessages>, Unanswered> {
     let who = "scheduled delivery";
     let runtime = view.runtime(&master.address)?;
@@ -474,7 +478,7 @@ pub(crate) fn timed(
 /// Adds the half messages and POP revive entries that the broker has not processed.
 pub(crate) fn internal(
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     lag: &mut MasterBacklog,
 ) -> Result<(), Unanswered> {
     let topics = view.topic_configurations(&master.address)?;

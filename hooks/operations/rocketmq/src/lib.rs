@@ -1,7 +1,7 @@
 //! Operations on a live RocketMQ cluster, such as scaling, rolling restarts and topic transfers.
 //!
 //! Each operation implements the engine's `Operation` trait and does no I/O. It compares the
-//! release's [`Desired`] state with an observation, which it reads through a [`View`](view::View),
+//! release's [`DesiredRelease`] state with an observation, which it reads through an [`ObservationReader`](view::ObservationReader),
 //! and returns a plan. Most plans consist of [`RocketmqStep`](steps::RocketmqStep)s, which send a
 //! [`Query`] to observe and a [`Command`] to act. The operations that copy broker stores,
 //! [`copies`] and [`restore_masters`], have their own step types.
@@ -49,5 +49,7 @@ mod version;
 pub mod view;
 pub mod vocabulary;
 
-pub use desired::{Broker, Desired, Phase};
+/// The former name of [`DesiredRelease`].
+pub use desired::DesiredRelease as Desired;
+pub use desired::{Broker, DesiredRelease, Phase};
 pub use vocabulary::{Answer, Command, Query};

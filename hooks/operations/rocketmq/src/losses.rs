@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::desired::Broker;
 use crate::lag;
 use crate::metadata::{is_dead_letters, user_topics};
-use crate::view::{View, ask_log_end, settings_query};
+use crate::view::{ObservationReader, ask_log_end, settings_query};
 use crate::vocabulary::Query;
 
 /// The maximum number of topics that an error message lists.
@@ -32,7 +32,7 @@ pub struct ScaleInSafeguards {
 }
 
 impl ScaleInSafeguards {
-    pub(crate) fn queries(&self, removed: &[Broker], view: View<'_>) -> Vec<Query> {
+    pub(crate) fn queries(&self, removed: &[Broker], view: ObservationReader<'_>) -> Vec<Query> {
         let mut wanted = Vec::new();
         for broker in self.remaining.iter().chain(removed) {
             wanted.push(settings_query(broker));
@@ -62,7 +62,7 @@ impl ScaleInSafeguards {
     pub(crate) fn violation(
         &self,
         removed: &[Broker],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
         let is_writable = |broker: &&Broker| {
             view.settings(&broker.address)
@@ -93,7 +93,11 @@ impl ScaleInSafeguards {
 
 /// The queries for [`replica_ahead`]. The master is queried last, because its commit log keeps
 /// growing.
-pub(crate) fn replica_queries(replica: &Broker, master: &Broker, view: View<'_>) -> Vec<Query> {
+pub(crate) fn replica_queries(
+    replica: &Broker,
+    master: &Broker,
+    view: ObservationReader<'_>,
+) -> Vec<Query> {
     let mut wanted = ask_log_end(replica, view);
     if wanted.iter().all(|query| view.is_asked(query)) {
         wanted.extend(ask_log_end(master, view));
@@ -106,7 +110,7 @@ pub(crate) fn replica_queries(replica: &Broker, master: &Broker, view: View<'_>)
 pub(crate) fn replica_ahead(
     replica: &Broker,
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Problem>, Unanswered> {
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
@@ -136,7 +140,10 @@ pub(crate) fn only_copy(replica: &Broker, why: String) -> Problem {
 }
 
 /// Refuses while a master has messages in topics without a consumer group: no drain would ever deliver them.
-pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+pub(crate) fn unread(
+    master: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     let mut found = Vec::new();
     for topic in user_topics(master, view)? {
         found.extend(lag::without_consumer(master, topic, view)?);
@@ -168,7 +175,7 @@ pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
 pub(crate) fn check_topics_remain_writable(
     master: &Broker,
     staying: &[&Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Problem>, Unanswered> {
     let mut elsewhere = BTreeSet::new();
     for other in staying {
@@ -205,7 +212,10 @@ pub(crate) fn check_topics_remain_writable(
 }
 
 /// Refuses if this master holds dead-letter messages.
-pub(crate) fn dead_letters(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+pub(crate) fn dead_letters(
+    master: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     for topic in user_topics(master, view)? {
         if !is_dead_letters(&topic.name) {
             continue;

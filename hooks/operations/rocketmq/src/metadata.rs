@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 
 use crate::desired::Broker;
 use crate::metadata;
-use crate::view::{BrokerSettings, View};
+use crate::view::{BrokerSettings, ObservationReader};
 
 /// The name of a placeholder subscription group that marks a new master while topics are copied to
 /// it. It is stored on the broker, so it survives the loss of the operation's journal.
@@ -275,7 +275,7 @@ fn unordered(value: &Value) -> Value {
 /// operations.
 pub(crate) fn user_groups<'a>(
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeMap<&'a str, &'a SubscriptionGroup>, Unanswered> {
     let groups = view.subscription_groups(&master.address)?.iter();
     Ok(groups
@@ -287,7 +287,7 @@ pub(crate) fn user_groups<'a>(
 /// A master's topics without the system ones. Includes those created automatically for consumers.
 pub(crate) fn user_topics<'a>(
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
     let settings = view.settings(&master.address)?;
     let topics = view.topic_configurations(&master.address)?;

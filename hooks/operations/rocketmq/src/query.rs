@@ -1,6 +1,6 @@
 //! The queries of an observation, and their responses.
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::step::Responses;
 use {midships_client_kubernetes as kubernetes, midships_client_rocketmq as rocketmq};
 
@@ -26,7 +26,7 @@ pub enum Answer {
     /// A response from the Kubernetes API.
     Kubernetes(kubernetes::Answer),
     /// The inventory of a release.
-    Inventory(Inventory),
+    Inventory(ReleaseInventory),
     /// A response from a broker, a name server or a controller.
     Rocketmq(rocketmq::Answer),
 }

@@ -10,10 +10,10 @@ pub(crate) mod stateful_sets;
 
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Responses};
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::steps::{RocketmqStep, order_serving};
 use crate::survey::{self, or_wait, steps_or};
-use crate::view::{View, ask_inventory};
+use crate::view::{ObservationReader, ask_inventory};
 use crate::vocabulary::{Answer, Query};
 
 /// The job of one recovery operation.
@@ -47,7 +47,7 @@ pub use self::RecoveryTask as Task;
 #[derive(Clone, Debug)]
 pub struct RecoveryOperation {
     task: RecoveryTask,
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
@@ -57,7 +57,7 @@ pub use self::RecoveryOperation as Recovery;
 impl RecoveryOperation {
     /// The operation that performs a task in a phase.
     #[must_use]
-    pub fn new(task: RecoveryTask, desired: Desired, phase: Phase) -> Self {
+    pub fn new(task: RecoveryTask, desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             task,
             desired,
@@ -101,7 +101,7 @@ impl Operation for RecoveryOperation {
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let (desired, view) = (&self.desired, View::new(seen));
+        let (desired, view) = (&self.desired, ObservationReader::new(seen));
         view.unasked(match self.task {
             RecoveryTask::PinKnownPods | RecoveryTask::PinAllPods => {
                 vec![ask_inventory(&desired.full_name)]
@@ -117,7 +117,7 @@ impl Operation for RecoveryOperation {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let (desired, view) = (&self.desired, View::new(seen));
+        let (desired, view) = (&self.desired, ObservationReader::new(seen));
         let planned = match self.task {
             RecoveryTask::PinKnownPods => host_paths::plan(desired, self.phase, view),
             RecoveryTask::PinAllPods => host_paths::plan_all(desired, view),

@@ -6,12 +6,12 @@ use midships_engine::step::Operation;
 use crate::add_brokers::AddBrokers;
 use crate::change_name_servers::ChangeNameServers;
 use crate::declare_topics::DeclareTopics;
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::elected::ElectedMastersOperation;
 use crate::grow_volumes::GrowVolumes;
 use crate::recovery::{RecoveryOperation, RecoveryTask};
 use crate::remove_brokers::RemoveBrokers;
-use crate::renew_pods::RenewPods;
+use crate::renew_pods::RecreatePodsOperation;
 use crate::restart_brokers::RestartBrokers;
 use crate::restart_name_servers::RestartNameServers;
 use crate::steps::RocketmqStep;
@@ -20,7 +20,11 @@ use crate::steps::RocketmqStep;
 type BoxedOperation = Box<dyn Operation<Step = RocketmqStep>>;
 
 /// Builds an operation. With controllers, wraps it so that it observes the elected masters first.
-fn operation<O>(desired: &Desired, phase: Phase, make: fn(Desired, Phase) -> O) -> BoxedOperation
+fn operation<O>(
+    desired: &DesiredRelease,
+    phase: Phase,
+    make: fn(DesiredRelease, Phase) -> O,
+) -> BoxedOperation
 where
     O: Operation<Step = RocketmqStep> + 'static,
 {
@@ -39,18 +43,18 @@ where
 /// 3. New groups are filled before any serving broker stops, because clients then switch to them.
 /// 4. Brokers restart last, as RocketMQ's upgrade guidance recommends.
 #[must_use]
-pub fn operations(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation> {
     ordered(desired, desired, phase)
 }
 
 /// Like `operations`, but `brokers.discardUnreadMessages` permits data loss only on brokers that a
 /// scale-in removes, and not on the remaining ones.
 #[must_use]
-pub fn operations_keeping_data(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+pub fn operations_keeping_data(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation> {
     ordered(&keeping_data(desired), desired, phase)
 }
 
-fn keeping_data(desired: &Desired) -> Desired {
+fn keeping_data(desired: &DesiredRelease) -> DesiredRelease {
     let mut desired = desired.clone();
     desired.drain.discard_unread = false;
     desired
@@ -58,7 +62,11 @@ fn keeping_data(desired: &Desired) -> Desired {
 
 /// Lists the operations of a phase in order. Those that remove brokers use `scaling` as their
 /// desired state, and all others use `desired`.
-fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+fn ordered(
+    desired: &DesiredRelease,
+    scaling: &DesiredRelease,
+    phase: Phase,
+) -> Vec<BoxedOperation> {
     let removal = operation(scaling, phase, RemoveBrokers::new);
     let mut operations = renewal(desired, phase);
     if phase == Phase::After {
@@ -104,7 +112,7 @@ fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<BoxedOpera
 /// The operations of a scheduled self-healing run. They lose no data, never scale or restart a healthy pod, and plan nothing on a
 /// healthy release.
 #[must_use]
-pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
+pub fn repairs(desired: &DesiredRelease) -> Vec<BoxedOperation> {
     let phase = Phase::After;
     let desired = &keeping_data(desired);
     let mut repairs = renewal(desired, phase);
@@ -116,25 +124,25 @@ pub fn repairs(desired: &Desired) -> Vec<BoxedOperation> {
 
 /// The operation that makes masters writable again after another operation left them read-only.
 #[must_use]
-pub fn reopening(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+pub fn reopening(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation> {
     vec![recovery(RecoveryTask::ReopenBrokers, desired, phase)]
 }
 
 /// The operations that replace failing pods, so that they start from the current pod template.
 #[must_use]
-pub fn renewal(desired: &Desired, phase: Phase) -> Vec<BoxedOperation> {
+pub fn renewal(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation> {
     // Pin HostPath pods to their nodes before any is replaced, so that each returns to the node
     // with its data.
     let mut operations = Vec::from_iter(pinning(RecoveryTask::PinKnownPods, desired, phase));
-    operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    operations.push(Box::new(RecreatePodsOperation::new(desired.clone(), phase)));
     operations
 }
 
-fn recovery(task: RecoveryTask, desired: &Desired, phase: Phase) -> BoxedOperation {
+fn recovery(task: RecoveryTask, desired: &DesiredRelease, phase: Phase) -> BoxedOperation {
     Box::new(RecoveryOperation::new(task, desired.clone(), phase))
 }
 
-fn pinning(task: RecoveryTask, desired: &Desired, phase: Phase) -> Option<BoxedOperation> {
+fn pinning(task: RecoveryTask, desired: &DesiredRelease, phase: Phase) -> Option<BoxedOperation> {
     (!desired.host_paths.is_empty()).then(|| recovery(task, desired, phase))
 }
 

@@ -23,18 +23,18 @@ use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses, Unanswered};
-use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
+use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopicPolicy};
 
-use crate::desired::{Broker, Desired, Phase, without_one_master};
+use crate::desired::{Broker, DesiredRelease, Phase, without_one_master};
 use crate::health::{self, ReleaseHealth};
 use crate::lag;
 use crate::losses::{self, ScaleInSafeguards, check_topics_remain_writable, dead_letters};
 use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
 use crate::scene::PlanContext;
 use crate::steps::key_values::{disagreement, order_queries};
-use crate::steps::{BrokerRemoval, RemovalPart, RocketmqStep, ShortenedOrderEntry};
+use crate::steps::{BrokerRemoval, RocketmqStep, ScaleInStepKind, ShortenedOrderEntry};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive, waiting};
-use crate::view::{View, ask_log_end, list_of, settings_query};
+use crate::view::{ObservationReader, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
 
 /// The separator between the groups in an order configuration entry.
@@ -47,19 +47,19 @@ const BROKER_COMPONENT: &str = "broker";
 /// Drains the brokers that a scale-in removes, before Helm deletes them.
 #[derive(Clone, Debug)]
 pub struct RemoveBrokers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RemoveBrokers {
     /// Creates the operation that drains the brokers which the new values remove.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
     /// The StatefulSets of the brokers that the new values remove.
-    fn surplus<'a>(&self, view: View<'a>) -> Vec<&'a StatefulSet> {
+    fn surplus<'a>(&self, view: ObservationReader<'a>) -> Vec<&'a StatefulSet> {
         let kept = [
             self.desired.name_server_set(),
             self.desired.controller_set(),
@@ -73,7 +73,7 @@ impl RemoveBrokers {
 
     /// The surplus StatefulSets that must be checked or drained. Skips brokers that never served,
     /// which have no messages, and brokers that are down if the user has accepted their loss.
-    fn leaving<'a>(&self, view: View<'a>) -> Vec<&'a StatefulSet> {
+    fn leaving<'a>(&self, view: ObservationReader<'a>) -> Vec<&'a StatefulSet> {
         let mut sets = self.surplus(view);
         sets.retain(|set| {
             let is_down = self
@@ -86,18 +86,22 @@ impl RemoveBrokers {
         sets
     }
 
-    fn health<'a>(&self, view: View<'a>) -> ReleaseHealth<'a> {
+    fn health<'a>(&self, view: ObservationReader<'a>) -> ReleaseHealth<'a> {
         ReleaseHealth::of(&self.desired.full_name, view)
     }
 
     /// The name servers that these brokers use, except failing ones.
-    fn name_servers(&self, brokers: &[&Broker], view: View<'_>) -> Result<Vec<String>, Unanswered> {
+    fn name_servers(
+        &self,
+        brokers: &[&Broker],
+        view: ObservationReader<'_>,
+    ) -> Result<Vec<String>, Unanswered> {
         let mut used = used_name_servers(brokers.iter().copied(), view)?;
         used.retain(|server| !self.health(view).is_failing_at(server));
         Ok(used)
     }
 
-    fn leaving_brokers(&self, view: View<'_>) -> Vec<Broker> {
+    fn leaving_brokers(&self, view: ObservationReader<'_>) -> Vec<Broker> {
         let leaving = self.leaving(view).into_iter();
         leaving
             .filter_map(|set| self.desired.standing_broker(set))
@@ -105,7 +109,7 @@ impl RemoveBrokers {
     }
 
     /// The masters of the groups being removed.
-    fn leaving_masters(&self, view: View<'_>) -> Vec<Broker> {
+    fn leaving_masters(&self, view: ObservationReader<'_>) -> Vec<Broker> {
         let mut leaving = self.leaving_brokers(view);
         leaving.retain(|broker| broker.is_master() && !self.keeps_group(&broker.name));
         leaving
@@ -120,7 +124,7 @@ impl RemoveBrokers {
     }
 
     /// The elected masters that are removed from a remaining group, and so need a switchover.
-    fn leaving_elected(&self, view: View<'_>) -> Vec<Broker> {
+    fn leaving_elected(&self, view: ObservationReader<'_>) -> Vec<Broker> {
         let mut leaving = self.leaving_brokers(view);
         leaving.retain(|broker| broker.is_master() && self.keeps_group(&broker.name));
         leaving
@@ -129,7 +133,7 @@ impl RemoveBrokers {
     /// Finds a broker group without exactly one master during a scale-in with controllers. Such a
     /// group blocks the scale-in whether it loses a broker or takes over traffic, because its
     /// messages and topics cannot be determined.
-    fn without_master(&self, view: View<'_>) -> Option<String> {
+    fn without_master(&self, view: ObservationReader<'_>) -> Option<String> {
         let leaving = self.leaving_brokers(view);
         if leaving.is_empty() || !self.desired.is_elected() {
             return None;
@@ -144,7 +148,10 @@ impl RemoveBrokers {
     }
 
     /// The switchover steps for masters that are removed from remaining groups.
-    fn switchover_steps(&self, view: View<'_>) -> Result<Vec<RocketmqStep>, Unanswered> {
+    fn switchover_steps(
+        &self,
+        view: ObservationReader<'_>,
+    ) -> Result<Vec<RocketmqStep>, Unanswered> {
         let leaving = self.leaving_brokers(view);
         let sets = view.stateful_sets(&self.desired.full_name)?;
         // Build the steps' context from the brokers that exist now instead of the desired ones:
@@ -171,7 +178,7 @@ impl RemoveBrokers {
     }
 
     /// The replicas that are removed from remaining groups, each with its master.
-    fn leaving_replicas<'a>(&'a self, view: View<'_>) -> Vec<(Broker, &'a Broker)> {
+    fn leaving_replicas<'a>(&'a self, view: ObservationReader<'_>) -> Vec<(Broker, &'a Broker)> {
         let masters = self.staying_masters(view);
         let leaving = self.leaving_brokers(view).into_iter();
         leaving
@@ -184,7 +191,7 @@ impl RemoveBrokers {
 
     /// The pod of a removed broker that has no StatefulSet, so that Helm would not delete it. This
     /// happens when an upgrade fails between deleting a StatefulSet and recreating it.
-    fn orphan(&self, sets: &[StatefulSet], view: View<'_>) -> Option<String> {
+    fn orphan(&self, sets: &[StatefulSet], view: ObservationReader<'_>) -> Option<String> {
         let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         let orphan = pods.iter().find(|pod| {
             let set = pod.name.strip_suffix("-0").unwrap_or(&pod.name);
@@ -198,7 +205,7 @@ impl RemoveBrokers {
     }
 
     /// The existing masters that remain, except failing ones, which only the new values can fix.
-    fn staying_masters(&self, view: View<'_>) -> Vec<&Broker> {
+    fn staying_masters(&self, view: ObservationReader<'_>) -> Vec<&Broker> {
         let sets = view
             .stateful_sets(&self.desired.full_name)
             .unwrap_or_default();
@@ -210,7 +217,7 @@ impl RemoveBrokers {
             .collect()
     }
 
-    fn plan_before(&self, view: View<'_>) -> PlanningResult {
+    fn plan_before(&self, view: ObservationReader<'_>) -> PlanningResult {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -253,7 +260,7 @@ impl RemoveBrokers {
     }
 
     /// Plans the switchovers. The same upgrade must not remove a whole group.
-    fn plan_switchovers(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
+    fn plan_switchovers(&self, view: ObservationReader<'_>) -> PlanningOutcome<RocketmqStep> {
         if let Some(master) = self.leaving_masters(view).first() {
             return PlanningOutcome::Refused(Problem {
                 object: "brokers.groups".to_owned(),
@@ -275,7 +282,7 @@ impl RemoveBrokers {
     fn plan_leaving(
         &self,
         leaving: &[&StatefulSet],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> PlanningOutcome<RocketmqStep> {
         let staying = self.staying_masters(view);
         if self.desired.brokers.is_empty() {
@@ -339,7 +346,7 @@ impl RemoveBrokers {
 
     /// Refuses to remove the last replica of a master that currently replicates synchronously. The
     /// master would keep waiting for a replica until it restarts.
-    fn check_last_replica(&self, view: View<'_>) -> Option<Problem> {
+    fn check_last_replica(&self, view: ObservationReader<'_>) -> Option<Problem> {
         let keeps_replica = |master: &Broker| {
             let mut brokers = self.desired.brokers.iter();
             brokers.any(|other| other.name == master.name && !other.is_master())
@@ -369,7 +376,7 @@ impl RemoveBrokers {
     /// A replica that does not respond is skipped, because it may be removed for being broken. The
     /// whole check is skipped if the user has accepted the loss with
     /// `brokers.discardUnreadMessages`.
-    fn check_replicas(&self, view: View<'_>) -> Option<PlanningOutcome<RocketmqStep>> {
+    fn check_replicas(&self, view: ObservationReader<'_>) -> Option<PlanningOutcome<RocketmqStep>> {
         if self.desired.drain.discard_unread {
             return None;
         }
@@ -417,7 +424,7 @@ impl RemoveBrokers {
         &self,
         masters: &[Broker],
         staying: &[&Broker],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<PlanningOutcome<RocketmqStep>, Unanswered> {
         for master in masters {
             if let Some(problem) = self.obstacle(master, staying, view)? {
@@ -474,12 +481,12 @@ impl RemoveBrokers {
         };
         let mut parts = Vec::new();
         if !removal.entries.is_empty() {
-            parts.push(RemovalPart::OrderConfigurationShortened);
+            parts.push(ScaleInStepKind::OrderConfigurationShortened);
         }
         parts.extend([
-            RemovalPart::MastersClosed,
-            RemovalPart::ClientsTurned,
-            RemovalPart::GroupsDrained,
+            ScaleInStepKind::MastersClosed,
+            ScaleInStepKind::ClientsTurned,
+            ScaleInStepKind::GroupsDrained,
         ]);
         let step = |part| RocketmqStep::GroupsRemoved {
             removal: removal.clone(),
@@ -495,7 +502,7 @@ impl RemoveBrokers {
         &self,
         master: &Broker,
         staying: &[&Broker],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Option<Problem>, Unanswered> {
         if let Some(problem) = lag::check_countable(master, view)? {
             return Ok(Some(problem));
@@ -525,7 +532,7 @@ impl RemoveBrokers {
         &self,
         masters: &[Broker],
         name_servers: &[String],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Result<BTreeMap<String, ShortenedOrderEntry>, Problem>, Unanswered> {
         let leaving: BTreeSet<&str> = masters.iter().map(|master| master.name.as_str()).collect();
         let leaves = |place: &str| leaving.contains(place.split(':').next().unwrap_or(place));
@@ -562,7 +569,7 @@ impl RemoveBrokers {
             }
             let why = if wanted.trim_matches(PLACES).is_empty() {
                 "its order configuration lists no remaining group"
-            } else if self.desired.ordered_topics == OrderedTopics::Spread {
+            } else if self.desired.ordered_topics == OrderedTopicPolicy::Spread {
                 entries.insert(topic.to_owned(), entry);
                 continue;
             } else {
@@ -581,7 +588,7 @@ impl RemoveBrokers {
         Ok(Ok(entries))
     }
 
-    fn plan_after(&self, view: View<'_>) -> PlanningResult {
+    fn plan_after(&self, view: ObservationReader<'_>) -> PlanningResult {
         let mut marked = Vec::new();
         for master in self.desired.masters() {
             let groups = view.subscription_groups(&master.address)?;
@@ -605,7 +612,7 @@ fn opening(marked: impl Iterator<Item = Broker>) -> PlanningOutcome<RocketmqStep
 /// The name servers that these brokers use now. The desired ones may not exist yet.
 fn used_name_servers<'b>(
     staying: impl IntoIterator<Item = &'b Broker>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<String>, Unanswered> {
     let mut used = BTreeSet::new();
     for master in staying {
@@ -623,7 +630,7 @@ fn used_name_servers<'b>(
 fn all_drained(
     masters: &[Broker],
     discard_unread: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<bool, Unanswered> {
     for master in masters {
         if !is_marked(master, view)?
@@ -640,14 +647,17 @@ fn all_drained(
 
 /// Whether a master has both placeholder subscription groups: the one that marks it for removal,
 /// and the one that marks it as drained.
-fn is_marked(master: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
+fn is_marked(master: &Broker, view: ObservationReader<'_>) -> Result<bool, Unanswered> {
     let groups = view.subscription_groups(&master.address)?;
     Ok(groups.contains_key(LEAVING_MARK) && groups.contains_key(DRAINED_MARK))
 }
 
 /// Refuses if this master has topics that cannot be drained: static topics, whose queues are mapped
 /// to it, and compacted topics, which retain the last message of each key.
-fn check_drainable(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+fn check_drainable(
+    master: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     let fixed = static_topics(view.topic_table(&master.address)?);
     let refused = |topic: &str, why: &str, remedy: &str| {
         Some(Problem {
@@ -698,7 +708,7 @@ impl Operation for RemoveBrokers {
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let ask = |broker: &Broker, request| Query::rocketmq(&broker.address, request);
         if self.phase == Phase::After {
@@ -757,7 +767,7 @@ impl Operation for RemoveBrokers {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),

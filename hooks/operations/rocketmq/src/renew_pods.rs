@@ -11,26 +11,29 @@ use midships_engine::step::{Operation, PlanningOutcome, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::guard;
 use crate::health::{self, ReleaseHealth};
 use crate::restart_targets::{ServerKind, UnresponsivePod};
 use crate::steps::RocketmqStep;
 use crate::survey::{self, nothing, wait_for_unresponsive};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Answer, Query};
 
 /// Recreates a release's pods that are on an outdated revision and do not serve.
 #[derive(Clone, Debug)]
-pub struct RenewPods {
-    desired: Desired,
+pub struct RecreatePodsOperation {
+    desired: DesiredRelease,
     phase: Phase,
 }
 
-impl RenewPods {
+/// The former name of [`RecreatePodsOperation`].
+pub use self::RecreatePodsOperation as RenewPods;
+
+impl RecreatePodsOperation {
     /// Creates the operation that replaces a release's unhealthy, outdated pods.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
@@ -66,12 +69,12 @@ impl RenewPods {
     }
 }
 
-impl Operation for RenewPods {
+impl Operation for RecreatePodsOperation {
     type Step = RocketmqStep;
     operation!(self, "renew_pods");
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
         // Probe only the pods that are not ready.
@@ -88,7 +91,7 @@ impl Operation for RenewPods {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let (sets, pods) = match view.sets_and_pods(cluster) {
             Ok(found) => found,

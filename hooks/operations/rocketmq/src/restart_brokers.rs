@@ -14,7 +14,7 @@ use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses};
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
-use crate::desired::{Broker, Desired, Phase};
+use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::health::{self, ReleaseHealth};
 use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
@@ -22,20 +22,20 @@ use crate::scene::PlanContext;
 use crate::steps::{BrokerSettingsChange, RestartReason, RocketmqStep};
 use crate::survey::{self, PlanningResult, nothing, or_wait, wait_for_unresponsive};
 use crate::version;
-use crate::view::{BrokerSettings, View, ask_log_end};
+use crate::view::{BrokerSettings, ObservationReader, ask_log_end};
 use crate::vocabulary::{Answer, Query};
 
 /// Applies a new broker pod template with a rolling restart, and runtime settings without one.
 #[derive(Clone, Debug)]
 pub struct RestartBrokers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RestartBrokers {
     /// Creates the operation that applies a release's broker pod template and settings.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
@@ -55,7 +55,7 @@ impl RestartBrokers {
     }
 
     /// The existing brokers whose pod template this upgrade, or an earlier one, changes.
-    fn changing<'a>(&'a self, view: View<'a>) -> Vec<(&'a Broker, &'a StatefulSet)> {
+    fn changing<'a>(&'a self, view: ObservationReader<'a>) -> Vec<(&'a Broker, &'a StatefulSet)> {
         let cluster = &self.desired.full_name;
         let sets = view.stateful_sets(cluster).unwrap_or_default();
         let pods = view.pods(cluster).unwrap_or_default();
@@ -69,7 +69,7 @@ impl RestartBrokers {
     }
 
     /// Validates the restarts and version changes before Helm applies anything.
-    fn plan_before(&self, view: View<'_>) -> PlanningResult {
+    fn plan_before(&self, view: ObservationReader<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if sets.is_empty() {
@@ -140,7 +140,7 @@ impl RestartBrokers {
     fn check_restarts_allowed(
         &self,
         changing: &[(&Broker, &StatefulSet)],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Option<Problem> {
         if !changing.is_empty() && !self.desired.allow_restart {
             return Some(Problem {
@@ -172,7 +172,7 @@ impl RestartBrokers {
         })
     }
 
-    fn plan_after(&self, view: View<'_>) -> PlanningResult {
+    fn plan_after(&self, view: ObservationReader<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.brokers.is_empty() {
@@ -289,7 +289,7 @@ impl Operation for RestartBrokers {
     );
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
         let asked: Vec<&Broker> = match self.phase {
@@ -321,7 +321,7 @@ impl Operation for RestartBrokers {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),

@@ -7,27 +7,27 @@ use midships_engine::step::{Operation, PlanningOutcome, Problem, Responses, Unan
 use midships_operations_workloads::operation;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::fixed::is_encryption_changing;
 use crate::health::{self, ReleaseHealth};
 use crate::restart_targets::NameServerRestart;
 use crate::steps::{RocketmqStep, key_values};
 use crate::survey::{self, PlanningResult, nothing, or_wait, steps_or, wait_for_unresponsive};
 use crate::version;
-use crate::view::{View, ask_config_map, ask_name_server};
+use crate::view::{ObservationReader, ask_config_map, ask_name_server};
 use crate::vocabulary::{Answer, Query};
 
 /// Restarts a release's outdated name server pods, one at a time.
 #[derive(Clone, Debug)]
 pub struct RestartNameServers {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
 }
 
 impl RestartNameServers {
     /// Creates the operation that applies a release's name server pod template.
     #[must_use]
-    pub fn new(desired: Desired, phase: Phase) -> Self {
+    pub fn new(desired: DesiredRelease, phase: Phase) -> Self {
         Self { desired, phase }
     }
 
@@ -37,7 +37,7 @@ impl RestartNameServers {
     }
 
     /// Validates the restarts and version changes before Helm applies anything.
-    fn plan_before(&self, view: View<'_>) -> PlanningResult {
+    fn plan_before(&self, view: ObservationReader<'_>) -> PlanningResult {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
             return Ok(survey::release_absent());
@@ -83,7 +83,7 @@ impl RestartNameServers {
     /// Refuses a restart that would delete the only copy of the key-value configuration.
     fn check_only_copy(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
         set: &kubernetes::StatefulSet,
     ) -> Option<PlanningOutcome<RocketmqStep>> {
         let [pod] = self.desired.own_name_servers.as_slice() else {
@@ -117,7 +117,7 @@ impl RestartNameServers {
         None
     }
 
-    fn plan_after(&self, view: View<'_>) -> PlanningResult {
+    fn plan_after(&self, view: ObservationReader<'_>) -> PlanningResult {
         let cluster = &self.desired.full_name;
         let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.own_name_servers.is_empty() {
@@ -189,7 +189,7 @@ impl Operation for RestartNameServers {
     operation!(self, "restart_name_servers");
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let cluster = &self.desired.full_name;
         let mut wanted = health::queries(cluster, view);
         let changes = view
@@ -208,7 +208,7 @@ impl Operation for RestartNameServers {
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),

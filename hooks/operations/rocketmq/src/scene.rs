@@ -6,8 +6,8 @@ use midships_engine::step::Unanswered;
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use serde::{Deserialize, Serialize};
 
-use crate::desired::{Broker, Desired};
-use crate::view::{View, list_of, settings_query};
+use crate::desired::{Broker, DesiredRelease};
+use crate::view::{ObservationReader, list_of, settings_query};
 use crate::vocabulary::Query;
 
 /// The plan context: the brokers, name servers and client settings that a plan's steps share.
@@ -38,7 +38,7 @@ pub struct PlanContext {
 impl PlanContext {
     /// The context with all of a release's brokers and its desired name servers.
     #[must_use]
-    pub fn of(desired: &Desired, kept_name_servers: Vec<String>) -> Self {
+    pub fn of(desired: &DesiredRelease, kept_name_servers: Vec<String>) -> Self {
         Self {
             cluster: desired.full_name.clone(),
             brokers: desired.lasting_brokers(),
@@ -64,7 +64,7 @@ impl PlanContext {
 
     /// A copy with the observed broker IDs, if masters are elected.
     #[must_use]
-    pub fn as_seen(&self, view: View<'_>) -> Self {
+    pub fn as_seen(&self, view: ObservationReader<'_>) -> Self {
         let mut scene = self.clone();
         if self.is_elected() {
             let ids = view.ids(self.brokers.iter());
@@ -93,7 +93,11 @@ impl PlanContext {
     }
 
     /// Whether a broker's pod is on an outdated revision of its StatefulSet.
-    pub(crate) fn is_outdated(&self, broker: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
+    pub(crate) fn is_outdated(
+        &self,
+        broker: &Broker,
+        view: ObservationReader<'_>,
+    ) -> Result<bool, Unanswered> {
         let pods = view.pods(&self.cluster)?;
         match pods.iter().find(|pod| pod.name == broker.pod) {
             None => Ok(false),

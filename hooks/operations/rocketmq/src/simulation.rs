@@ -34,7 +34,7 @@ use midships_engine::step::{Moment, Unanswered};
 
 use self::metadata::Metadata;
 use self::queues::Queues;
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::view::{OPEN, READ_ONLY};
 use crate::vocabulary::Answer;
 
@@ -60,7 +60,7 @@ const STARTING: Moment = 20 * SECOND;
 
 /// A broker's registration on a name server.
 #[derive(Clone, Debug)]
-struct Registration {
+struct BrokerRegistration {
     address: String,
     cluster: String,
     expires: Moment,
@@ -81,7 +81,7 @@ struct NameServer {
     serves_from: Moment,
     order: BTreeMap<String, String>,
     configuration: BTreeMap<String, String>,
-    live: BTreeMap<(String, i64), Registration>,
+    live: BTreeMap<(String, i64), BrokerRegistration>,
     /// Topics that it still lists, although no broker has them any more.
     deleted: BTreeSet<String>,
 }
@@ -139,7 +139,7 @@ struct SimulatedBroker {
 
 /// The simulated world of one release.
 #[derive(Clone, Debug)]
-pub struct Cluster {
+pub struct SimulatedCluster {
     /// The brokers' PVCs by name: requested mebibytes, actual mebibytes, and the time of the
     /// request.
     claims: BTreeMap<String, (u64, u64, Moment)>,
@@ -150,7 +150,7 @@ pub struct Cluster {
     /// The data of the brokers that Helm has deleted, by the name of the retained PVC.
     kept: BTreeMap<String, (Metadata, Queues, i64)>,
     now: Moment,
-    desired: Desired,
+    desired: DesiredRelease,
     /// The version that brokers have after their next start.
     version: ProductVersion,
     /// The interval at which brokers reload their name server list.
@@ -171,7 +171,10 @@ pub struct Cluster {
     breach: Option<String>,
 }
 
-impl Cluster {
+/// The former name of [`SimulatedCluster`].
+pub use self::SimulatedCluster as Cluster;
+
+impl SimulatedCluster {
     /// Records the first violation of the cluster's invariants.
     fn check(&mut self) {
         if self.breach.is_some() {

@@ -3,13 +3,13 @@
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Limits, PlanningOutcome, Problem, Unanswered};
 
-use crate::desired::{Broker, Desired, Phase};
+use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::steps::RocketmqStep;
-use crate::view::{BrokerSettings, PERMISSION_SETTING, View};
+use crate::view::{BrokerSettings, ObservationReader, PERMISSION_SETTING};
 use crate::vocabulary::Query;
 
 /// The limits of planning. Only the post-upgrade phase has to wait for pods to start.
-pub(crate) fn limits(desired: &Desired, phase: Phase) -> Limits {
+pub(crate) fn limits(desired: &DesiredRelease, phase: Phase) -> Limits {
     let usual = Limits::default();
     Limits {
         seconds: match phase {
@@ -21,7 +21,7 @@ pub(crate) fn limits(desired: &Desired, phase: Phase) -> Limits {
 }
 
 /// The queries that distinguish RocketMQ versions which report the same version ordinal.
-pub(crate) fn naming_queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
+pub(crate) fn naming_queries(desired: &DesiredRelease, view: ObservationReader<'_>) -> Vec<Query> {
     desired
         .brokers
         .iter()
@@ -36,9 +36,9 @@ pub(crate) fn naming_queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
 /// The settings of all these brokers. If one does not respond or has an unknown version, returns
 /// the result that postpones or rejects the operation.
 pub(crate) fn settings_of<'a>(
-    desired: &'a Desired,
+    desired: &'a DesiredRelease,
     brokers: &[&'a Broker],
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<(&'a Broker, BrokerSettings<'a>)>, Box<PlanningOutcome<RocketmqStep>>> {
     let mut settings = Vec::new();
     let mut silent = Vec::new();
@@ -94,8 +94,8 @@ pub(crate) fn settings_of<'a>(
 
 /// Waits while a master is read-only or a broker's pod is terminating.
 pub(crate) fn check_all_open(
-    desired: &Desired,
-    view: View<'_>,
+    desired: &DesiredRelease,
+    view: ObservationReader<'_>,
     settings: &[(&Broker, BrokerSettings<'_>)],
 ) -> Option<PlanningOutcome<RocketmqStep>> {
     let cluster = &desired.full_name;

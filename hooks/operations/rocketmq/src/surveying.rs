@@ -5,12 +5,12 @@ use midships_engine::step::{
     Direction, Memory, Operation, PlanningOutcome, Responses, Step, Verdict,
 };
 
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::steps::RocketmqStep;
 use crate::vocabulary::{Answer, Command, Query};
 
 /// Plans once, as the engine does: sends rounds of queries until the operation needs no more.
-pub fn surveyed<O>(operation: &O, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep>
+pub fn surveyed<O>(operation: &O, cluster: &mut SimulatedCluster) -> PlanningOutcome<RocketmqStep>
 where
     O: Operation<Step = RocketmqStep>,
 {
@@ -60,7 +60,7 @@ pub fn nothing(planning: &PlanningOutcome<RocketmqStep>) -> &str {
 }
 
 /// Observes and assesses a step once.
-pub fn assessed(step: &RocketmqStep, cluster: &mut Cluster) -> Verdict<Command> {
+pub fn assessed(step: &RocketmqStep, cluster: &mut SimulatedCluster) -> Verdict<Command> {
     let mut seen = Responses::new(cluster.now(), Memory::new());
     for _ in 0..step.limits().rounds {
         for query in step.observe(Direction::Doing, &seen) {

@@ -26,7 +26,7 @@ use self::refusal::{EarlyPlanningOutcome, refused};
 use self::wish::TransferRequest;
 use crate::desired::Broker;
 use crate::steps::transfer::UnreadMessagePolicy;
-use crate::view::{View, list_of};
+use crate::view::{ObservationReader, list_of};
 
 /// Moves one topic between broker groups, as a `rocketmq-topic-transfer` release requests.
 #[derive(Clone, Debug)]
@@ -42,7 +42,7 @@ impl TransferTopic {
     }
 
     /// The broker lists of the configured name servers that responded.
-    fn lists<'a>(&self, view: View<'a>) -> Vec<&'a ClusterInfo> {
+    fn lists<'a>(&self, view: ObservationReader<'a>) -> Vec<&'a ClusterInfo> {
         let servers = self.wish.name_servers.iter();
         servers
             .filter_map(|server| view.cluster_info(server).ok())
@@ -50,7 +50,7 @@ impl TransferTopic {
     }
 
     /// The listed masters of the source and of the target.
-    fn sides(&self, view: View<'_>) -> (Vec<Broker>, Vec<Broker>) {
+    fn sides(&self, view: ObservationReader<'_>) -> (Vec<Broker>, Vec<Broker>) {
         let lists = self.lists(view);
         (
             self.wish.source.masters(&lists),
@@ -59,7 +59,7 @@ impl TransferTopic {
     }
 
     /// All name servers that the values list, or that one of `masters` uses.
-    fn name_servers(&self, masters: &[Broker], view: View<'_>) -> Vec<String> {
+    fn name_servers(&self, masters: &[Broker], view: ObservationReader<'_>) -> Vec<String> {
         let mut found: BTreeSet<String> = self.wish.name_servers.iter().cloned().collect();
         for master in masters {
             if let Ok(settings) = view.settings(&master.address) {
@@ -74,7 +74,11 @@ impl TransferTopic {
     }
 
     /// Filters `masters` to those that report the topic being transferred.
-    fn masters_with_topic<'b>(&self, masters: &'b [Broker], view: View<'_>) -> Vec<&'b Broker> {
+    fn masters_with_topic<'b>(
+        &self,
+        masters: &'b [Broker],
+        view: ObservationReader<'_>,
+    ) -> Vec<&'b Broker> {
         let has = |master: &&Broker| {
             view.topic_configurations(&master.address)
                 .is_ok_and(|topics| topics.contains_key(&self.wish.topic))

@@ -5,12 +5,12 @@ mod queries;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{self as kubernetes, pinning};
 use midships_client_rocketmq::{
     self as rocketmq, ClusterInfo, ConsumeStatistics, ConsumerConnections, ConsumerOffsets,
-    Election, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics, TopicConfiguration,
-    TopicConfigurations, TopicRoute, TopicStatistics,
+    MasterElectionState, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics,
+    TopicConfiguration, TopicConfigurations, TopicRoute, TopicStatistics,
 };
 use midships_engine::step::{Moment, Responses, Unanswered};
 
@@ -148,11 +148,14 @@ macro_rules! payload {
 
 /// Typed access to the responses of an observation.
 #[derive(Clone, Copy, Debug)]
-pub struct View<'a> {
+pub struct ObservationReader<'a> {
     seen: &'a Responses<Query, Answer>,
 }
 
-impl<'a> View<'a> {
+/// The former name of [`ObservationReader`].
+pub use self::ObservationReader as View;
+
+impl<'a> ObservationReader<'a> {
     /// Wraps the responses of an observation.
     #[must_use]
     pub fn new(seen: &'a Responses<Query, Answer>) -> Self {
@@ -259,7 +262,7 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Claim], Unanswered> {
+    pub fn claims(self, cluster: &str) -> Result<&'a [kubernetes::Pvc], Unanswered> {
         let query = ask_claims(cluster);
         match self.kubernetes(&query)? {
             kubernetes::Answer::Claims(claims) => Ok(claims),
@@ -271,7 +274,7 @@ impl<'a> View<'a> {
     ///
     /// # Errors
     /// When the query failed or was not sent.
-    pub fn inventory(self, cluster: &str) -> Result<&'a Inventory, Unanswered> {
+    pub fn inventory(self, cluster: &str) -> Result<&'a ReleaseInventory, Unanswered> {
         let query = ask_inventory(cluster);
         match self.answer(&query)? {
             Answer::Inventory(inventory) => Ok(inventory),
@@ -401,7 +404,7 @@ impl<'a> View<'a> {
         self,
         controllers: &'b [String],
         group: &str,
-    ) -> Result<(&'b str, Option<&'a Election>), Unanswered> {
+    ) -> Result<(&'b str, Option<&'a MasterElectionState>), Unanswered> {
         let mut silent = String::new();
         for controller in controllers {
             match self.answer(&ask_election(controller, group)) {
@@ -429,7 +432,7 @@ impl<'a> View<'a> {
         self,
         controllers: &'b [String],
         group: &str,
-    ) -> Result<(&'b str, &'a Election), Unanswered> {
+    ) -> Result<(&'b str, &'a MasterElectionState), Unanswered> {
         let (leader, election) = self.leader(controllers, group)?;
         let election = election.ok_or_else(|| Unanswered {
             object: format!("controller {leader}"),
@@ -624,7 +627,7 @@ fn another_kind(query: &Query) -> Unanswered {
 /// The queries for the end of a broker's commit log: first its settings and, once those have shown
 /// its version, the request that suits that version.
 #[must_use]
-pub fn ask_log_end(broker: &Broker, view: View<'_>) -> Vec<Query> {
+pub fn ask_log_end(broker: &Broker, view: ObservationReader<'_>) -> Vec<Query> {
     let mut wanted = vec![settings_query(broker)];
     if let Ok(settings) = view.settings(&broker.address) {
         let request = log_end_request(settings.version);

@@ -49,7 +49,7 @@ pub use self::LogComparison as Lineage;
 /// Why discarding a copy could lose data.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub enum Risk {
+pub enum DataLossRisk {
     /// The copy has this many bytes after the end of the other log.
     Ahead(u64),
     /// The logs differ at the same offsets.
@@ -60,7 +60,10 @@ pub enum Risk {
     Unproven,
 }
 
-impl Risk {
+/// The former name of [`DataLossRisk`].
+pub use self::DataLossRisk as Risk;
+
+impl DataLossRisk {
     /// Describes the risk to a copy whose data should also be on the pod `holder`.
     #[must_use]
     pub fn against(self, holder: &str) -> String {
@@ -84,14 +87,14 @@ impl Risk {
 /// Checks that `holder` has everything in `copy`. Observe `copy` first, so that writes in between cannot make it appear ahead.
 ///
 /// # Errors
-/// Returns the [`Risk`] of discarding `copy`.
-pub fn check(copy: LogRange, holder: LogRange, lineage: LogComparison) -> Result<(), Risk> {
+/// Returns the [`DataLossRisk`] of discarding `copy`.
+pub fn check(copy: LogRange, holder: LogRange, lineage: LogComparison) -> Result<(), DataLossRisk> {
     match lineage {
         _ if copy.end <= copy.start => Ok(()),
-        LogComparison::Diverged => Err(Risk::Diverged),
-        _ if copy.end > holder.end => Err(Risk::Ahead(copy.end - holder.end)),
-        LogComparison::Unknown => Err(Risk::Unproven),
-        LogComparison::Shared if copy.start < holder.start => Err(Risk::Older),
+        LogComparison::Diverged => Err(DataLossRisk::Diverged),
+        _ if copy.end > holder.end => Err(DataLossRisk::Ahead(copy.end - holder.end)),
+        LogComparison::Unknown => Err(DataLossRisk::Unproven),
+        LogComparison::Shared if copy.start < holder.start => Err(DataLossRisk::Older),
         LogComparison::Shared => Ok(()),
     }
 }

@@ -4,7 +4,7 @@
 /// Declares a step enum whose entries are `Variant { fields } as name => condition`.
 ///
 /// Both expressions see the fields as references. `name` is the step's name. `condition` is a reference to a value that implements
-/// the trait `Condition`, which must be in scope.
+/// the trait `StepBehavior`, which must be in scope.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! steps {
@@ -26,7 +26,7 @@ macro_rules! steps {
                 }
             }
 
-            fn dispatch<T>(&self, call: impl FnOnce(&dyn Condition) -> T) -> T {
+            fn dispatch<T>(&self, call: impl FnOnce(&dyn StepBehavior) -> T) -> T {
                 match self {
                     $(Self::$variant { $($field,)* } => call($condition),)*
                 }

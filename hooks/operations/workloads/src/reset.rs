@@ -4,9 +4,9 @@
 //! A wrong StorageClass cannot be patched at all.
 
 use midships_client_kubernetes::DataVolume;
-use midships_client_kubernetes::inventory::{Change, Inventory, Workload};
+use midships_client_kubernetes::inventory::{Change, ReleaseInventory, Workload};
 use midships_engine::step::Verdict;
-use midships_model::fields::{Bytes, Storage, StorageMode};
+use midships_model::fields::{ByteQuantity, Storage, StorageMode};
 use serde_json::json;
 
 use crate::verdict::{act, wait};
@@ -28,7 +28,7 @@ impl StatefulSetResets {
     /// Adds the StatefulSet `name` if Helm cannot patch it to the desired storage and template digest.
     pub fn consider(
         &mut self,
-        inventory: &Inventory,
+        inventory: &ReleaseInventory,
         name: String,
         storage: &Storage,
         template: Option<&String>,
@@ -56,7 +56,7 @@ impl StatefulSetResets {
 
 /// Whether a pod of the StatefulSet is missing, Pending or crash-looping.
 #[must_use]
-pub fn has_failing_pod(inventory: &Inventory, workload: &Workload) -> bool {
+pub fn has_failing_pod(inventory: &ReleaseInventory, workload: &Workload) -> bool {
     workload.pods().any(|pod| inventory.is_failing(&pod))
 }
 
@@ -64,7 +64,7 @@ pub fn has_failing_pod(inventory: &Inventory, workload: &Workload) -> bool {
 /// pod template whose digest is `template`.
 #[must_use]
 pub fn needs_clean_template(
-    inventory: &Inventory,
+    inventory: &ReleaseInventory,
     workload: &Workload,
     template: Option<&String>,
 ) -> bool {
@@ -83,7 +83,11 @@ pub fn needs_clean_template(
 
 /// Evaluates the deletion of the StatefulSets in a [`StatefulSetResets`].
 #[must_use]
-pub fn assess(orphaned: &[String], unbound: &[String], inventory: &Inventory) -> Verdict<Change> {
+pub fn assess(
+    orphaned: &[String],
+    unbound: &[String],
+    inventory: &ReleaseInventory,
+) -> Verdict<Change> {
     let set = |name: &String| Some(inventory.workload(name)?.set.clone());
     if let Some(set) = orphaned
         .iter()
@@ -112,7 +116,7 @@ pub fn assess(orphaned: &[String], unbound: &[String], inventory: &Inventory) ->
 }
 
 /// The deletions of a StatefulSet's PVCs, or `None` if one of them may have data.
-fn blank_claims(set: &str, inventory: &Inventory) -> Option<Vec<Change>> {
+fn blank_claims(set: &str, inventory: &ReleaseInventory) -> Option<Vec<Change>> {
     let is_scheduled = |pod: String| {
         inventory
             .member(&pod)
@@ -154,7 +158,7 @@ pub fn changed_storage_field(data: &DataVolume, storage: &Storage) -> Option<&'s
         ) => {
             if class.as_deref().unwrap_or_default() != storage.class_name {
                 Some("className")
-            } else if Bytes(size.clone()).mebibytes() != storage.size.mebibytes() {
+            } else if ByteQuantity(size.clone()).mebibytes() != storage.size.mebibytes() {
                 Some("size")
             } else {
                 (json!(access_modes) != json!([storage.access_mode])).then_some("accessMode")

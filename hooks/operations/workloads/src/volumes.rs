@@ -7,9 +7,9 @@ use midships_client_kubernetes::growth::{
     self, ClaimGrowth, GrownClaim, OrphanPermit, ResizedStatefulSet,
 };
 use midships_client_kubernetes::inventory::Change;
-use midships_client_kubernetes::{Claim, ConfigMap, DataVolume, Pod, StatefulSet};
+use midships_client_kubernetes::{ConfigMap, DataVolume, Pod, Pvc, StatefulSet};
 use midships_engine::step::{Memory, PlanningOutcome, Progress, Verdict};
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 
 use crate::verdict::{act, wait};
 
@@ -24,7 +24,7 @@ pub fn resized<'a>(
     let DataVolume::Claim { size, .. } = &set.data else {
         return None;
     };
-    let before = Bytes(size.clone()).mebibytes()?;
+    let before = ByteQuantity(size.clone()).mebibytes()?;
     (before != mebibytes).then_some(ResizedStatefulSet {
         set,
         before,
@@ -35,7 +35,7 @@ pub fn resized<'a>(
 
 /// Whether any PVC of a StatefulSet is bound. Otherwise the StatefulSet is reset instead of expanded.
 #[must_use]
-pub fn has_bound_claim(set: &StatefulSet, claims: &[Claim]) -> bool {
+pub fn has_bound_claim(set: &StatefulSet, claims: &[Pvc]) -> bool {
     let prefix = format!("data-{}-", set.name);
     claims
         .iter()
@@ -75,7 +75,7 @@ pub trait ExpansionPlanner {
     fn grow<'a>(
         &self,
         sets: impl IntoIterator<Item = &'a StatefulSet>,
-        claims: &[Claim],
+        claims: &[Pvc],
         (revision, applied): (Option<u64>, Option<&ConfigMap>),
     ) -> PlanningOutcome<Self::Step> {
         let resized = self.resized(sets);
@@ -103,7 +103,7 @@ pub const UNCHANGED: &str = "volume sizes are unchanged";
 #[must_use]
 pub fn plan<S>(
     resized: &[ResizedStatefulSet<'_>],
-    claims: &[Claim],
+    claims: &[Pvc],
     allows_smaller: bool,
     expand: impl FnOnce(Vec<GrownClaim>) -> S,
     orphan: impl FnMut(&ResizedStatefulSet<'_>) -> S,
@@ -141,7 +141,7 @@ pub fn has_pod_down(set: &StatefulSet, pods: &[Pod]) -> bool {
 #[must_use]
 pub fn expand(
     wanted: &[GrownClaim],
-    claims: &[Claim],
+    claims: &[Pvc],
     is_deferred: impl Fn(&str) -> bool,
 ) -> Verdict<ClaimGrowth> {
     let mut wanted = wanted.to_vec();
@@ -178,7 +178,7 @@ pub fn orphan<C: From<OrphanPermit> + From<Change>>(
     set: &StatefulSet,
     mebibytes: u64,
     pods: &[Pod],
-    claims: &[Claim],
+    claims: &[Pvc],
     needs_new_values: bool,
 ) -> Verdict<C> {
     let name = &set.name;

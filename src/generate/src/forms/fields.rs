@@ -1,7 +1,7 @@
 //! Helpers that the generators for all form libraries share: field levels, groups, UI options and
 //! simplified schemas.
 
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::{Map, Value};
 
 use super::prose;
@@ -10,7 +10,7 @@ use super::prose;
 pub(super) const LEVELS: [&str; 3] = ["basic", "advanced", "expert"];
 
 /// Returns the top-level groups, in the order in which their fields appear.
-pub(super) fn groups(description: &Description) -> Vec<&str> {
+pub(super) fn groups(description: &ChartDescription) -> Vec<&str> {
     let mut groups: Vec<&str> = Vec::new();
     for field in description.fields() {
         let group = field.schema["x-group"].as_str().unwrap_or_default();

@@ -3,8 +3,8 @@
 //! Each top-level group is a category, with separate subgroups for its advanced and expert fields.
 //! A rule on the whole form data decides whether a field is shown. The `i18n` keys are field paths.
 
-use midships_model::condition::{Condition, word};
-use midships_model::description::Description;
+use midships_model::condition::{FieldCondition, word};
+use midships_model::description::ChartDescription;
 use serde_json::{Map, Value, json};
 
 use super::fields::{LEVELS, groups, options, plain};
@@ -13,7 +13,7 @@ use super::texts::Language;
 use crate::schema::{all_of, allowed, holds, nested, object, requirements};
 
 /// Returns the data schema: all fields, and the conditions under which they must not be empty.
-pub(super) fn schema(description: &Description) -> Value {
+pub(super) fn schema(description: &ChartDescription) -> Value {
     let mut schema = plain(description.schema());
     let mut conditions = requirements(description);
     // Also mark required text fields as `required`. Clearing an input removes its key from the
@@ -44,7 +44,7 @@ fn initial_data(schema: &Value) -> Value {
 }
 
 /// Returns a `uischema` that shows all fields in rows of two, with their help always visible.
-pub(super) fn flat_ui(description: &Description) -> Value {
+pub(super) fn flat_ui(description: &ChartDescription) -> Value {
     let fields = description.fields();
     let runs = fields.chunk_by(|one, next| one.visible == next.visible);
     let rows = runs.flat_map(|run| run.chunks(2)).map(|row| {
@@ -66,13 +66,13 @@ pub(super) fn flat_ui(description: &Description) -> Value {
 }
 
 /// Returns the `uischema`, which defines the order and visibility of the fields.
-pub(super) fn ui(description: &Description) -> Value {
+pub(super) fn ui(description: &ChartDescription) -> Value {
     let groups = groups(description).into_iter();
     let categories: Vec<Value> = groups.map(|group| category(description, group)).collect();
     json!({ "type": "Categorization", "elements": categories })
 }
 
-fn category(description: &Description, group: &str) -> Value {
+fn category(description: &ChartDescription, group: &str) -> Value {
     let above = description.schema_at(group).map_or("", |_| group);
     let mut elements = Vec::new();
     for level in LEVELS {
@@ -94,11 +94,11 @@ fn category(description: &Description, group: &str) -> Value {
 /// Returns the UI elements for a group's fields of one level. Each comes with its visibility
 /// conditions, of which at least one must hold.
 fn elements_of(
-    description: &Description,
+    description: &ChartDescription,
     group: &str,
     above: &str,
     level: &str,
-) -> Vec<(Value, Vec<Condition>)> {
+) -> Vec<(Value, Vec<FieldCondition>)> {
     let Some(properties) = (if above.is_empty() {
         description.schema()["properties"].as_object()
     } else {
@@ -130,8 +130,8 @@ fn elements_of(
     elements
 }
 
-fn in_group(key: &str, inner: Vec<(Value, Vec<Condition>)>) -> (Value, Vec<Condition>) {
-    let mut conditions: Vec<Condition> = Vec::new();
+fn in_group(key: &str, inner: Vec<(Value, Vec<FieldCondition>)>) -> (Value, Vec<FieldCondition>) {
+    let mut conditions: Vec<FieldCondition> = Vec::new();
     let mut elements = Vec::new();
     for (element, of_element) in inner {
         elements.push(element);
@@ -153,7 +153,7 @@ fn in_group(key: &str, inner: Vec<(Value, Vec<Condition>)>) -> (Value, Vec<Condi
     (group, conditions)
 }
 
-fn control(description: &Description, path: &str) -> (Value, Vec<Condition>) {
+fn control(description: &ChartDescription, path: &str) -> (Value, Vec<FieldCondition>) {
     let condition = description.condition(path).clone();
     let scope = format!("#/properties/{}", path.replace('.', "/properties/"));
     let mut control = json!({ "type": "Control", "scope": scope, "i18n": path });
@@ -169,8 +169,8 @@ fn control(description: &Description, path: &str) -> (Value, Vec<Condition>) {
 
 /// Returns a rule that shows an element if any of the conditions holds, or `None` if one always
 /// holds.
-fn rule(conditions: &[Condition]) -> Option<Value> {
-    if conditions.iter().any(Condition::is_always) {
+fn rule(conditions: &[FieldCondition]) -> Option<Value> {
+    if conditions.iter().any(FieldCondition::is_always) {
         return None;
     }
     let schema = match conditions {
@@ -185,7 +185,7 @@ fn rule(conditions: &[Condition]) -> Option<Value> {
 }
 
 /// Returns the translation catalog for one language, by `i18n` key.
-pub(super) fn catalogue(description: &Description, language: Language) -> Value {
+pub(super) fn catalogue(description: &ChartDescription, language: Language) -> Value {
     let mut texts = Map::new();
     let mut put = |key: String, text: String| {
         texts.insert(key, Value::String(text));
@@ -323,7 +323,7 @@ mod tests {
         }
     }
 
-    fn has_one_control_for_each_field(description: &Description) {
+    fn has_one_control_for_each_field(description: &ChartDescription) {
         let ui = ui(description);
         let mut found = Vec::new();
         controls(&ui, &mut found);

@@ -16,7 +16,7 @@ mod texts;
 
 use std::collections::BTreeMap;
 
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::Value;
 
 pub(crate) use prose::plain_descriptions;
@@ -26,7 +26,7 @@ pub(crate) use texts::Language;
 /// Returns the JSON files for every form library, keyed by file name suffix. The fields in
 /// `set_by_publishing` get no default, because a published chart supplies its own.
 pub(crate) fn schemas(
-    description: &Description,
+    description: &ChartDescription,
     set_by_publishing: &[String],
 ) -> BTreeMap<&'static str, Value> {
     let mut empties = rjsf::EmptyStringCache::new();

@@ -1,8 +1,8 @@
 //! Generates the part of `values.schema.json` from which a portal renders its install form. Each
 //! field has one type, each choice appears once, and only keys that the portal reads are kept.
 
-use midships_model::condition::{Condition, Term, at, word};
-use midships_model::description::{Description, is_empty, is_within};
+use midships_model::condition::{ConditionTerm, FieldCondition, at, word};
+use midships_model::description::{ChartDescription, is_empty, is_within};
 use serde_json::{Map, Value, json};
 
 use super::fields::LEVELS;
@@ -34,7 +34,7 @@ pub(crate) enum PortalDialect {
 pub(crate) struct FormSchemaBuilder<'a> {
     pub dialect: PortalDialect,
     pub language: Language,
-    pub fields: &'a Description,
+    pub fields: &'a ChartDescription,
     /// Whether to leave out the help of groups and the notes about later changes.
     pub is_short: bool,
     /// The paths of the fields that the form shows first, in order.
@@ -105,7 +105,7 @@ impl FormSchemaBuilder<'_> {
         (1, level)
     }
 
-    fn member(&self, path: &str, schema: &Value, inherited: &Condition) -> Option<Value> {
+    fn member(&self, path: &str, schema: &Value, inherited: &FieldCondition) -> Option<Value> {
         if schema["x-hidden"] == true || self.omitted.iter().any(|omitted| omitted == path) {
             return None;
         }
@@ -122,7 +122,7 @@ impl FormSchemaBuilder<'_> {
             (false, false) => self.language.help_and_change(schema),
         };
         let terms = self.fields.condition(path).terms.iter();
-        let own = Condition {
+        let own = FieldCondition {
             terms: terms
                 .filter(|term| !inherited.terms.contains(term))
                 .cloned()
@@ -262,7 +262,7 @@ impl FormSchemaBuilder<'_> {
 
     /// Hides a field or group in the form while `condition` is false. Returns whether the portal
     /// can express the whole condition.
-    fn hide(&self, member: &mut Value, condition: &Condition) -> bool {
+    fn hide(&self, member: &mut Value, condition: &FieldCondition) -> bool {
         match self.dialect {
             PortalDialect::OpenShift => false,
             PortalDialect::KubeGems => {
@@ -272,7 +272,7 @@ impl FormSchemaBuilder<'_> {
             // KubeSphere compares only one field with one value, so prefer the pair that hides the
             // field under the default values.
             PortalDialect::KubeSphere => {
-                let pairs = |term: &Term| {
+                let pairs = |term: &ConditionTerm| {
                     term.others
                         .iter()
                         .map(|value| (term.path.clone(), value.clone()))

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::description::{Description, Field, is_within};
+use midships_model::description::{ChartDescription, FieldDescription, is_within};
 use serde_json::{Map, Value, json};
 
 use super::fields::{options, plain};
@@ -15,11 +15,11 @@ use crate::schema::{all_of, holds, nested, non_empty_constraint, object, with_na
 
 /// Returns the form schema, with unconditional fields in place and each other field under its
 /// condition.
-pub(super) fn schema(description: &Description) -> Value {
+pub(super) fn schema(description: &ChartDescription) -> Value {
     let mut whole = plain(description.schema());
     let own = description.conditions();
     let mut required = description.fields();
-    required.retain(Field::is_required);
+    required.retain(FieldDescription::is_required);
     let mut branches = Vec::new();
     for (path, condition) in &own {
         let Some(schema) = description.schema_at(path) else {
@@ -89,7 +89,7 @@ pub(super) type EmptyStringCache = BTreeMap<String, bool>;
 
 /// Returns the `uiSchema`, with texts in one language.
 pub(super) fn ui(
-    description: &Description,
+    description: &ChartDescription,
     language: Language,
     empties: &mut EmptyStringCache,
 ) -> Value {

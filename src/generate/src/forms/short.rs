@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::{Value, json};
 
 use super::texts::Language;
@@ -12,7 +12,7 @@ use crate::schema;
 /// Returns the short form's files for every form library, keyed by the part of the file name after
 /// `CHART.short.`.
 pub(crate) fn files(
-    description: &Description,
+    description: &ChartDescription,
 ) -> Result<BTreeMap<&'static str, Vec<u8>>, serde_json::Error> {
     let mut forms = schemas(description, &[]);
     for (name, form) in &mut forms {

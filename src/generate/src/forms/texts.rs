@@ -3,7 +3,7 @@
 
 use midships_model::change::{field_words, words};
 use midships_model::condition::word;
-use midships_model::description::{Description, GENERAL};
+use midships_model::description::{ChartDescription, GENERAL};
 use midships_model::redis::version::Version;
 use serde_json::Value;
 
@@ -138,7 +138,7 @@ impl Language {
     }
 
     /// Returns the title of a top-level group.
-    pub(crate) fn group(self, description: &Description, group: &str) -> String {
+    pub(crate) fn group(self, description: &ChartDescription, group: &str) -> String {
         match description.schema_at(group) {
             Some(schema) if group != GENERAL => self.title(schema),
             _ => self.choose("General", "常规").to_owned(),
@@ -156,7 +156,7 @@ impl Language {
 
     /// Returns a field's title, prefixed with the titles of its nested groups. The top-level group,
     /// and groups that the title already names, are omitted.
-    pub(crate) fn long_title(self, description: &Description, path: &str) -> String {
+    pub(crate) fn long_title(self, description: &ChartDescription, path: &str) -> String {
         let title = |path: &str| description.schema_at(path).map(|schema| self.title(schema));
         let own = title(path).unwrap_or_default();
         let groups = path.match_indices('.').skip(1);

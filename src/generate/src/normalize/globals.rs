@@ -1,7 +1,7 @@
 //! The conventional `global` values of a parent chart. Other subcharts share that mapping, so an unusable entry is ignored with a
 //! warning instead of being refused.
 
-use midships_model::description::{Description, is_empty};
+use midships_model::description::{ChartDescription, is_empty};
 use midships_model::fields::{IMAGE_REGISTRY_PATTERN, NAME_PATTERN};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ pub(crate) struct GlobalValueTarget<'a> {
 
 /// Returns the fields that `global` values can set. Fields that an offering locks or constrains are
 /// excluded.
-pub(crate) fn targets(description: &Description) -> Vec<GlobalValueTarget<'_>> {
+pub(crate) fn targets(description: &ChartDescription) -> Vec<GlobalValueTarget<'_>> {
     let mut targets = Vec::new();
     for field in description.fields() {
         if field.is_required()
@@ -84,7 +84,7 @@ impl GlobalValueTarget<'_> {
 }
 
 /// Copies global values into the fields that still have their default, and returns the keys that were usable.
-pub(crate) fn apply(description: &Description, values: &mut Value) -> Vec<&'static str> {
+pub(crate) fn apply(description: &ChartDescription, values: &mut Value) -> Vec<&'static str> {
     let global = values["global"].clone();
     let mut usable = Vec::new();
     if is_empty(&global) || values["platform"]["legacyDefaults"] == "Enabled" {

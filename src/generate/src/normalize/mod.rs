@@ -7,14 +7,14 @@ mod scalars;
 pub(crate) mod schema;
 mod shape;
 
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use serde_json::{Value, json};
 
 pub(crate) use shape::NormalizationSchema;
 
 /// Returns the content of a chart's `fields.json`, which tells the templates how to normalize
 /// values. For an offering, the `settable` fields are a subset of the `base` chart's.
-pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
+pub(crate) fn chart_file(settable: &ChartDescription, base: &ChartDescription) -> Value {
     let manifest = base.fields().into_iter();
     let manifest = manifest.filter(|field| field.schema["x-manifest"] == true);
     let manifest: Vec<_> = manifest

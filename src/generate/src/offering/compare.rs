@@ -3,10 +3,10 @@
 //! The functions behind `midships check --before` and `midships change` decide whether values are
 //! refused. This module only chooses the releases and the edited values to pass to them.
 
-use midships_model::change::{Change, Effect};
+use midships_model::change::{ChangeEffect, FieldChange};
 use midships_model::condition::at;
-use midships_model::description::{Field, is_empty};
-use midships_model::risk::{Assessment, Risk, RiskKind};
+use midships_model::description::{FieldDescription, is_empty};
+use midships_model::risk::{RiskKind, UpgradeAssessment, UpgradeRisk};
 use midships_model::rules::{Finding, REQUIRED, Severity};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ use crate::yaml;
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Comparison {
+pub struct OfferingComparison {
     /// Whether every release can upgrade with its current values: the given releases, or any release if none were given.
     pub compatible: bool,
     /// The fields whose values the new version may refuse.
@@ -73,9 +73,9 @@ pub struct ReleaseUpgrade {
     /// that they were made.
     pub edits: Vec<String>,
     /// The fields that change, under their paths in the base chart.
-    pub changes: Vec<Change>,
+    pub changes: Vec<FieldChange>,
     /// Data loss, downtime and preconditions of the upgrade.
-    pub risks: Vec<Risk>,
+    pub risks: Vec<UpgradeRisk>,
 }
 
 impl Offering {
@@ -87,7 +87,7 @@ impl Offering {
         &self,
         previous: &Self,
         releases: &[(String, String)],
-    ) -> Result<Comparison, ValidateError> {
+    ) -> Result<OfferingComparison, ValidateError> {
         let versions = OfferingVersionPair {
             old: previous,
             new: self,
@@ -148,7 +148,7 @@ impl Offering {
         let all_upgrade = upgrades
             .iter()
             .all(|upgrade| upgrade.outcome == UpgradeOutcome::Upgrades);
-        Ok(Comparison {
+        Ok(OfferingComparison {
             compatible: all_upgrade && (fields.is_empty() || !releases.is_empty()),
             fields,
             releases: upgrades,
@@ -206,7 +206,7 @@ impl OfferingVersionPair<'_> {
     /// allow the upgrade either.
     fn refused_example(
         &self,
-        field: &Field<'_>,
+        field: &FieldDescription<'_>,
         is_narrowed: bool,
     ) -> Result<Option<ReleaseUpgrade>, ValidateError> {
         let mut values = self
@@ -316,7 +316,7 @@ impl UpgradeValuesSearch<'_> {
     }
 
     /// What `midships change` reports for an upgrade to these values.
-    fn assess(&self, values: &Value) -> Assessment {
+    fn assess(&self, values: &Value) -> UpgradeAssessment {
         let wanted = self.new.merged(&values.to_string());
         (self.new.target()).assess(&self.old.target(), &self.current, &wanted)
     }
@@ -449,14 +449,14 @@ impl UpgradeValuesSearch<'_> {
 
     /// Returns the warning to append to each suggested edit if the upgrade can lose data or cannot
     /// be reverted, or an empty string.
-    fn warning(&self, upgrade: &Assessment) -> String {
+    fn warning(&self, upgrade: &UpgradeAssessment) -> String {
         let wanted = self.new.merged(&self.values.to_string());
         let back = (self.old.target()).assess(&self.new.target(), &wanted, &self.current);
         let refused = back
             .changes
             .iter()
             // Warn about irreversible changes only if the release can upgrade at all.
-            .filter(|change| change.effect == Effect::Refused && self.findings.is_empty());
+            .filter(|change| change.effect == ChangeEffect::Refused && self.findings.is_empty());
         let paths: Vec<&str> = refused.map(|change| change.path.as_str()).collect();
         let mut warnings = Vec::new();
         if upgrade

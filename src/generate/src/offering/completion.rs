@@ -8,7 +8,7 @@ use midships_model::description::is_empty;
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
-use super::own_fields::{OwnField, TargetMapKey, Type};
+use super::own_fields::{OfferingDefinedField, OfferingFieldType, TargetMapKey};
 use super::range::QuantityRange;
 
 /// A field's path and its value.
@@ -27,7 +27,7 @@ pub(super) struct SizeSelector {
 #[derive(Clone, Debug)]
 pub(super) struct AddedFieldMapping {
     pub name: String,
-    pub kind: Type,
+    pub kind: OfferingFieldType,
     pub targets: Vec<TargetMapKey>,
     pub schema: Value,
 }
@@ -38,7 +38,7 @@ impl AddedFieldMapping {
         let Self { name, schema, .. } = self;
         let value = format!(".Values.{name}");
         let mut actions = Vec::new();
-        if self.kind == Type::Integer {
+        if self.kind == OfferingFieldType::Integer {
             // Convert the value to an integer, because Helm reads numbers as floats and would print
             // 1000000 as `1e+06`.
             actions.push(format!("$_ := set .Values \"{name}\" (int64 {value})"));
@@ -46,7 +46,7 @@ impl AddedFieldMapping {
         if let Some(allowed) = schema.get("x-allowed") {
             // Check the patterns and the length again in the template, because Helm validates the
             // schema before an unquoted number or boolean is converted to text.
-            let patterns = OwnField::patterns(schema).into_iter();
+            let patterns = OfferingDefinedField::patterns(schema).into_iter();
             let mut tests: Vec<String> = patterns
                 .map(|pattern| format!("(regexMatch {} {value})", go_string(pattern)))
                 .collect();
@@ -62,7 +62,7 @@ impl AddedFieldMapping {
         }
         for target in &self.targets {
             let set = format!("$_ := set $.Values.{} {}", target.map, json!(target.key));
-            if self.kind == Type::Boolean && target.keeps_booleans {
+            if self.kind == OfferingFieldType::Boolean && target.keeps_booleans {
                 actions.push(format!("{set} {value}"));
             } else {
                 actions.extend([

@@ -1,11 +1,11 @@
 //! Checks the constraints that an offering puts on an exposed field.
 
 use midships_model::condition::word;
-use midships_model::description::Field;
+use midships_model::description::FieldDescription;
 use midships_model::fields::quantity::thousandths;
 use serde_json::{Value, json};
 
-use super::file::{Exposed, bounds};
+use super::file::{ExposedField, bounds};
 use super::findings::FindingCollector;
 use super::range::is_quantity;
 use crate::schema;
@@ -13,8 +13,8 @@ use crate::schema;
 /// Checks the constraints of the entry at `index` of `exposed`.
 pub(super) fn check(
     index: &str,
-    entry: &Exposed,
-    field: &Field<'_>,
+    entry: &ExposedField,
+    field: &FieldDescription<'_>,
     default: &Value,
     findings: &mut FindingCollector,
 ) {
@@ -112,8 +112,8 @@ pub(super) fn check(
 /// Checks that a field's default satisfies the offering's constraints.
 fn check_default(
     index: &str,
-    entry: &Exposed,
-    field: &Field<'_>,
+    entry: &ExposedField,
+    field: &FieldDescription<'_>,
     default: &Value,
     findings: &mut FindingCollector,
 ) {
@@ -141,8 +141,8 @@ fn check_default(
 /// Finds a minimum or maximum that is invalid for the field or contradicts another constraint.
 /// Returns its key, the value found, the allowed values and the fix.
 fn unusable_bound(
-    entry: &Exposed,
-    field: &Field<'_>,
+    entry: &ExposedField,
+    field: &FieldDescription<'_>,
 ) -> Option<(&'static str, String, String, &'static str)> {
     let range = entry.range(field.schema);
     let amount = |bound: &Value| match range {
@@ -193,7 +193,7 @@ fn unusable_bound(
 }
 
 /// Whether the constraint `key` applies to the field's type.
-fn can_have(field: &Field<'_>, key: &str, entry: &Exposed) -> bool {
+fn can_have(field: &FieldDescription<'_>, key: &str, entry: &ExposedField) -> bool {
     let kind = field.schema["type"].as_str().unwrap_or("string");
     let is_choice = field.schema["enum"].is_array();
     match key {
@@ -208,7 +208,7 @@ fn can_have(field: &Field<'_>, key: &str, entry: &Exposed) -> bool {
 }
 
 /// Returns the keys of the constraints that an `exposed` entry sets.
-pub(super) fn given_bounds(entry: &Exposed) -> Vec<&'static str> {
+pub(super) fn given_bounds(entry: &ExposedField) -> Vec<&'static str> {
     let bounds = [
         ("minimum", entry.minimum.is_some()),
         ("maximum", entry.maximum.is_some()),

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use midships_model::condition::word;
-use midships_model::description::{Description, DescriptionError};
+use midships_model::description::{ChartDescription, DescriptionError};
 
 use super::metadata::Maintainer;
-use super::own_fields::{Level, OwnField};
+use super::own_fields::{FormLevel, OfferingDefinedField};
 use super::range::{QuantityRange, is_quantity};
 use crate::registry::CHARTS;
 
@@ -32,7 +32,8 @@ pub(super) enum UnlistedFieldPolicy {
 /// A field or a group of fields that forms show.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Exposed {
+#[schemars(rename = "Exposed")]
+pub(super) struct ExposedField {
     /// The path of the field, such as `brokers.replicasPerGroup`, or of a group of fields, such as `brokers.resources`.
     #[schemars(length(min = 1, max = 200))]
     pub path: String,
@@ -54,7 +55,7 @@ pub(super) struct Exposed {
     pub help_zh: Option<String>,
     /// The form level at which the field is shown.
     #[serde(default)]
-    pub level: Level,
+    pub level: FormLevel,
     /// Require a non-empty value.
     #[serde(default)]
     pub required: bool,
@@ -80,7 +81,7 @@ pub(super) struct Exposed {
     pub max_items: Option<u64>,
 }
 
-impl Exposed {
+impl ExposedField {
     /// The minimum and the maximum, where they are integers.
     pub(super) fn integer_bounds(&self) -> [Option<i64>; 2] {
         [&self.minimum, &self.maximum].map(|bound| bound.as_ref()?.as_i64())
@@ -102,7 +103,8 @@ impl Exposed {
 /// A named size and the values it sets.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Size {
+#[schemars(rename = "Size")]
+pub(super) struct SizePreset {
     /// The name that selects this size in values files.
     #[schemars(regex(pattern = r"^[a-z][a-z0-9-]*$"), length(max = 30))]
     pub name: String,
@@ -120,7 +122,8 @@ pub(super) struct Size {
 /// A field whose choices set several fields of the base chart.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Sizes {
+#[schemars(rename = "Sizes")]
+pub(super) struct SizePresetField {
     /// The name of the field in the values of the offering.
     #[serde(default = "size")]
     #[schemars(regex(pattern = r"^[a-z][A-Za-z0-9]*$"), length(max = 30))]
@@ -145,7 +148,7 @@ pub(super) struct Sizes {
     pub default: String,
     /// The available sizes.
     #[schemars(length(min = 1, max = 20))]
-    pub choices: Vec<Size>,
+    pub choices: Vec<SizePreset>,
 }
 
 fn size() -> String {
@@ -172,7 +175,8 @@ fn size_help_zh() -> String {
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(title = "Offering")]
-pub(super) struct File {
+#[schemars(rename = "File")]
+pub(super) struct OfferingFile {
     /// The base chart, such as `rocketmq`.
     pub chart: String,
     /// The name of the offering's chart.
@@ -223,22 +227,22 @@ pub(super) struct File {
     /// The fields that forms show, in this order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200))]
-    pub exposed: Vec<Exposed>,
+    pub exposed: Vec<ExposedField>,
     /// Fields of the offering's own. Forms show them after the size and before the exposed fields.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 50))]
-    pub fields: Vec<OwnField>,
+    pub fields: Vec<OfferingDefinedField>,
     /// A size selector that sets several fields at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sizes: Option<Sizes>,
+    pub sizes: Option<SizePresetField>,
     /// How to treat fields that this file does not list.
     #[serde(default)]
     pub others: UnlistedFieldPolicy,
 }
 
-impl File {
+impl OfferingFile {
     /// The file with its values in canonical spelling.
-    pub(super) fn normalized(mut self, base: &Description) -> Self {
+    pub(super) fn normalized(mut self, base: &ChartDescription) -> Self {
         let shape = crate::normalize::NormalizationSchema::of(base.schema());
         let sizes = self.sizes.iter_mut().flat_map(|sizes| &mut sizes.choices);
         for excerpt in sizes
@@ -275,7 +279,9 @@ impl File {
 /// Returns the schema that offering files are validated against.
 pub(super) fn plain_schema() -> Value {
     let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
-    let schema = settings.into_generator().into_root_schema_for::<File>();
+    let schema = settings
+        .into_generator()
+        .into_root_schema_for::<OfferingFile>();
     let mut schema = schema.to_value();
     without_formats(&mut schema);
     schema
@@ -294,7 +300,7 @@ pub fn offering_schema() -> Result<Value, DescriptionError> {
 }
 
 /// Builds the schema for editors, which also describes the fields of each base chart.
-fn schema(bases: &[(&str, Description)]) -> Value {
+fn schema(bases: &[(&str, ChartDescription)]) -> Value {
     let mut schema = plain_schema();
     let names: Vec<&str> = bases.iter().map(|(name, _)| *name).collect();
     schema["properties"]["chart"]["enum"] = json!(names);
@@ -362,7 +368,7 @@ fn without_formats(schema: &mut Value) {
 }
 
 /// The paths of all groups of fields.
-pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
+pub(super) fn groups(base: &ChartDescription) -> BTreeSet<&str> {
     let mut groups = BTreeSet::new();
     for field in base.fields() {
         groups.extend(
@@ -376,7 +382,7 @@ pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
 }
 
 /// Whether a value satisfies the choices and integer bounds of an exposed field.
-pub(super) fn satisfies_bounds(entry: &Exposed, value: &Value) -> bool {
+pub(super) fn satisfies_bounds(entry: &ExposedField, value: &Value) -> bool {
     let number = value.as_i64();
     let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
     let is_choice = value.as_str().is_none_or(|text| {
@@ -389,7 +395,7 @@ pub(super) fn satisfies_bounds(entry: &Exposed, value: &Value) -> bool {
 }
 
 /// Tightens a field's schema with the constraints of its `exposed` entry.
-pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
+pub(super) fn bounds(schema: &mut Value, entry: &ExposedField) {
     if let Some(range) = entry.range(schema) {
         range.describe(schema);
     } else {

@@ -2,12 +2,12 @@
 //! recovery, and about settable fields that can bypass such a lock.
 
 use midships_model::condition::at;
-use midships_model::description::Description;
+use midships_model::description::ChartDescription;
 use midships_model::rules::Severity;
 use serde_json::Value;
 
 use super::constraints::given_bounds;
-use super::file::File;
+use super::file::OfferingFile;
 use super::findings::FindingCollector;
 use super::states::{FieldExposure, FieldExposureTable};
 
@@ -88,8 +88,8 @@ fn matched<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
 /// Warns about each field that the offering locks although a recovery needs it, or whose lock
 /// another field can bypass.
 pub(super) fn check(
-    file: &File,
-    base: &Description,
+    file: &OfferingFile,
+    base: &ChartDescription,
     states: &FieldExposureTable<'_>,
     findings: &mut FindingCollector,
 ) {
@@ -150,7 +150,7 @@ pub(super) fn check(
 }
 
 /// Returns the path in the offering file that locks or constrains a field explicitly.
-fn place_of_limit(file: &File, path: &str) -> Option<Vec<String>> {
+fn place_of_limit(file: &OfferingFile, path: &str) -> Option<Vec<String>> {
     let mut excerpts = file.excerpts().into_iter();
     let set = excerpts.find(|(steps, excerpt)| {
         steps[0] != "presets" && at(&Value::Object((*excerpt).clone()), path).is_some()

@@ -1,16 +1,16 @@
 //! Finds mistakes in the Helm templates that an offering has in `extraManifests`, before anyone installs its chart.
 
-use midships_model::description::{Description, OF_PARENTS, is_within};
+use midships_model::description::{ChartDescription, OF_PARENTS, is_within};
 use midships_model::rules::{Finding, Severity};
 
-use super::file::{File, groups};
+use super::file::{OfferingFile, groups};
 use super::findings::{FindingCollector, finding};
-use super::own_fields::OwnField;
+use super::own_fields::OfferingDefinedField;
 use super::placement::YamlOutputPosition;
 use super::printed::TrackedUserInput;
 use crate::namespace::ALIASES;
 use crate::rendered::Chart;
-use crate::template::actions::{self, Action, Operand, Pipeline, TemplatePiece};
+use crate::template::actions::{self, Operand, Pipeline, TemplateAction, TemplatePiece};
 use crate::validate::nearest;
 
 /// The functions of Go's templates, Sprig and Helm.
@@ -44,7 +44,7 @@ struct TemplateMistake {
 }
 
 /// Adds an error for each mistake, and a warning for each function that only a later Helm might have.
-pub(super) fn check(file: &File, base: &Description, findings: &mut FindingCollector) {
+pub(super) fn check(file: &OfferingFile, base: &ChartDescription, findings: &mut FindingCollector) {
     let mut read = Vec::new();
     let fields = file.fields.iter();
     let own: Vec<_> = fields
@@ -98,7 +98,10 @@ pub(super) fn check(file: &File, base: &Description, findings: &mut FindingColle
 
 /// Returns an error for each `include` that looks like a misspelling of one of the chart's named
 /// templates. Other unknown names are allowed, because a parent chart may define them.
-pub(super) fn unknown_includes(file: &File, chart: impl FnOnce() -> Option<Chart>) -> Vec<Finding> {
+pub(super) fn unknown_includes(
+    file: &OfferingFile,
+    chart: impl FnOnce() -> Option<Chart>,
+) -> Vec<Finding> {
     let mut included = Vec::new();
     for (steps, excerpt) in file.excerpts() {
         let manifests = excerpt
@@ -154,10 +157,10 @@ struct OpenTemplateBlock {
 }
 
 struct TemplateChecker<'a> {
-    file: &'a File,
-    base: &'a Description,
+    file: &'a OfferingFile,
+    base: &'a ChartDescription,
     /// The fields that the offering adds, each with the user input that it can contain.
-    own: &'a [(&'a OwnField, TrackedUserInput)],
+    own: &'a [(&'a OfferingDefinedField, TrackedUserInput)],
     blocks: Vec<OpenTemplateBlock>,
     /// The template variables in scope, each with the user input that it can contain.
     variables: Vec<(String, TrackedUserInput)>,
@@ -212,7 +215,7 @@ impl TemplateChecker<'_> {
     }
 
     /// Checks one `{{ }}` action for mistakes, and returns the user input that it can print.
-    fn action(&mut self, action: &Action) -> TrackedUserInput {
+    fn action(&mut self, action: &TemplateAction) -> TrackedUserInput {
         let first = action.pipeline.first().and_then(|command| command.first());
         let is_block = first.is_some_and(|term| term.is("block"));
         let keyword = action
@@ -352,7 +355,8 @@ impl TemplateChecker<'_> {
             // The operand reads a member of a variable that holds `.Values` or a map. Find the
             // offering's fields that could be that member.
             _ if path.len() > 1 && matches!(printed, TrackedUserInput::OneOf(_)) => {
-                let ends = |field: &OwnField| field.sets.iter().any(|key| key.ends_with(path));
+                let ends =
+                    |field: &OfferingDefinedField| field.sets.iter().any(|key| key.ends_with(path));
                 self.held(|field| field.name == path[1..] || ends(field))
             }
             _ => printed,
@@ -360,7 +364,7 @@ impl TemplateChecker<'_> {
     }
 
     /// Returns the riskiest user input among the offering's own fields that `is_selected` accepts.
-    fn held(&self, is_selected: impl Fn(&OwnField) -> bool) -> TrackedUserInput {
+    fn held(&self, is_selected: impl Fn(&OfferingDefinedField) -> bool) -> TrackedUserInput {
         let selected = self.own.iter().filter(|(field, _)| is_selected(field));
         selected.fold(TrackedUserInput::Nothing, |all, (_, one)| {
             all.or(one.clone())

@@ -32,8 +32,8 @@ use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::condition::at;
-use midships_model::description::{Description, DescriptionError, OF_PARENTS};
-use midships_model::rules::{Finding, Release, Severity};
+use midships_model::description::{ChartDescription, DescriptionError, OF_PARENTS};
+use midships_model::rules::{Finding, HelmRelease, Severity};
 use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
@@ -49,12 +49,12 @@ use crate::review::ValuesReview;
 use crate::validate::{self, CompiledValuesSchema, ValidateError, ValidationTarget, dotted};
 use crate::yaml;
 use completion::{AddedFieldMapping, OfferingOverrides, SizeSelector};
-use file::File;
+use file::OfferingFile;
 use findings::{FindingCollector, finding};
 use narrowed::{SchemaPurpose, narrowed};
 use states::FieldExposureTable;
 
-pub use compare::{Comparison, NarrowedField, ReleaseUpgrade, UpgradeOutcome};
+pub use compare::{NarrowedField, OfferingComparison, ReleaseUpgrade, UpgradeOutcome};
 pub use file::offering_schema;
 
 /// The maximum size of an icon in bytes. The icon is embedded in the chart, which Helm stores in a
@@ -91,11 +91,11 @@ pub struct Icon {
 #[derive(Clone, Debug)]
 pub struct Offering {
     entry: &'static ChartEntry,
-    file: File,
+    file: OfferingFile,
     icon: Option<String>,
-    base: Description,
+    base: ChartDescription,
     fields: Arc<CompiledValuesSchema>,
-    forms: Description,
+    forms: ChartDescription,
     completion: OfferingOverrides,
     portal: Option<PortalForm>,
     warnings: Vec<Finding>,
@@ -117,7 +117,7 @@ pub fn icon_of(text: &str) -> Option<String> {
     let given = yaml::compose(text.trim_start_matches('\u{feff}'))
         .root
         .value();
-    let file: File = serde_json::from_value(given).ok()?;
+    let file: OfferingFile = serde_json::from_value(given).ok()?;
     file.icon.filter(|name| {
         let parts: Vec<Component> = Path::new(name).components().collect();
         matches!(parts[..], [Component::Normal(_)])
@@ -168,7 +168,7 @@ impl Offering {
         let validator = validate::compiled(&schema).context(CheckSnafu)?;
         let judged = validate::validate_document(&validator, &schema, &json!({}), &root, &given);
         findings.extend(judged.findings);
-        let file = match serde_json::from_value::<File>(given) {
+        let file = match serde_json::from_value::<OfferingFile>(given) {
             Ok(file) if findings.is_empty() => file,
             _ => return Ok(OfferingReadResult::Refused(validate::sorted(findings))),
         };
@@ -204,9 +204,9 @@ impl Offering {
     /// Builds the offering from a file that has passed schema validation.
     fn of_file(
         entry: &'static ChartEntry,
-        file: File,
+        file: OfferingFile,
         icon: Option<String>,
-        base: Description,
+        base: ChartDescription,
         root: &yaml::Node,
     ) -> Result<OfferingReadResult, OfferingError> {
         let mut findings = FindingCollector::default();
@@ -224,7 +224,7 @@ impl Offering {
         }
         let describe = |reader| {
             let (schema, defaults) = narrowed(&file, &base, &states, reader);
-            Description::of_finished(&file.name, schema, defaults).context(DescribeSnafu)
+            ChartDescription::of_finished(&file.name, schema, defaults).context(DescribeSnafu)
         };
         let (described, forms) = (
             describe(SchemaPurpose::Values)?,
@@ -308,13 +308,13 @@ impl Offering {
 
     /// Describes the fields that users can set, including hidden ones.
     #[must_use]
-    pub fn description(&self) -> &Description {
+    pub fn description(&self) -> &ChartDescription {
         &self.fields.description
     }
 
     /// Describes the fields that forms show.
     #[must_use]
-    pub fn form(&self) -> &Description {
+    pub fn form(&self) -> &ChartDescription {
         &self.forms
     }
 
@@ -332,7 +332,7 @@ impl Offering {
     pub fn validate(
         &self,
         text: &str,
-        release: Option<&Release>,
+        release: Option<&HelmRelease>,
     ) -> Result<Vec<Finding>, ValidateError> {
         let findings = validate::check(&self.target(), text, release)?;
         let told = findings.into_iter().map(|finding| {
@@ -359,7 +359,7 @@ impl Offering {
         &self,
         text: &str,
         before: Option<&str>,
-        release: Option<&Release>,
+        release: Option<&HelmRelease>,
     ) -> Result<ValuesReview, ValidateError> {
         crate::review::of(&self.target(), text, before, release)
     }
@@ -425,7 +425,7 @@ impl Offering {
 
     fn add_metadata(&self, chart_file: Option<&mut Vec<u8>>) {
         if let Some(bytes) = chart_file {
-            let File {
+            let OfferingFile {
                 maintainers,
                 annotations,
                 ..
@@ -562,8 +562,8 @@ impl Offering {
 
 /// Validates the parts of the file that are written as values of the base chart.
 fn excerpt_findings(
-    file: &File,
-    base: &Description,
+    file: &OfferingFile,
+    base: &ChartDescription,
     root: &yaml::Node,
 ) -> Result<Vec<Finding>, OfferingError> {
     let mut findings = Vec::new();
@@ -603,7 +603,11 @@ fn with_positions(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
 }
 
 /// Validates the icon, and returns it as the `data:` URL for `Chart.yaml`.
-fn icon_url(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
+fn icon_url(
+    file: &OfferingFile,
+    icon: Option<&Icon>,
+    findings: &mut Vec<Finding>,
+) -> Option<String> {
     let name = file.icon.as_ref()?;
     let mut refuse = |found: String, hint: &str| {
         let allowed = format!("an SVG or PNG file of at most {MOST_OF_ICON} bytes");

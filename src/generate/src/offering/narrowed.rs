@@ -1,12 +1,12 @@
 //! Derives the description of an offering's settable fields from that of its base chart.
 
 use midships_model::change::words;
-use midships_model::condition::{Condition, Term};
-use midships_model::description::{Description, is_within};
+use midships_model::condition::{ConditionTerm, FieldCondition};
+use midships_model::description::{ChartDescription, is_within};
 use serde_json::{Map, Value, json};
 
 use super::completion::put;
-use super::file::{Exposed, File, bounds};
+use super::file::{ExposedField, OfferingFile, bounds};
 use super::states::{FieldExposure, FieldExposureTable, simplified};
 use crate::forms::Language;
 
@@ -21,15 +21,15 @@ pub(super) enum SchemaPurpose {
 
 /// Returns the schema and the defaults of the fields that the offering does not set itself.
 pub(super) fn narrowed(
-    file: &File,
-    base: &Description,
+    file: &OfferingFile,
+    base: &ChartDescription,
     states: &FieldExposureTable<'_>,
     reader: SchemaPurpose,
 ) -> (Value, Value) {
     let mut defaults = json!({});
     let mut properties = Map::new();
     if let Some(sizes) = &file.sizes {
-        let each = |text: fn(&super::file::Size) -> &String| -> Value {
+        let each = |text: fn(&super::file::SizePreset) -> &String| -> Value {
             sizes.choices.iter().map(|size| json!(text(size))).collect()
         };
         put(&mut defaults, &sizes.field, &json!(sizes.default));
@@ -114,8 +114,8 @@ fn number(properties: &mut Map<String, Value>) {
 }
 
 struct SchemaNarrower<'a> {
-    file: &'a File,
-    base: &'a Description,
+    file: &'a OfferingFile,
+    base: &'a ChartDescription,
     states: &'a FieldExposureTable<'a>,
     reader: SchemaPurpose,
 }
@@ -215,18 +215,18 @@ impl SchemaNarrower<'_> {
 
     /// Reduces a visibility condition to the fields that users can still set. For forms, a hidden
     /// field is assumed to have its default. Returns `None` if the condition can never hold.
-    fn simplified(&self, condition: &Condition) -> Option<Condition> {
+    fn simplified(&self, condition: &FieldCondition) -> Option<FieldCondition> {
         let terms = simplified(condition, self.states)?.terms.into_iter();
         let (hidden, terms): (Vec<_>, Vec<_>) = terms.partition(|term| {
             self.reader == SchemaPurpose::Forms
                 && matches!(self.states.of(&term.path), Some(FieldExposure::Hidden))
         });
-        let holds = |term: &Term| {
+        let holds = |term: &ConditionTerm| {
             self.states
                 .default_of(&term.path)
                 .is_some_and(|default| term.values.contains(default))
         };
-        hidden.iter().all(holds).then_some(Condition { terms })
+        hidden.iter().all(holds).then_some(FieldCondition { terms })
     }
 
     fn condition(&self, path: &str, schema: &mut Value) {
@@ -254,7 +254,7 @@ impl SchemaNarrower<'_> {
 }
 
 /// Overrides the title and help of a field or group with those of its `exposed` entry.
-fn texts(schema: &mut Value, entry: &Exposed) {
+fn texts(schema: &mut Value, entry: &ExposedField) {
     let texts = [
         ("title", &entry.title),
         ("x-title-zh", &entry.title_zh),
@@ -296,7 +296,7 @@ mod tests {
                     "chart": model.chart, "name": "one", "version": "1.0.0", "title": "One", "description": "One field.",
                     "others": others, "exposed": [{"path": path}],
                 });
-                let file: File = serde_json::from_value(file).unwrap();
+                let file: OfferingFile = serde_json::from_value(file).unwrap();
                 let mut findings = FindingCollector::default();
                 let states = FieldExposureTable::of_file(&file, &base, &mut findings);
                 if findings.0.is_empty() {
@@ -307,7 +307,7 @@ mod tests {
                         SchemaPurpose::Values
                     };
                     let (schema, defaults) = narrowed(&file, &base, &states, readers);
-                    let described = Description::of_finished("one", schema, defaults);
+                    let described = ChartDescription::of_finished("one", schema, defaults);
                     assert!(
                         described.is_ok(),
                         "{} {path} {others}: {described:?}",

@@ -1,11 +1,11 @@
 //! Validates the fields that an offering adds to those of the built-in chart.
 
-use midships_model::description::{Description, OF_PARENTS, is_empty};
+use midships_model::description::{ChartDescription, OF_PARENTS, is_empty};
 use serde_json::json;
 
-use super::file::File;
+use super::file::OfferingFile;
 use super::findings::FindingCollector;
-use super::own_fields::{OwnField, TargetMapKey, maps};
+use super::own_fields::{OfferingDefinedField, TargetMapKey, maps};
 use super::pattern::translate;
 use super::states::{FieldExposure, FieldExposureTable, WORDS_OF_YAML, simplified};
 use crate::validate::nearest;
@@ -14,8 +14,8 @@ const RULE: &str = "offering-field";
 
 /// Finds the mistakes in an offering's own fields.
 pub(super) fn check(
-    file: &File,
-    base: &Description,
+    file: &OfferingFile,
+    base: &ChartDescription,
     states: &FieldExposureTable<'_>,
     findings: &mut FindingCollector,
 ) {
@@ -88,7 +88,7 @@ pub(super) fn check(
 }
 
 /// Returns the allowed values and the fix for a `sets` path that is not a key of a map field.
-fn unknown_map(path: &str, base: &Description) -> (String, String) {
+fn unknown_map(path: &str, base: &ChartDescription) -> (String, String) {
     let maps = maps(base);
     let mut starts = path.match_indices('.').map(|(end, _)| &path[..end]);
     let hint = match starts.find_map(|start| nearest(start, &maps)) {
@@ -100,9 +100,9 @@ fn unknown_map(path: &str, base: &Description) -> (String, String) {
 
 /// Returns the allowed values and the fix if the field cannot set this map key.
 fn target_problem(
-    field: &OwnField,
+    field: &OfferingDefinedField,
     target: &TargetMapKey,
-    base: &Description,
+    base: &ChartDescription,
     states: &FieldExposureTable<'_>,
 ) -> Option<(String, String)> {
     let TargetMapKey { map, key, .. } = target;

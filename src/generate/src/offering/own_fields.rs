@@ -1,7 +1,7 @@
 //! The fields that an offering adds to those of its base chart.
 
 use midships_model::condition::word;
-use midships_model::description::{Description, is_empty};
+use midships_model::description::{ChartDescription, is_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -17,7 +17,8 @@ const UNPRINTABLE: &str = "\\x7f-\\x9f\u{2028}\u{2029}\u{fffe}\u{ffff}";
 /// The form level at which a field is shown.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Level {
+#[schemars(rename = "Level")]
+pub(super) enum FormLevel {
     /// Common settings.
     #[default]
     Basic,
@@ -27,7 +28,7 @@ pub(super) enum Level {
     Expert,
 }
 
-impl Level {
+impl FormLevel {
     pub(super) fn word(self) -> &'static str {
         match self {
             Self::Basic => "basic",
@@ -40,7 +41,8 @@ impl Level {
 /// The type of a field.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Type {
+#[schemars(rename = "Type")]
+pub(super) enum OfferingFieldType {
     /// One line of text.
     #[default]
     String,
@@ -53,13 +55,14 @@ pub(super) enum Type {
 /// A field of the offering's own. It sets keys of maps, or is read by `extraManifests` as `.Values.NAME`.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct OwnField {
+#[schemars(rename = "OwnField")]
+pub(super) struct OfferingDefinedField {
     /// The name of the field in the values of the offering.
     #[schemars(regex(pattern = r"^[a-z][A-Za-z0-9]*$"), length(max = 30))]
     pub name: String,
     /// The type of its value.
     #[serde(default, rename = "type")]
-    pub kind: Type,
+    pub kind: OfferingFieldType,
     /// Form title.
     #[schemars(length(min = 1, max = 60))]
     pub title: String,
@@ -76,7 +79,7 @@ pub(super) struct OwnField {
     pub help_zh: Option<String>,
     /// The form level at which the field is shown.
     #[serde(default)]
-    pub level: Level,
+    pub level: FormLevel,
     /// The default value. Without one, a string is empty, an integer is its minimum or 0, and a boolean is false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("type" = ["string", "integer", "boolean", "null"]))]
@@ -125,7 +128,7 @@ pub(super) struct TargetMapKey {
 impl TargetMapKey {
     /// Splits `path` into a map field of the base chart and a key of that map. The key can contain
     /// dots.
-    pub(super) fn of(path: &str, base: &Description) -> Option<Self> {
+    pub(super) fn of(path: &str, base: &ChartDescription) -> Option<Self> {
         maps(base).into_iter().find_map(|map| {
             let key = path.strip_prefix(map)?.strip_prefix('.')?;
             let kinds = base.schema_at(map)?["additionalProperties"]["type"].as_array();
@@ -152,14 +155,14 @@ impl TargetMapKey {
     }
 
     /// The schema of the map's values.
-    pub(super) fn member<'a>(&self, base: &'a Description) -> &'a Value {
+    pub(super) fn member<'a>(&self, base: &'a ChartDescription) -> &'a Value {
         base.schema_at(&self.map)
             .map_or(&Value::Null, |map| &map["additionalProperties"])
     }
 }
 
 /// The paths of the fields that map names to scalars.
-pub(super) fn maps(base: &Description) -> Vec<&str> {
+pub(super) fn maps(base: &ChartDescription) -> Vec<&str> {
     let is_text = |kind: &Value| {
         kind == "string" || (kind.as_array()).is_some_and(|kinds| kinds.contains(&json!("string")))
     };
@@ -170,8 +173,8 @@ pub(super) fn maps(base: &Description) -> Vec<&str> {
         .collect()
 }
 
-impl OwnField {
-    pub(super) fn targets(&self, base: &Description) -> Vec<TargetMapKey> {
+impl OfferingDefinedField {
+    pub(super) fn targets(&self, base: &ChartDescription) -> Vec<TargetMapKey> {
         let paths = self.sets.iter();
         paths
             .filter_map(|path| TargetMapKey::of(path, base))
@@ -180,20 +183,20 @@ impl OwnField {
 
     /// Whether users can type any text.
     pub(super) fn is_free_text(&self) -> bool {
-        self.kind == Type::String && self.choices.is_empty()
+        self.kind == OfferingFieldType::String && self.choices.is_empty()
     }
 
     pub(super) fn default_value(&self) -> Value {
         self.default.clone().unwrap_or_else(|| match self.kind {
-            Type::String => json!(""),
-            Type::Integer => json!(self.minimum.unwrap_or(0)),
-            Type::Boolean => json!(false),
+            OfferingFieldType::String => json!(""),
+            OfferingFieldType::Integer => json!(self.minimum.unwrap_or(0)),
+            OfferingFieldType::Boolean => json!(false),
         })
     }
 
     /// Returns an example value that is not empty, so that the base chart's rules can check the map
     /// keys that this field sets.
-    pub(super) fn sample(&self, base: &Description) -> Value {
+    pub(super) fn sample(&self, base: &ChartDescription) -> Value {
         let default = Some(self.default_value()).filter(|value| !is_empty(value));
         let of_map =
             (self.targets(base).iter()).find_map(|key| key.member(base)["enum"].get(0).cloned());
@@ -212,13 +215,13 @@ impl OwnField {
         let truths = [true, false].map(Value::from).into_iter();
         bounds
             .chain(choices)
-            .chain(truths.filter(|_| self.kind == Type::Boolean))
+            .chain(truths.filter(|_| self.kind == OfferingFieldType::Boolean))
             .chain([self.default_value()])
             .collect()
     }
 
     /// The field's schema, in the form that the base chart's fields have.
-    pub(super) fn schema(&self, base: &Description) -> Value {
+    pub(super) fn schema(&self, base: &ChartDescription) -> Value {
         let mut schema = json!({
             "title": self.title,
             "description": self.help,
@@ -251,7 +254,7 @@ impl OwnField {
         }
         // Default the minimum to 0 if a target map rejects negative numbers. For example, a label
         // value cannot start with a minus sign.
-        let is_unsigned = self.kind == Type::Integer
+        let is_unsigned = self.kind == OfferingFieldType::Integer
             && (targets.iter()).any(|key| !jsonschema::is_valid(key.member(base), &json!("-1")));
         let minimum = self.minimum.or(is_unsigned.then_some(0));
         for (name, bound) in [("minimum", minimum), ("maximum", self.maximum)] {
@@ -261,7 +264,7 @@ impl OwnField {
         }
         if self.is_free_text() {
             self.constrain_text(&mut schema, &targets, base);
-        } else if self.kind == Type::String {
+        } else if self.kind == OfferingFieldType::String {
             let none = is_empty(&schema["default"]).then(String::new);
             let choices: Vec<String> = none.into_iter().chain(self.choices.clone()).collect();
             for help in ["x-enum-help", "x-enum-help-zh"] {
@@ -274,7 +277,12 @@ impl OwnField {
 
     /// Adds the patterns and the maximum length of a free-text field to its schema: the field's
     /// own, and those of the maps that it sets.
-    fn constrain_text(&self, schema: &mut Value, targets: &[TargetMapKey], base: &Description) {
+    fn constrain_text(
+        &self,
+        schema: &mut Value,
+        targets: &[TargetMapKey],
+        base: &ChartDescription,
+    ) {
         // Collect each pattern with its description for error messages. Skip a pattern that cannot
         // be translated to the portable regex syntax, because another check reports it.
         let own = self.pattern.as_ref();
@@ -331,7 +339,10 @@ impl OwnField {
     /// Returns the keys in the field's definition that do not apply to its type, such as `minimum`
     /// for a string.
     pub(super) fn misplaced_keys(&self) -> Vec<&'static str> {
-        let (is_string, is_integer) = (self.kind == Type::String, self.kind == Type::Integer);
+        let (is_string, is_integer) = (
+            self.kind == OfferingFieldType::String,
+            self.kind == OfferingFieldType::Integer,
+        );
         let keys = [
             ("required", self.required && !is_string),
             ("choices", !self.choices.is_empty() && !is_string),

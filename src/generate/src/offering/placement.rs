@@ -7,7 +7,7 @@
 use regex::Regex;
 use serde_json::Value;
 
-use crate::template::actions::{Action, TemplatePiece};
+use crate::template::actions::{TemplateAction, TemplatePiece};
 use crate::yaml::{self, Node, NodeContent};
 
 const MARKER: &str = "midshipsMarker";
@@ -203,7 +203,7 @@ fn outline(pieces: &[TemplatePiece], index: usize) -> Option<String> {
 
 /// Returns the whitespace that an `indent` or `nindent` at the end of the action prints before the
 /// value.
-fn indentation(action: &Action) -> String {
+fn indentation(action: &TemplateAction) -> String {
     let Some([function, width, ..]) = action.pipeline.last().map(Vec::as_slice) else {
         return String::new();
     };

@@ -5,7 +5,7 @@ use midships_model::condition::word;
 use midships_model::rules::Severity;
 use serde_json::{Value, json};
 
-use super::own_fields::OwnField;
+use super::own_fields::OfferingDefinedField;
 use super::pattern::may_contain;
 use super::placement::YamlOutputPosition;
 use crate::template::actions::Operand;
@@ -46,11 +46,11 @@ pub(super) type Problem = (String, &'static str, Severity);
 
 impl TrackedUserInput {
     /// Describes the input that users can give for `field`, whose JSON Schema is `schema`.
-    pub(super) fn of(field: &OwnField, schema: &Value) -> Self {
+    pub(super) fn of(field: &OfferingDefinedField, schema: &Value) -> Self {
         if !field.is_free_text() {
             return Self::OneOf(field.known_values());
         }
-        let patterns = OwnField::patterns(schema);
+        let patterns = OfferingDefinedField::patterns(schema);
         let is_allowed = |part: &&str| {
             (part.chars()).all(|one| patterns.iter().all(|pattern| may_contain(pattern, one)))
         };

@@ -3,11 +3,11 @@
 //! A short form is a built-in offering without sizes or locked values of its own. Its fields therefore keep their paths, and its
 //! output is valid for the base chart.
 
-use midships_model::description::{Description, DescriptionError};
+use midships_model::description::{ChartDescription, DescriptionError};
 use midships_model::rabbitmq;
 use serde_json::{Value, json};
 
-use super::file::File;
+use super::file::OfferingFile;
 use super::findings::FindingCollector;
 use super::narrowed::{SchemaPurpose, narrowed};
 use super::states::FieldExposureTable;
@@ -42,8 +42,11 @@ pub(crate) fn source(chart: &str) -> Option<&'static str> {
 }
 
 /// The fields of a short form.
-pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, DescriptionError> {
-    let file: File = serde_json::from_value(yaml::compose(source).root.value())
+pub(crate) fn describe(
+    source: &str,
+    base: &ChartDescription,
+) -> Result<ChartDescription, DescriptionError> {
+    let file: OfferingFile = serde_json::from_value(yaml::compose(source).root.value())
         .map_err(|source| DescriptionError::Defaults { source })?;
     // Findings are discarded here. Tests validate these built-in files, and doing so on every run
     // would be too slow.
@@ -78,5 +81,5 @@ pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, 
         }
     }
     schema["description"] = json!(file.description);
-    Description::of_finished(&file.chart, schema, defaults)
+    ChartDescription::of_finished(&file.chart, schema, defaults)
 }

@@ -3,14 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use midships_model::condition::{Condition, Term, at};
-use midships_model::description::{Description, Field, OF_PARENTS, is_empty, is_within};
+use midships_model::condition::{ConditionTerm, FieldCondition, at};
+use midships_model::description::{
+    ChartDescription, FieldDescription, OF_PARENTS, is_empty, is_within,
+};
 use serde_json::{Map, Value, json};
 
 use super::completion::FieldSetting;
 use super::constraints::{self, given_bounds};
 use super::file::{
-    Exposed, File, PartialValues, Sizes, UnlistedFieldPolicy, groups, satisfies_bounds,
+    ExposedField, OfferingFile, PartialValues, SizePresetField, UnlistedFieldPolicy, groups,
+    satisfies_bounds,
 };
 use super::findings::FindingCollector;
 use crate::validate::nearest;
@@ -19,7 +22,7 @@ use crate::validate::nearest;
 #[derive(Clone, Debug)]
 pub(super) enum FieldExposure<'a> {
     /// Forms show the field.
-    Exposed(&'a Exposed),
+    Exposed(&'a ExposedField),
     /// Values can set the field, but forms do not show it.
     Hidden,
     /// The field is fixed to this value.
@@ -31,7 +34,7 @@ pub(super) enum FieldExposure<'a> {
 /// The state and the default of every field of the base chart.
 #[derive(Debug)]
 pub(super) struct FieldExposureTable<'a> {
-    file: &'a File,
+    file: &'a OfferingFile,
     fields: BTreeMap<String, FieldExposure<'a>>,
     defaults: BTreeMap<String, Value>,
 }
@@ -47,8 +50,8 @@ pub(super) const WORDS_OF_YAML: [&str; 9] =
 impl<'a> FieldExposureTable<'a> {
     /// Determines the state of every field, and adds a finding for each contradiction in the file.
     pub(super) fn of_file(
-        file: &'a File,
-        base: &Description,
+        file: &'a OfferingFile,
+        base: &ChartDescription,
         findings: &mut FindingCollector,
     ) -> FieldExposureTable<'a> {
         known_paths(file, base, findings);
@@ -133,7 +136,7 @@ impl<'a> FieldExposureTable<'a> {
         self.fields.get(path)
     }
 
-    pub(super) fn sizes(&self) -> Option<&'a Sizes> {
+    pub(super) fn sizes(&self) -> Option<&'a SizePresetField> {
         self.file.sizes.as_ref()
     }
 
@@ -143,7 +146,7 @@ impl<'a> FieldExposureTable<'a> {
     }
 
     /// Returns the locked values. A group whose fields are all locked is returned as one value.
-    pub(super) fn locked(&self, base: &Description) -> Vec<FieldSetting> {
+    pub(super) fn locked(&self, base: &ChartDescription) -> Vec<FieldSetting> {
         let mut settings = Vec::new();
         let properties = base.schema()["properties"].as_object();
         for (name, schema) in properties.into_iter().flatten() {
@@ -194,7 +197,7 @@ impl<'a> FieldExposureTable<'a> {
 
     /// Returns the effects of a change (such as a restart) for the fields that differ between size
     /// presets, most disruptive first.
-    pub(super) fn mutabilities_of_sizes(&self, base: &Description) -> Vec<String> {
+    pub(super) fn mutabilities_of_sizes(&self, base: &ChartDescription) -> Vec<String> {
         let strength = |word: &str| match word {
             "create-only" | "while-stopped" | "enable_controllers" | "replace_volumes" => 4,
             "increase-only" => 3,
@@ -231,7 +234,7 @@ impl<'a> FieldExposureTable<'a> {
 
     /// Locks the fields that can never apply, if they are hidden or exposed only through their
     /// group. Setting them would have no effect.
-    fn lock_inapplicable(&mut self, base: &Description) {
+    fn lock_inapplicable(&mut self, base: &ChartDescription) {
         loop {
             let never: Vec<String> = base
                 .fields()
@@ -256,7 +259,7 @@ impl<'a> FieldExposureTable<'a> {
 
     /// Reports exposed fields that depend on a hidden field or never apply, invalid constraints,
     /// and choices that require a field that no form shows.
-    fn check(&self, base: &Description, findings: &mut FindingCollector) {
+    fn check(&self, base: &ChartDescription, findings: &mut FindingCollector) {
         for field in base.fields().iter().filter(|field| field.is_required()) {
             self.check_required(field, findings);
         }
@@ -303,7 +306,7 @@ impl<'a> FieldExposureTable<'a> {
 
     /// Checks that a required field has a value, or is exposed whenever form input can make it
     /// required.
-    fn check_required(&self, field: &Field<'_>, findings: &mut FindingCollector) {
+    fn check_required(&self, field: &FieldDescription<'_>, findings: &mut FindingCollector) {
         let lacks = match &self.fields[field.path] {
             FieldExposure::Exposed(_) => return,
             FieldExposure::Hidden => is_empty(&self.defaults[field.path]),
@@ -339,8 +342,8 @@ impl<'a> FieldExposureTable<'a> {
     fn check_visibility(
         &self,
         index: &str,
-        field: &Field<'_>,
-        base: &Description,
+        field: &FieldDescription<'_>,
+        base: &ChartDescription,
         findings: &mut FindingCollector,
     ) {
         let steps = ["exposed", index, "path"];
@@ -381,7 +384,7 @@ impl<'a> FieldExposureTable<'a> {
 }
 
 /// Flattens partial values from an offering file into pairs of field path and value.
-pub(super) fn settings(excerpt: &PartialValues, base: &Description) -> Vec<FieldSetting> {
+pub(super) fn settings(excerpt: &PartialValues, base: &ChartDescription) -> Vec<FieldSetting> {
     let excerpt = Value::Object(excerpt.clone());
     let fields = base.fields().into_iter();
     let given = fields.filter_map(|field| {
@@ -402,7 +405,7 @@ fn nearest_above<'p>(path: &str, paths: impl Iterator<Item = &'p str>) -> Option
 }
 
 /// Reports empty groups in `locked`, `presets` and the sizes, because they would set nothing.
-fn empty_groups(file: &File, base: &Description, findings: &mut FindingCollector) {
+fn empty_groups(file: &OfferingFile, base: &ChartDescription, findings: &mut FindingCollector) {
     let groups = groups(base);
     for (steps, excerpt) in file.excerpts() {
         let excerpt = Value::Object(excerpt.clone());
@@ -422,7 +425,7 @@ fn empty_groups(file: &File, base: &Description, findings: &mut FindingCollector
 }
 
 /// Reports paths in `exposed` and `hidden` that the base chart lacks, or that are listed twice.
-fn known_paths(file: &File, base: &Description, findings: &mut FindingCollector) {
+fn known_paths(file: &OfferingFile, base: &ChartDescription, findings: &mut FindingCollector) {
     let mut known: Vec<&str> = groups(base).into_iter().collect();
     known.extend(base.fields().iter().map(|field| field.path));
     let exposed = file.exposed.iter().enumerate().map(|(index, entry)| {
@@ -463,7 +466,7 @@ fn known_paths(file: &File, base: &Description, findings: &mut FindingCollector)
 
 /// Reports a field that is locked or set by the sizes, and is also listed elsewhere in the file.
 fn report_conflict(
-    file: &File,
+    file: &OfferingFile,
     path: &str,
     set_by: &[&str],
     exposed: Option<(usize, usize)>,
@@ -513,8 +516,8 @@ fn report_conflict(
 
 /// Returns each size's value for every field that the sizes set, and reports invalid sizes.
 fn sized(
-    file: &File,
-    base: &Description,
+    file: &OfferingFile,
+    base: &ChartDescription,
     findings: &mut FindingCollector,
 ) -> BTreeMap<String, Vec<Value>> {
     let Some(sizes) = &file.sizes else {
@@ -609,10 +612,10 @@ fn sized(
 /// Simplifies a condition of the base chart given the offering's settings. Returns `None` if it can
 /// never hold.
 pub(super) fn simplified(
-    condition: &Condition,
+    condition: &FieldCondition,
     states: &FieldExposureTable<'_>,
-) -> Option<Condition> {
-    let mut simple = Condition::default();
+) -> Option<FieldCondition> {
+    let mut simple = FieldCondition::default();
     for term in &condition.terms {
         let term = match states.of(&term.path) {
             Some(FieldExposure::Locked(value)) if term.values.contains(value) => continue,
@@ -623,7 +626,7 @@ pub(super) fn simplified(
                 let (held, others): (Vec<_>, Vec<_>) = names
                     .zip(values)
                     .partition(|(_, value)| term.values.contains(value));
-                Term {
+                ConditionTerm {
                     path: sizes.field.clone(),
                     values: held.into_iter().map(|(name, _)| name).collect(),
                     others: others.into_iter().map(|(name, _)| name).collect(),
@@ -631,7 +634,7 @@ pub(super) fn simplified(
             }
             Some(FieldExposure::Exposed(entry)) => {
                 let is_left = |value: &&Value| satisfies_bounds(entry, value);
-                Term {
+                ConditionTerm {
                     path: term.path.clone(),
                     values: term.values.iter().filter(is_left).cloned().collect(),
                     others: term.others.iter().filter(is_left).cloned().collect(),
@@ -643,7 +646,7 @@ pub(super) fn simplified(
             return None;
         }
         if !term.others.is_empty() {
-            simple = simple.and(&Condition { terms: vec![term] });
+            simple = simple.and(&FieldCondition { terms: vec![term] });
         }
     }
     let holds_sometimes = simple.terms.iter().all(|term| !term.values.is_empty());

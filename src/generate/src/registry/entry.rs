@@ -1,7 +1,7 @@
 //! The registry entry of one chart, and the template sources that all charts share.
 
-use midships_model::description::{Description, DescriptionError};
-use midships_model::model::Model;
+use midships_model::description::{ChartDescription, DescriptionError};
+use midships_model::model::ChartModel;
 use midships_model::rules::Finding;
 use serde_json::{Value, json};
 
@@ -25,7 +25,7 @@ pub(crate) type TemplateSource = (&'static str, &'static str);
 #[derive(Debug)]
 pub(crate) struct ChartEntry {
     /// The chart's fields and validation rules.
-    pub model: Model,
+    pub model: ChartModel,
     /// What the chart deploys, with the chart-specific facts that the shared templates read.
     pub kind: ChartKind,
     /// The chart's display name.
@@ -122,7 +122,7 @@ impl ChartEntry {
 
     /// Returns the values groups whose `image` is a midships program. The `console` group of the
     /// `rocketmq` chart is not one of them: it is a third-party dashboard.
-    pub(crate) fn own_image_groups(&self, description: &Description) -> Vec<&'static str> {
+    pub(crate) fn own_image_groups(&self, description: &ChartDescription) -> Vec<&'static str> {
         let hook = description.schema_at("hook.image").map(|_| "hook");
         let is_console = matches!(self.kind, ChartKind::Console);
         hook.into_iter()
@@ -137,7 +137,7 @@ impl ChartEntry {
     pub(crate) fn description(
         &self,
         images: &[MidshipsImage],
-    ) -> Result<Description, DescriptionError> {
+    ) -> Result<ChartDescription, DescriptionError> {
         let description = self.model.description()?;
         let own = images.iter();
         let groups = self.own_image_groups(&description);
@@ -167,6 +167,6 @@ impl ChartEntry {
                 *place = json!(default);
             }
         }
-        Description::of_finished(self.model.chart, schema, defaults)
+        ChartDescription::of_finished(self.model.chart, schema, defaults)
     }
 }

@@ -1,7 +1,7 @@
 //! The chart `midships-console`: the web console and HTTP API for releases.
 
 use midships_model::midships_console::Values;
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use serde_json::{Value, json};
 
 use super::entry::{ChartEntry, sources};
@@ -9,7 +9,7 @@ use super::facts::{ChartKind, ChartTemplateVariables, reference, requested, vers
 use crate::totals::count;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Console,
     title: "midships console",
     about: "Web console and HTTP API for midships releases and their operations, using each caller's RBAC permissions.",

@@ -15,7 +15,7 @@ mod rocketmq;
 mod rocketmq_topic_transfer;
 
 use midships_model::charts::CHART_COUNT;
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 
 pub(crate) use self::entry::{ABOUT, ABOUT_OFFERING, ChartEntry};
 
@@ -33,7 +33,7 @@ pub(crate) const CHARTS: [&ChartEntry; CHART_COUNT] = [
 ];
 
 /// Returns the models of all built-in charts.
-pub fn models() -> impl Iterator<Item = &'static Model> {
+pub fn models() -> impl Iterator<Item = &'static ChartModel> {
     CHARTS.iter().map(|entry| &entry.model)
 }
 

@@ -1,6 +1,6 @@
 //! The chart `nfs-storage`: a storage class over a directory of an NFS server, and its provisioner.
 
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::nfs_storage::Values;
 use serde_json::{Value, json};
 
@@ -9,7 +9,7 @@ use super::facts::{ChartKind, ChartTemplateVariables, reference, requested, vers
 use crate::totals::count;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Deployment,
     title: "NFS storage",
     about: "A StorageClass that provisions volumes on an existing NFS export and retains their data by default.",

@@ -1,7 +1,7 @@
 //! The `rabbitmq` chart.
 
 use midships_model::fields::Image;
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{self, Values, configuration, plugins, small_node};
 use midships_model::redis::authentication::PASSWORD_KEY;
@@ -21,7 +21,7 @@ const REPOSITORY: &str = "library/rabbitmq";
 const USER: u32 = 999;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Servers(ServerChartFacts {
         services: &["", "-outside"],
         pod_services: &["-nodes"],

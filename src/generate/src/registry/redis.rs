@@ -1,7 +1,7 @@
 //! The chart `redis`: one server of Redis or Valkey.
 
 use midships_model::fields::{Image, Resources};
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::redis::servers::{Groups, Servers};
 use midships_model::redis::tuning::BundledModules;
 use midships_model::redis::version::Version;
@@ -99,7 +99,7 @@ pub(super) const STANDALONE: ServerChartFacts = ServerChartFacts {
 };
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Servers(STANDALONE),
     title: "Redis",
     about: "Standalone Redis or Valkey server with RDB or AOF persistence, TLS and metrics.",

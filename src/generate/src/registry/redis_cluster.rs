@@ -1,6 +1,6 @@
 //! The chart `redis-cluster`: shards of Redis or Valkey, and the hook Jobs that run operations on them.
 
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::redis::cluster_standby;
 use midships_model::redis::servers::Servers;
 use midships_model::redis_cluster::{self, Values, shards};
@@ -12,7 +12,7 @@ use super::redis::{RedisChartInputs, STANDALONE, family_sources};
 use crate::totals::{Workload, count};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Servers(ServerChartFacts {
         services: &[""],
         pod_services: &["-servers"],

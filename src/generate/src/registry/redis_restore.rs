@@ -1,6 +1,6 @@
 //! The operation chart `redis-restore`: one Job that restores a backup into another release.
 
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis_restore::Values;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use super::facts::{
 };
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Operation(OperationChartFacts {
         job: "run",
         joins_target: true,

@@ -1,6 +1,6 @@
 //! The chart `redis-sentinel`: a master of Redis or Valkey with replicas, and the Sentinels that replace it.
 
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::redis::servers::Servers;
 use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, servers};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::totals::{Workload, count};
 const REPLICA_PRIORITY: u32 = 100;
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Servers(ServerChartFacts {
         services: &["", "-server", "-sentinel", "-haproxy"],
         pod_services: &["-server-pods", "-sentinel-pods"],

@@ -1,7 +1,7 @@
 //! The chart `rocketmq`: name servers, brokers, and the hook Jobs that run operations on them.
 
 use midships_model::fields::Resources;
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::rocketmq::controllers;
 use midships_model::rocketmq::{
     self, NameServerSource, Proxy, Values, access_control, console, settings,
@@ -16,7 +16,7 @@ use super::facts::{
 use crate::totals::{Workload, count, count_if_enabled};
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Servers(ServerChartFacts {
         services: &["-name-server", "-proxy"],
         pod_services: &["-name-server", "-broker", "-controller"],

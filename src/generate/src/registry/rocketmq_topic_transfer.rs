@@ -1,7 +1,7 @@
 //! The operation chart `rocketmq-topic-transfer`: a Job that moves a topic, and a Job that rolls
 //! the move back.
 
-use midships_model::model::Model;
+use midships_model::model::ChartModel;
 use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ use super::facts::{
 };
 
 pub(super) const ENTRY: ChartEntry = ChartEntry {
-    model: Model::of::<Values>(),
+    model: ChartModel::of::<Values>(),
     kind: ChartKind::Operation(OperationChartFacts {
         job: "transfer",
         joins_target: false,

@@ -21,7 +21,7 @@ pub(crate) type Pipeline = Vec<Vec<Operand>>;
 
 /// A Helm template action: the code between `{{` and `}}`.
 #[derive(Clone, Debug)]
-pub(crate) struct Action {
+pub(crate) struct TemplateAction {
     pub trims_before: bool,
     pub trims_after: bool,
     /// Keywords and declared variables, such as `range $key, $value :=`.
@@ -33,7 +33,7 @@ pub(crate) struct Action {
 #[derive(Clone, Debug)]
 pub(crate) enum TemplatePiece {
     Text(String),
-    Action(Action),
+    Action(TemplateAction),
 }
 
 impl Operand {
@@ -90,7 +90,7 @@ pub(crate) fn each_command(pipeline: &mut Pipeline, change: &mut dyn FnMut(&mut 
 }
 
 /// Iterates over the actions of a parsed template, skipping its literal text.
-pub(crate) fn actions(pieces: &mut [TemplatePiece]) -> impl Iterator<Item = &mut Action> {
+pub(crate) fn actions(pieces: &mut [TemplatePiece]) -> impl Iterator<Item = &mut TemplateAction> {
     pieces.iter_mut().filter_map(|piece| match piece {
         TemplatePiece::Action(action) => Some(action),
         TemplatePiece::Text(_) => None,
@@ -122,7 +122,7 @@ pub(crate) fn parse(mut text: &str) -> Vec<TemplatePiece> {
         let length = assignment.map_or(keywords.count(), |place| place + 1);
         let head = first.drain(..length).map(|term| term.flat()).collect();
         pieces.push(TemplatePiece::Text(before.to_owned()));
-        pieces.push(TemplatePiece::Action(Action {
+        pieces.push(TemplatePiece::Action(TemplateAction {
             trims_before: trimmed.is_some(),
             trims_after,
             head,
@@ -184,7 +184,7 @@ fn word(rest: &mut &str) -> String {
     word.to_owned()
 }
 
-impl Action {
+impl TemplateAction {
     fn opening(&self) -> String {
         let mark = if self.trims_before { "{{-" } else { "{{" };
         self.head

@@ -1,7 +1,7 @@
 //! Warnings for ordinary Helm values that are accepted but do not do what they do in other charts.
 
 use midships_model::condition::at;
-use midships_model::description::{Description, is_empty};
+use midships_model::description::{ChartDescription, is_empty};
 use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
@@ -15,7 +15,11 @@ pub(super) const NO_EFFECT: &str = "no-effect";
 
 /// Returns the warnings about ineffective values in a values file, given its values merged with the
 /// defaults.
-pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -> Vec<Finding> {
+pub(super) fn warnings(
+    description: &ChartDescription,
+    root: &Node,
+    values: &Value,
+) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut warn = |path: String, allowed: &str, hint: String| {
         let finding = Finding {

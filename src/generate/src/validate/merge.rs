@@ -1,6 +1,6 @@
 //! Merges a values file with a chart's defaults, as Helm does.
 
-use midships_model::description::{Description, OF_PARENTS};
+use midships_model::description::{ChartDescription, OF_PARENTS};
 use serde_json::Value;
 
 use crate::normalize::{NormalizationSchema, globals};
@@ -10,7 +10,7 @@ use crate::yaml;
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Merges a values file over the defaults in `description`, and normalizes the result.
-pub(crate) fn merged_with_defaults(description: &Description, text: &str) -> Value {
+pub(crate) fn merged_with_defaults(description: &ChartDescription, text: &str) -> Value {
     let mut merged = description.defaults().clone();
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     if let given @ Value::Object(_) = yaml::compose(text).root.value() {

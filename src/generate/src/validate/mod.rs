@@ -16,10 +16,10 @@ mod size;
 mod target;
 mod unit;
 
-use midships_model::change::{Effect, GROW_VOLUMES, field_words};
+use midships_model::change::{ChangeEffect, GROW_VOLUMES, field_words};
 use midships_model::condition::at;
 use midships_model::description::OF_PARENTS;
-use midships_model::rules::{self, Finding, Release, Severity};
+use midships_model::rules::{self, Finding, HelmRelease, Severity};
 use serde_json::Value;
 
 use crate::normalize::globals;
@@ -47,7 +47,7 @@ pub(crate) use target::{CompiledValuesSchema, ValidationTarget, compiled};
 pub fn validate(
     chart: &str,
     text: &str,
-    release: Option<&Release>,
+    release: Option<&HelmRelease>,
 ) -> Result<Vec<Finding>, ValidateError> {
     check(&ValidationTarget::named(chart)?, text, release)
 }
@@ -59,7 +59,7 @@ pub fn validate(
 pub(crate) fn check(
     target: &ValidationTarget<'_>,
     text: &str,
-    release: Option<&Release>,
+    release: Option<&HelmRelease>,
 ) -> Result<Vec<Finding>, ValidateError> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let composed = yaml::compose(text);
@@ -197,7 +197,7 @@ pub(crate) fn forbidden_from(
             .model
             .assess(before, &target.complete(wanted), target.base)
             .changes;
-        changes.retain(|change| change.effect == Effect::Refused);
+        changes.retain(|change| change.effect == ChangeEffect::Refused);
         changes
     };
     let findings = refused(&wanted).into_iter().map(|change| {
@@ -312,7 +312,7 @@ mod tests {
     use crate::registry;
 
     fn found(text: &str) -> Vec<String> {
-        let release = Release {
+        let release = HelmRelease {
             name: "orders".to_owned(),
             namespace: "shop".to_owned(),
         };
@@ -413,7 +413,7 @@ commonLabels: {a/b/c: d}
 
     #[test]
     fn an_empty_file_is_checked_for_its_release() {
-        let release = Release {
+        let release = HelmRelease {
             name: "1-orders".to_owned(),
             namespace: "shop".to_owned(),
         };
@@ -552,7 +552,7 @@ provisioner: {replicas: 0, runAsUser: 0}
         for model in registry::models() {
             for rule in model.rules() {
                 for example in rule.examples {
-                    let release = Release {
+                    let release = HelmRelease {
                         name: example.release.to_owned(),
                         namespace: "shop".to_owned(),
                     };

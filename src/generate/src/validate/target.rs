@@ -4,10 +4,10 @@ use std::sync::OnceLock;
 
 use jsonschema::Validator;
 use midships_model::change::changes;
-use midships_model::description::{Description, DescriptionError};
+use midships_model::description::{ChartDescription, DescriptionError};
 use midships_model::manifest::{with_issued_secret, with_minimum_volume_size};
-use midships_model::risk::Assessment;
-use midships_model::rules::{Finding, Release};
+use midships_model::risk::UpgradeAssessment;
+use midships_model::rules::{Finding, HelmRelease};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
 
@@ -52,7 +52,7 @@ pub enum ValidateError {
 #[derive(Debug)]
 pub(crate) struct CompiledValuesSchema {
     /// The schema and defaults of the fields.
-    pub description: Description,
+    pub description: ChartDescription,
     validator: Validator,
 }
 
@@ -61,7 +61,7 @@ impl CompiledValuesSchema {
     ///
     /// # Errors
     /// If the schema is invalid.
-    pub(crate) fn new(description: Description) -> Result<Self, ValidateError> {
+    pub(crate) fn new(description: ChartDescription) -> Result<Self, ValidateError> {
         let mut schema = description.schema().clone();
         for (_, field) in schema["properties"].as_object_mut().into_iter().flatten() {
             if let Some(pattern) = field["pattern"]
@@ -103,7 +103,7 @@ pub(crate) struct ValidationTarget<'a> {
     /// The fields that can be set.
     pub fields: &'a CompiledValuesSchema,
     /// All fields of the base chart, to which the rules refer.
-    pub base: &'a Description,
+    pub base: &'a ChartDescription,
     /// The overrides that turn the settable values into values of the base chart.
     pub completion: &'a OfferingOverrides,
 }
@@ -131,7 +131,7 @@ impl<'a> ValidationTarget<'a> {
 
     /// Assesses the upgrade from `old` values of the chart `from` to `new` values of this chart.
     /// Both must include their defaults.
-    pub(crate) fn assess(&self, from: &Self, old: &Value, new: &Value) -> Assessment {
+    pub(crate) fn assess(&self, from: &Self, old: &Value, new: &Value) -> UpgradeAssessment {
         let model = &self.entry.model;
         let mut assessment = model.assess(&from.complete(old), &self.complete(new), self.base);
         let own = changes(self.described(), old, new).into_iter();
@@ -141,7 +141,7 @@ impl<'a> ValidationTarget<'a> {
     }
 
     /// Describes the fields that users can set.
-    pub(crate) fn described(&self) -> &'a Description {
+    pub(crate) fn described(&self) -> &'a ChartDescription {
         &self.fields.description
     }
 
@@ -150,7 +150,7 @@ impl<'a> ValidationTarget<'a> {
     pub(crate) fn rules(
         &self,
         values: &Value,
-        release: Option<&Release>,
+        release: Option<&HelmRelease>,
     ) -> Result<Vec<Finding>, ValidateError> {
         let completed = self.complete(values);
         let model = &self.entry.model;

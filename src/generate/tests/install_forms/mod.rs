@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use midships_generate::{Offering, OfferingReadResult, Release, Severity, outputs, review};
-use midships_model::description::Description;
+use midships_generate::{HelmRelease, Offering, OfferingReadResult, Severity, outputs, review};
+use midships_model::description::ChartDescription;
 use serde_json::{Value, json};
 
 const SERVERS: [&str; 5] = [
@@ -24,9 +24,9 @@ fn file(chart: &str, kind: &str) -> Value {
     serde_json::from_str(text(chart, kind)).unwrap()
 }
 
-fn short(chart: &str) -> Description {
+fn short(chart: &str) -> ChartDescription {
     let initial = file(chart, "short.json-forms.schema.json")["default"].take();
-    Description::of_finished(chart, file(chart, "short.model.json"), initial).unwrap()
+    ChartDescription::of_finished(chart, file(chart, "short.model.json"), initial).unwrap()
 }
 
 fn errors(chart: &str, values: &Value, before: Option<&str>) -> Vec<String> {
@@ -206,7 +206,7 @@ fn an_install_and_an_upgrade_refuse_different_values() {
 
 #[test]
 fn the_full_name_follows_overrides() {
-    let release = Release {
+    let release = HelmRelease {
         name: "carts".to_owned(),
         namespace: "shop".to_owned(),
     };

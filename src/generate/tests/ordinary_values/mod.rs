@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use midships_generate::{Model, Release, merged, models, validate, without_effect, write_files};
+use midships_generate::{
+    ChartModel, HelmRelease, merged, models, validate, without_effect, write_files,
+};
 use midships_model::manifest;
 use serde_json::{Value, json};
 
@@ -39,7 +41,7 @@ pub fn containers(pod: &Value) -> Vec<&Value> {
 }
 
 /// Valid values of a chart with its optional workloads enabled.
-pub fn all_workloads(model: &Model) -> Value {
+pub fn all_workloads(model: &ChartModel) -> Value {
     let mut values: Value = serde_yaml::from_str(least(model)).unwrap();
     let description = model.description().unwrap();
     for path in ["haproxy.enabled", "proxy.enabled", "metrics.enabled"] {
@@ -161,7 +163,7 @@ fn ordinary_spellings_are_normalized_and_typos_are_refused() {
 
 #[test]
 fn a_full_name_override_makes_any_release_name_usable() {
-    let release = Release {
+    let release = HelmRelease {
         name: "1".repeat(50),
         namespace: NAMESPACE.to_owned(),
     };

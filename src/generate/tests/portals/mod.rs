@@ -1,19 +1,19 @@
 //! Charts for a portal validate and render like the default ones.
 
-use midships_generate::{Portal, PortalForm, models, portal_charts, validate};
+use midships_generate::{InstallPortal, PortalForm, models, portal_charts, validate};
 use serde_json::{Value, json};
 
 use super::trees::{Numbers, given};
 use super::{checkout, helm_on, least, made, sample, sampled_helms, text, with_helms};
 
-const PORTALS: [Portal; 4] = [
-    Portal::OpenShift,
-    Portal::KubeSphere,
-    Portal::KubeGems,
-    Portal::Rancher,
+const PORTALS: [InstallPortal; 4] = [
+    InstallPortal::OpenShift,
+    InstallPortal::KubeSphere,
+    InstallPortal::KubeGems,
+    InstallPortal::Rancher,
 ];
 
-fn checkout_for(portal: Portal, is_full: bool) -> tempfile::TempDir {
+fn checkout_for(portal: InstallPortal, is_full: bool) -> tempfile::TempDir {
     let mut form = PortalForm::new(portal);
     form.is_full = is_full;
     super::written(&portal_charts(&[], None, Some(form)).unwrap())

@@ -1,13 +1,13 @@
 //! The fields that all server charts share: extra Services, the connection Secret, disruption budgets and pod settings.
 
-use midships_generate::{Model, merged, models};
+use midships_generate::{ChartModel, merged, models};
 use midships_model::redis::{self, servers::Servers};
 use serde_json::{Value, json};
 
 use super::ordinary_values::{all_workloads, containers, render, stored};
 use super::{checkout, helms, made, trees};
 
-fn server_charts() -> Vec<&'static Model> {
+fn server_charts() -> Vec<&'static ChartModel> {
     let charts: Vec<_> = models()
         .filter(|model| {
             model

@@ -2,7 +2,7 @@
 
 use std::iter;
 
-use midships_model::description::{Description, Field};
+use midships_model::description::{ChartDescription, FieldDescription};
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
@@ -77,7 +77,7 @@ impl Numbers {
 }
 
 /// Values as a person gives them. `refused` is what the chart refuses of its defaults.
-pub fn given(description: &Description, refused: &[Finding], numbers: &mut Numbers) -> Value {
+pub fn given(description: &ChartDescription, refused: &[Finding], numbers: &mut Numbers) -> Value {
     let mut values = json!({});
     let fields = description.fields();
     for field in &fields {
@@ -133,7 +133,7 @@ pub fn put(values: &mut Value, path: &str, value: Value) {
 }
 
 /// A value that is good by itself.
-pub fn good(field: &Field<'_>, numbers: &mut Numbers) -> Value {
+pub fn good(field: &FieldDescription<'_>, numbers: &mut Numbers) -> Value {
     let validator = jsonschema::validator_for(field.schema).unwrap();
     let tries = iter::repeat_with(|| any(field.schema, numbers)).take(TRIES);
     let mut good = tries.filter(|value| validator.is_valid(value));

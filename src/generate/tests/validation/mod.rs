@@ -1,6 +1,6 @@
 //! Helm and the model reject the same values with the same messages.
 
-use midships_generate::{Model, Release, models, validate};
+use midships_generate::{ChartModel, HelmRelease, models, validate};
 
 use super::catalogue::{ANSWERS, Answer, Answers};
 use super::{
@@ -19,7 +19,7 @@ fn the_chart_refuses_what_the_rules_refuse_in_the_same_words() {
             .iter()
             .flat_map(|rule| rule.examples.iter().map(move |one| (rule.id, one)));
         for ((rule, example), program) in with_helms(7, examples) {
-            let release = Release {
+            let release = HelmRelease {
                 name: example.release.to_owned(),
                 namespace: NAMESPACE.to_owned(),
             };
@@ -200,9 +200,9 @@ fn both_majors_accept_and_refuse_random_values_as_the_model_does() {
 }
 
 /// Has both Helms judge random values of a chart, as its model does.
-fn judge_random_values(model: &Model) {
+fn judge_random_values(model: &ChartModel) {
     let root = checkout();
-    let release = Release {
+    let release = HelmRelease {
         name: "orders".to_owned(),
         namespace: NAMESPACE.to_owned(),
     };

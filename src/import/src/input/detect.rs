@@ -6,32 +6,32 @@ use super::evidence::{
 };
 use super::wrappers::ExtractedRelease;
 use crate::deployment::SourceDeployment;
-use crate::key::Key;
-use crate::options::{Options, Source};
+use crate::key::InputKey;
+use crate::options::{Options, SourceFormat};
 use crate::table::is_one_of;
 
 /// The API groups and kinds of the supported operators' resources. A main kind is listed before the
 /// kinds that are imported along with it.
-pub(super) const RESOURCES: &[(&str, &str, Source)] = &[
+pub(super) const RESOURCES: &[(&str, &str, SourceFormat)] = &[
     (
         "rocketmq.apache.org/*",
         "Broker NameService TopicTransfer Controller Console",
-        Source::RocketmqOperator,
+        SourceFormat::RocketmqOperator,
     ),
     (
         "rabbitmq.com/* rabbitmq.pivotal.io/*",
         "RabbitmqCluster",
-        Source::RabbitmqOperator,
+        SourceFormat::RabbitmqOperator,
     ),
     (
         "redis.redis.opstreelabs.in/* redis.opstreelabs.in/* redis.opstree.com/*",
         "RedisCluster RedisReplication Redis RedisSentinel",
-        Source::OtRedisOperator,
+        SourceFormat::OtRedisOperator,
     ),
     (
         "databases.spotahome.com/* storage.spotahome.com/* spotahome.com/*",
         "RedisFailover",
-        Source::Spotahome,
+        SourceFormat::Spotahome,
     ),
 ];
 
@@ -47,11 +47,11 @@ const APPLICATION: &str = "config configuration settings env environment secrets
 
 /// A section of Helm values: its path, the chart that it is for, and whether another chart has the
 /// same keys.
-type ValuesBlock = (String, Source, bool);
+type ValuesBlock = (String, SourceFormat, bool);
 
 /// Identifies the chart that a section of values is for, by keys that only one chart has, or else
 /// by the best match. The returned flag is true if another chart fits too.
-fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
+fn identify(values: &InputKey, name: &str) -> Option<(SourceFormat, bool)> {
     match identify_by_distinctive_keys(values) {
         Some(ChartDetection::For(source)) => Some((source, false)),
         Some(ChartDetection::Against) => None,
@@ -61,7 +61,12 @@ fn identify(values: &Key, name: &str) -> Option<(Source, bool)> {
 
 /// Finds the sections of the values that configure supported subcharts. If the user named the chart
 /// (`forced`), a section only needs to be named after the same product.
-fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec<ValuesBlock>) {
+fn subcharts(
+    values: &InputKey,
+    prefix: &str,
+    forced: Option<SourceFormat>,
+    found: &mut Vec<ValuesBlock>,
+) {
     for (name, block) in values
         .fields()
         .into_iter()
@@ -95,7 +100,7 @@ fn subcharts(values: &Key, prefix: &str, forced: Option<Source>, found: &mut Vec
 /// Whether the values are for an umbrella chart. A subchart's section must match a supported chart
 /// better than the top-level keys do, because an application's own keys can resemble those of any
 /// chart.
-fn is_umbrella(values: &Key) -> bool {
+fn is_umbrella(values: &InputKey) -> bool {
     let proof = best_match(values).map_or(0, |fit| fit.proof);
     let mut found = Vec::new();
     subcharts(values, "", None, &mut found);
@@ -113,10 +118,10 @@ fn is_umbrella(values: &Key) -> bool {
 fn blocks(release: &ExtractedRelease, options: &Options) -> Vec<ValuesBlock> {
     let values = &release.values;
     let forced = options.from.filter(|source| source.is_chart());
-    let at = |path: &str, found: Option<(Source, bool)>| {
+    let at = |path: &str, found: Option<(SourceFormat, bool)>| {
         Vec::from_iter(found.map(|found| (path.to_owned(), found.0, found.1)))
     };
-    let proven = |source: Source| (source, false);
+    let proven = |source: SourceFormat| (source, false);
     if let Some(path) = options
         .key
         .as_ref()
@@ -130,7 +135,7 @@ fn blocks(release: &ExtractedRelease, options: &Options) -> Vec<ValuesBlock> {
         );
     }
     // `--from` can choose among the charts of one product, but cannot turn Redis into RabbitMQ.
-    let corrected = |found: (Source, bool)| {
+    let corrected = |found: (SourceFormat, bool)| {
         forced
             .filter(|forced| forced.is_rabbitmq() == found.0.is_rabbitmq())
             .map_or(found, proven)
@@ -167,7 +172,7 @@ fn blocks(release: &ExtractedRelease, options: &Options) -> Vec<ValuesBlock> {
     );
     // Do not search the values of redis-ha or of the Redis Cluster chart for subcharts: their own
     // sections, such as `redis`, are named like subcharts.
-    let is_redis_ha = [own.map(|found| found.0), forced].contains(&Some(Source::RedisHa))
+    let is_redis_ha = [own.map(|found| found.0), forced].contains(&Some(SourceFormat::RedisHa))
         && !values.at("redis-ha redis.enabled").is_given()
         && !is_umbrella(values);
     let mut found = Vec::new();
@@ -176,7 +181,7 @@ fn blocks(release: &ExtractedRelease, options: &Options) -> Vec<ValuesBlock> {
     }
     if matches!(
         forced.or(named),
-        Some(Source::BitnamiRedisCluster | Source::BitnamiValkeyCluster)
+        Some(SourceFormat::BitnamiRedisCluster | SourceFormat::BitnamiValkeyCluster)
     ) {
         found.retain(|(path, ..)| {
             path.contains("cluster")
@@ -209,12 +214,12 @@ pub(super) fn deployments(release: &ExtractedRelease, options: &Options) -> Vec<
             (
                 release.values.at(&path),
                 path.rsplit('.').next().unwrap_or_default(),
-                Key::default(),
+                InputKey::default(),
             )
         };
         let global = release.values.child("global");
         let names = format!("{} {} {path}", last_segment(root.file()), release.chart);
-        let is_product_assumed = source == Source::BitnamiValkey
+        let is_product_assumed = source == SourceFormat::BitnamiValkey
             && options.from.is_none()
             && !mentions(&root, &names, "*valkey*");
         SourceDeployment {

@@ -1,26 +1,26 @@
 //! Infers from keys, images and chart references which chart a block of values is for.
 
 use super::vocabulary::{self, MatchScore};
-use crate::key::Key;
-use crate::options::Source;
+use crate::key::InputKey;
+use crate::options::SourceFormat;
 use crate::table::is_one_of;
 
 /// The conclusion about which chart a block of values belongs to.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum ChartDetection {
-    For(Source),
+    For(SourceFormat),
     /// The block is for an unsupported chart, or fits several charts equally.
     Against,
 }
 
 /// Keys that tell the supported charts apart, each with the chart that they suggest. They are used
 /// only after a name or other keys have ruled out unsupported charts.
-const TYPICAL: &[(&str, Source)] = &[
-    ("primary global.valkey", Source::BitnamiValkey),
-    ("master slave", Source::BitnamiRedis),
+const TYPICAL: &[(&str, SourceFormat)] = &[
+    ("primary global.valkey", SourceFormat::BitnamiValkey),
+    ("master slave", SourceFormat::BitnamiRedis),
     (
         "clustering extraConfiguration advancedConfiguration",
-        Source::BitnamiRabbitmq,
+        SourceFormat::BitnamiRabbitmq,
     ),
 ];
 
@@ -29,13 +29,13 @@ const OF_BITNAMI_REDIS: &str = "replica.replicaCount replica.resources replica.p
     sentinel.masterSet";
 
 /// Keys of Bitnami's charts that `CloudPirates` has copied.
-const SHARED: &[(&str, Source)] = &[
-    ("auth.erlangCookie", Source::BitnamiRabbitmq),
+const SHARED: &[(&str, SourceFormat)] = &[
+    ("auth.erlangCookie", SourceFormat::BitnamiRabbitmq),
     (
         "architecture sentinel.enabled auth.enabled auth.existingSecret",
-        Source::BitnamiRedis,
+        SourceFormat::BitnamiRedis,
     ),
-    ("auth.username", Source::BitnamiRabbitmq),
+    ("auth.username", SourceFormat::BitnamiRabbitmq),
 ];
 
 /// Top-level keys that Bitnami's Redis charts ignore and other charts read.
@@ -74,8 +74,8 @@ pub(super) fn last_segment(path: &str) -> &str {
 }
 
 /// The Bitnami chart whose name is exactly the last segment of a chart or image reference.
-pub(super) fn bitnami_chart(reference: &str) -> Option<Source> {
-    Source::named(&format!(
+pub(super) fn bitnami_chart(reference: &str) -> Option<SourceFormat> {
+    SourceFormat::named(&format!(
         "bitnami-{}",
         last_segment(reference).replace("valkey-cluster", "redis-cluster")
     ))
@@ -88,11 +88,11 @@ pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartDetecti
         last_segment(chart),
     );
     let source = if name == "redis-ha" {
-        Source::RedisHa
+        SourceFormat::RedisHa
     } else if origin.contains("cloudpirates") {
-        Source::named(&format!("cloudpirates-{name}"))?
+        SourceFormat::named(&format!("cloudpirates-{name}"))?
     } else if name == "valkey" && is_one_of(&origin, "*valkey-helm* *valkey.io* *valkey-io*") {
-        Source::ValkeyHelm
+        SourceFormat::ValkeyHelm
     } else if origin.contains("bitnami") {
         bitnami_chart(chart)?
     } else {
@@ -104,7 +104,7 @@ pub(super) fn of_reference(repository: &str, chart: &str) -> Option<ChartDetecti
 }
 
 /// Bitnami's chart for the product that an alias or file name suggests.
-pub(super) fn product(name: &str) -> Option<Source> {
+pub(super) fn product(name: &str) -> Option<SourceFormat> {
     let name = last_segment(name)
         .to_ascii_lowercase()
         .replace(['-', '_'], "");
@@ -115,18 +115,18 @@ pub(super) fn product(name: &str) -> Option<Source> {
         ),
         (
             "*rediscluster* *valkeycluster*",
-            Some(Source::BitnamiRedisCluster),
+            Some(SourceFormat::BitnamiRedisCluster),
         ),
-        ("*rabbit*", Some(Source::BitnamiRabbitmq)),
-        ("*valkey*", Some(Source::BitnamiValkey)),
-        ("*redis*", Some(Source::BitnamiRedis)),
+        ("*rabbit*", Some(SourceFormat::BitnamiRabbitmq)),
+        ("*valkey*", Some(SourceFormat::BitnamiValkey)),
+        ("*redis*", Some(SourceFormat::BitnamiRedis)),
     ];
     names.iter().find(|row| is_one_of(&name, row.0))?.1
 }
 
 /// Whether the values are for Bitnami's `rabbitmq` chart before version 7, whose `rabbitmq` section
 /// looks like a subchart.
-fn is_old_rabbitmq(values: &Key) -> bool {
+fn is_old_rabbitmq(values: &InputKey) -> bool {
     let section = values.child("rabbitmq");
     section
         .at("username password erlangCookie plugins configuration clustering loadDefinition")
@@ -142,7 +142,7 @@ fn is_other_product(name: &str) -> bool {
 }
 
 /// Whether a block's image is Bitnami's. A mirror keeps the tag, such as `7.2.4-debian-12-r9`, even if it drops the publisher.
-fn has_bitnami_image(values: &Key) -> bool {
+fn has_bitnami_image(values: &InputKey) -> bool {
     let tag = values.at("image.tag").text();
     let is_revision = |revision: &str| revision.parse::<u32>().is_ok();
     let has_bitnami_tag = tag
@@ -160,21 +160,21 @@ fn has_bitnami_image(values: &Key) -> bool {
     has_bitnami_tag || place.to_lowercase().contains("bitnami")
 }
 
-fn has_other_image(values: &Key) -> bool {
+fn has_other_image(values: &InputKey) -> bool {
     let image = values.at("image.repository").text();
     is_other_product(&image) || (image.contains("bitnami") && product(&image).is_none())
 }
 
 /// Whether a section of Helm values, or its name, contains text that matches one of the lower-case
 /// patterns.
-pub(super) fn mentions(values: &Key, name: &str, patterns: &str) -> bool {
+pub(super) fn mentions(values: &InputKey, name: &str, patterns: &str) -> bool {
     let text = format!("{name} {}", values.value());
     is_one_of(&text.to_lowercase(), patterns)
 }
 
 /// Whether the values set the image of another product, and share only a few keys with a supported
 /// chart.
-pub(super) fn is_unrelated(values: &Key, name: &str) -> bool {
+pub(super) fn is_unrelated(values: &InputKey, name: &str) -> bool {
     IMAGES
         .split(' ')
         .any(|path| !values.at(path).text().is_empty())
@@ -190,7 +190,7 @@ pub(super) fn is_unrelated(values: &Key, name: &str) -> bool {
 
 /// The Bitnami chart that uses the image that these values set. `None` if the image is not
 /// Bitnami's.
-fn chart_of_image(values: &Key) -> Option<Source> {
+fn chart_of_image(values: &InputKey) -> Option<SourceFormat> {
     let repository = values.at("image.repository").text().to_lowercase();
     let name = last_segment(&repository)
         .trim_start_matches("bitnami")
@@ -200,8 +200,8 @@ fn chart_of_image(values: &Key) -> Option<Source> {
 
 /// Whether a section of Helm values is a client's connection settings: it holds the address of a
 /// server that runs elsewhere.
-fn is_client(values: &Key) -> bool {
-    let has_address = |section: &Key| {
+fn is_client(values: &InputKey) -> bool {
+    let has_address = |section: &InputKey| {
         section.fields().iter().any(|(name, key)| {
             !key.is_empty()
                 && (is_one_of(name, ADDRESSES) || (name == "nodes" && key.value().is_array()))
@@ -226,14 +226,14 @@ fn is_client(values: &Key) -> bool {
 
 /// The chart that best matches a section of Helm values. On a tie, the chart with the highest score
 /// from its distinctive keys wins.
-pub(super) fn best_match(values: &Key) -> Option<MatchScore> {
+pub(super) fn best_match(values: &InputKey) -> Option<MatchScore> {
     let best = vocabulary::best(values, chart_of_image(values));
     best.into_iter().rev().max_by_key(|fit| fit.proof)
 }
 
 /// Whether a section of Helm values is certainly for a Bitnami chart, whatever the section is
 /// named.
-pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
+pub(super) fn is_unmistakable(values: &InputKey, name: &str) -> bool {
     let is_proven = best_match(values).is_some_and(|fit| fit.is_bitnami() && fit.is_conclusive());
     chart_of_image(values).is_some()
         || ((is_proven || is_old_rabbitmq(values)) && !is_other_product(name))
@@ -241,7 +241,7 @@ pub(super) fn is_unmistakable(values: &Key, name: &str) -> bool {
 
 /// Identifies the chart of a section of Helm values by its image, or by keys that only one chart
 /// has. Those keys do not count if another chart matches more of the section.
-pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartDetection> {
+pub(super) fn identify_by_distinctive_keys(values: &InputKey) -> Option<ChartDetection> {
     if is_client(values) || is_other_product(&values.at("image.repository").text()) {
         return None;
     }
@@ -251,7 +251,7 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartDetectio
     if let Some(image) = image {
         // A Bitnami image does not prove which chart is used, because Bitnami's Redis and Valkey
         // charts can run each other's images.
-        let is_sibling = |source: &Source| {
+        let is_sibling = |source: &SourceFormat| {
             source.bitnami_chart().is_some() && source.is_rabbitmq() == image.is_rabbitmq()
         };
         let is_outweighed = best.iter().all(|fit| fit.source != Some(image));
@@ -262,7 +262,7 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartDetectio
         return Some(ChartDetection::For(sibling.unwrap_or(image)));
     }
     if is_old_rabbitmq(values) {
-        return Some(ChartDetection::For(Source::BitnamiRabbitmq));
+        return Some(ChartDetection::For(SourceFormat::BitnamiRabbitmq));
     }
     let first = proven
         .first()
@@ -291,7 +291,7 @@ pub(super) fn identify_by_distinctive_keys(values: &Key) -> Option<ChartDetectio
 
 /// Guesses the chart of a block without distinctive keys, and returns whether another chart has the
 /// same keys. `name` is the block's alias or file name.
-pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
+pub(super) fn guess_chart(values: &InputKey, name: &str) -> Option<(SourceFormat, bool)> {
     let image = values.at("image.repository").text();
     let named = product(name).or_else(|| product(&image));
     let is_other = has_other_image(values)
@@ -312,7 +312,7 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
         .to_lowercase()
         .contains("redisha");
     let best = vocabulary::best(values, None);
-    let fits_best = |source: Source| best.iter().any(|fit| fit.source == Some(source));
+    let fits_best = |source: SourceFormat| best.iter().any(|fit| fit.source == Some(source));
     if is_redis
         && (is_named_redis_ha
             || (has_layout_of_redis_ha
@@ -320,9 +320,9 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
                 && (!values
                     .at("architecture master replica auth.enabled sentinel.enabled")
                     .is_given()
-                    || fits_best(Source::RedisHa))))
+                    || fits_best(SourceFormat::RedisHa))))
     {
-        return Some((Source::RedisHa, false));
+        return Some((SourceFormat::RedisHa, false));
     }
     // If several charts have a typical key, prefer the one that best matches the other keys.
     let typical: Vec<_> = TYPICAL
@@ -339,8 +339,12 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
                 .all(|one| one.is_rabbitmq() != named.is_rabbitmq())
         });
     if let Some(source) = fitting.or(typical.first().copied().filter(|_| !is_outweighed)) {
-        let is_exact =
-            named.filter(|named| !matches!(named, Source::BitnamiRedis | Source::BitnamiValkey));
+        let is_exact = named.filter(|named| {
+            !matches!(
+                named,
+                SourceFormat::BitnamiRedis | SourceFormat::BitnamiValkey
+            )
+        });
         return Some((is_exact.unwrap_or(source), false));
     }
     let shared: Vec<_> = SHARED
@@ -356,7 +360,7 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
             .or(shared.first().copied())
     });
     if values.at(OF_BITNAMI_REDIS).is_given() {
-        return Some((source.unwrap_or(Source::BitnamiRedis), false));
+        return Some((source.unwrap_or(SourceFormat::BitnamiRedis), false));
     }
     let source = source?;
     if values.at(vocabulary::OF_BITNAMI).is_given() {
@@ -375,8 +379,8 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
         || (!image.is_empty() && !is_mirrored)
         || values.child("auth").value().is_boolean();
     match source {
-        Source::BitnamiRedisCluster => (!has_other_keys).then_some((source, false)),
-        Source::BitnamiRabbitmq => {
+        SourceFormat::BitnamiRedisCluster => (!has_other_keys).then_some((source, false)),
+        SourceFormat::BitnamiRabbitmq => {
             let has_keys = values
                 .at("auth replicaCount persistence resources metrics")
                 .is_given();
@@ -386,11 +390,11 @@ pub(super) fn guess_chart(values: &Key, name: &str) -> Option<(Source, bool)> {
         _ if values.at(FLAT).is_given() || has_other_keys => {
             // Only CloudPirates has `architecture` together with these top-level keys. Bitnami
             // users also misplace them, so require a key that is specific to CloudPirates.
-            let is_valkey = source == Source::BitnamiValkey;
+            let is_valkey = source == SourceFormat::BitnamiValkey;
             let other = if is_valkey {
-                Source::CloudPiratesValkey
+                SourceFormat::CloudPiratesValkey
             } else {
-                Source::CloudPiratesRedis
+                SourceFormat::CloudPiratesRedis
             };
             let is_proven = values
                 .at("sentinel.masterName pdb.enabled tls.port ipFamily extraObjects")

@@ -13,8 +13,8 @@ use snafu::{OptionExt, ensure};
 
 use crate::deployment::{SourceDeployment, namespace_of};
 use crate::error::{Error, NoMatchSnafu, UndetectedSnafu};
-use crate::key::{Key, printable};
-use crate::options::{Options, Source};
+use crate::key::{InputKey, printable};
+use crate::options::{Options, SourceFormat};
 use crate::rabbitmq::definitions::is_definitions;
 use crate::rabbitmq::references::ClusterReference;
 use crate::redis::files::{CONFIGURATION, has_directives};
@@ -24,10 +24,10 @@ use wrappers::{ExtractedRelease, ReleaseExtractor};
 #[derive(Default)]
 pub(crate) struct ParsedInput {
     /// The parsed documents, before any merging.
-    pub documents: Vec<Key>,
+    pub documents: Vec<InputKey>,
     /// All input documents except Helm values files. Each Kubernetes `List` is unpacked, and
     /// documents for the same object, such as patches, are merged.
-    pub objects: Vec<Key>,
+    pub objects: Vec<InputKey>,
     pub warnings: Vec<String>,
     /// Whether a file is empty, as the output of a failed command would be.
     pub has_empty_file: bool,
@@ -51,7 +51,7 @@ impl ParsedInput {
         let layers = input.collect_objects();
         let plain = layers
             .iter()
-            .fold(Key::default(), |values, layer| values.merged(layer));
+            .fold(InputKey::default(), |values, layer| values.merged(layer));
         let mut unwrapper = ReleaseExtractor {
             objects: &input.objects,
             plain: &plain,
@@ -91,7 +91,7 @@ impl ParsedInput {
     }
 
     /// Fills `objects`, and returns the remaining documents, which are Helm values files.
-    fn collect_objects(&mut self) -> Vec<Key> {
+    fn collect_objects(&mut self) -> Vec<InputKey> {
         let mut plain = Vec::new();
         let mut known: HashMap<_, usize> = HashMap::new();
         for document in &self.documents {
@@ -124,7 +124,7 @@ impl ParsedInput {
 
     fn collect_resources(&mut self) {
         let has_values = self.deployments.iter().any(|one| one.source.is_rabbitmq());
-        let mut add = |object: &Key, source, kind: &str, root| {
+        let mut add = |object: &InputKey, source, kind: &str, root| {
             let name = object.at("metadata.name").text();
             self.deployments.push(SourceDeployment {
                 source,
@@ -133,7 +133,7 @@ impl ParsedInput {
                 name,
                 namespace: namespace_of(object),
                 alias: kind.to_owned(),
-                chart_version: Key::default(),
+                chart_version: InputKey::default(),
                 is_ambiguous: false,
                 is_product_assumed: false,
                 is_subchart: false,
@@ -158,7 +158,7 @@ impl ParsedInput {
             .collect();
         for (_, text) in texts {
             if let Ok(value) = serde_json::from_str::<serde_json::Value>(&text.text())
-                && is_definitions(&Key::implied(value.clone()))
+                && is_definitions(&InputKey::implied(value.clone()))
             {
                 self.objects.push(text.parsed(value));
             }
@@ -166,7 +166,7 @@ impl ParsedInput {
         for object in self.objects.iter().filter(|object| is_definitions(object)) {
             add(
                 object,
-                Source::RabbitmqDefinitions,
+                SourceFormat::RabbitmqDefinitions,
                 "definitions",
                 object.clone(),
             );
@@ -176,7 +176,7 @@ impl ParsedInput {
             .iter()
             .find(|object| has_directives(&object.child(CONFIGURATION)))
         {
-            add(file, Source::RedisConf, "conf", Key::default());
+            add(file, SourceFormat::RedisConf, "conf", InputKey::default());
         }
         // Resources of the RabbitMQ Messaging Topology Operator are imported with their cluster if
         // it is in the input. Otherwise they are imported on their own.
@@ -189,12 +189,12 @@ impl ParsedInput {
         for cluster in self.objects.iter().filter_map(ClusterReference::of) {
             if !has_values && !clusters.iter().any(|known| known.may_be(&cluster)) {
                 add(
-                    &Key::implied(
+                    &InputKey::implied(
                         serde_json::json!({"metadata": {"name": cluster.name, "namespace": cluster.namespace}}),
                     ),
-                    Source::TopologyOperator,
+                    SourceFormat::TopologyOperator,
                     "topology",
-                    Key::default(),
+                    InputKey::default(),
                 );
                 clusters.push(cluster);
             }

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::directives::lines;
 use crate::error::{Error, SyntaxSnafu};
-use crate::key::{Key, printable};
+use crate::key::{InputKey, printable};
 use crate::rabbitmq::definitions::replace_oversized_lists;
 use crate::redis::files::{CONFIGURATION, is_server_configuration};
 
@@ -92,7 +92,7 @@ pub(super) fn file(
     name: &str,
     bytes: &[u8],
     warnings: &mut Vec<String>,
-) -> Result<Vec<Key>, Error> {
+) -> Result<Vec<InputKey>, Error> {
     // Tolerate invalid UTF-8 in the comments of a Redis configuration file. Redis does not decode
     // comments, so old files have them in any encoding.
     let text = decode(name, bytes).or_else(|error| {
@@ -110,7 +110,7 @@ pub(super) fn file(
         .trim_start_matches("USER-SUPPLIED VALUES:")
         .trim_start_matches("COMPUTED VALUES:");
     if is_server_configuration(name, text) {
-        return Ok(vec![Key::document(
+        return Ok(vec![InputKey::document(
             name,
             serde_json::json!({CONFIGURATION: text}),
         )]);
@@ -124,19 +124,19 @@ pub(super) fn file(
             Some(kind) => format!("{name}, document {} ({})", index + 1, printable(kind)),
             None => format!("{name}, document {}", index + 1),
         };
-        Key::document(&label, document)
+        InputKey::document(&label, document)
     });
     Ok(keys.collect())
 }
 
 /// Reads Helm values that are embedded in a resource, either as a mapping or as YAML text.
-pub(super) fn embedded(key: &Key, warnings: &mut Vec<String>) -> Result<Key, Error> {
+pub(super) fn embedded(key: &InputKey, warnings: &mut Vec<String>) -> Result<InputKey, Error> {
     let Some(text) = key.value().as_str() else {
         if key.value().is_object() {
             return Ok(key.clone());
         }
         key.unsupported("expected a mapping or YAML text");
-        return Ok(Key::default());
+        return Ok(InputKey::default());
     };
     let mut documents =
         mappings(&format!("{}: {}", key.file(), key.path()), text, warnings)?.into_iter();

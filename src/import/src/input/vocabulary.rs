@@ -3,14 +3,14 @@
 //! Users misplace keys, and keep those of an earlier chart. Every key therefore counts for all
 //! charts that have it, and no single key outweighs several others.
 
-use crate::key::Key;
-use crate::options::Source;
+use crate::key::InputKey;
+use crate::options::SourceFormat;
 use crate::table::is_one_of;
 
 /// The keys of one chart, as paths separated by spaces.
 struct ChartKeys {
     /// The chart that these keys belong to, or `None` for keys of unsupported charts.
-    source: Option<Source>,
+    source: Option<SourceFormat>,
     /// Distinctive keys, which identify this chart without a name or an image.
     proof: &'static str,
     /// Keys of this chart that other products, or charts of the same publisher, have too.
@@ -48,7 +48,7 @@ const WORKLOAD: &str = "replicaCount persistence service";
 
 const VOCABULARIES: &[ChartKeys] = &[
     ChartKeys {
-        source: Some(Source::BitnamiRedis),
+        source: Some(SourceFormat::BitnamiRedis),
         proof: "master.disableCommands cluster.slaveCount",
         typical: &[MASTER, OF_BITNAMI_REDIS, OF_BITNAMI],
         common: &[
@@ -58,13 +58,13 @@ const VOCABULARIES: &[ChartKeys] = &[
         ],
     },
     ChartKeys {
-        source: Some(Source::BitnamiValkey),
+        source: Some(SourceFormat::BitnamiValkey),
         proof: "sentinel.primarySet primary.disableCommands",
         typical: &[PRIMARY, OF_BITNAMI_REDIS, OF_BITNAMI],
         common: &[PASSWORD, SENTINEL, "replica.persistence"],
     },
     ChartKeys {
-        source: Some(Source::BitnamiRedisCluster),
+        source: Some(SourceFormat::BitnamiRedisCluster),
         proof: "cluster.nodes cluster.replicas cluster.init cluster.update redis.useAOFPersistence valkey.useAOFPersistence",
         typical: &["usePassword global.redis global.valkey", OF_BITNAMI],
         common: &[
@@ -73,7 +73,7 @@ const VOCABULARIES: &[ChartKeys] = &[
         ],
     },
     ChartKeys {
-        source: Some(Source::BitnamiRabbitmq),
+        source: Some(SourceFormat::BitnamiRabbitmq),
         proof: "auth.existingErlangSecret auth.existingPasswordSecret auth.securePassword auth.tls clustering.partitionHandling \
             memoryHighWatermark loadDefinition communityPlugins extraPlugins ulimitNofiles rabbitmq.clustering.address_type",
         typical: &[
@@ -87,7 +87,7 @@ const VOCABULARIES: &[ChartKeys] = &[
         ],
     },
     ChartKeys {
-        source: Some(Source::ValkeyHelm),
+        source: Some(SourceFormat::ValkeyHelm),
         proof: "dataStorage auth.aclUsers auth.aclConfig auth.usersExistingSecret replica.replicas replica.replicationUser \
             replica.disklessSync replica.minReplicasToWrite tls.serverPublicKey tls.requireClientCertificate valkeyLogLevel \
             valkeyConfig sentinel.monitorUser sentinel.preStopFailover persistence.keepOnUninstall haproxy.checkUser",
@@ -99,7 +99,7 @@ const VOCABULARIES: &[ChartKeys] = &[
         ],
     },
     ChartKeys {
-        source: Some(Source::RedisHa),
+        source: Some(SourceFormat::RedisHa),
         proof: "hardAntiAffinity additionalAffinities ro_replicas splitBrainDetection configmapTest redis.masterGroupName \
             redis.config.maxmemory redis.config.maxmemory-policy redis.config.save redis.config.min-replicas-to-write redis.tlsPort \
             sentinel.auth sentinel.authKey sentinel.config.down-after-milliseconds sentinel.config.failover-timeout \
@@ -110,20 +110,20 @@ const VOCABULARIES: &[ChartKeys] = &[
         ],
     },
     ChartKeys {
-        source: Some(Source::CloudPiratesRedis),
+        source: Some(SourceFormat::CloudPiratesRedis),
         proof: "config.content config.existingConfigmapKey clusterReplicaCount clusterInitJob useDeployment cluster.config \
             cluster.announceHostnames auth.acl.existingSecretACLKey tls.client service.clusterPort sentinel.monitorTarget",
         typical: &["architecture sentinel.masterName"],
         common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD, "extraConfig"],
     },
     ChartKeys {
-        source: Some(Source::CloudPiratesValkey),
+        source: Some(SourceFormat::CloudPiratesValkey),
         proof: "config.maxMemory config.maxMemoryPolicy config.save config.extraConfig externalReplica sentinel.masterProxy",
         typical: &["architecture sentinel.masterName"],
         common: &[PASSWORD, SENTINEL, FLAT, WORKLOAD],
     },
     ChartKeys {
-        source: Some(Source::CloudPiratesRabbitmq),
+        source: Some(SourceFormat::CloudPiratesRabbitmq),
         proof: "peerDiscoveryK8sPlugin additionalPlugins installPlugins queueBalancing definitions.enabled config.memoryHighWatermark \
             config.extraConfiguration config.advancedConfiguration auth.existingPasswordKey auth.existingErlangCookieKey \
             service.amqpPort service.managementPort",
@@ -147,7 +147,7 @@ const VOCABULARIES: &[ChartKeys] = &[
 #[derive(Clone, Copy)]
 pub(super) struct MatchScore {
     /// `None` for an unsupported chart.
-    pub source: Option<Source>,
+    pub source: Option<SourceFormat>,
     pub score: usize,
     /// The part of the score that comes from keys that only this chart has.
     pub proof: usize,
@@ -171,7 +171,7 @@ impl MatchScore {
 
 /// The charts with the highest score, or none if no key matches. `image` is the chart that the
 /// block's image belongs to.
-pub(super) fn best(values: &Key, image: Option<Source>) -> Vec<MatchScore> {
+pub(super) fn best(values: &InputKey, image: Option<SourceFormat>) -> Vec<MatchScore> {
     // Count `cluster.nodes` only if it is a number, because a client's settings can have a list of
     // that name.
     let has = |path: &&str| match *path {

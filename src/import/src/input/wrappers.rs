@@ -3,7 +3,7 @@
 use super::parse::embedded;
 use crate::deployment::{namespace_of, resolve};
 use crate::error::Error;
-use crate::key::Key;
+use crate::key::InputKey;
 
 /// A Helm release that was found in the input: its chart and its merged values.
 #[derive(Default)]
@@ -14,10 +14,10 @@ pub(super) struct ExtractedRelease {
     pub chart: String,
     /// The name or URL of the chart's repository.
     pub repository: String,
-    pub version: Key,
-    pub values: Key,
+    pub version: InputKey,
+    pub values: InputKey,
     /// Keys that affect the release but cannot be evaluated, with the reason.
-    pub unread: Vec<(Key, &'static str)>,
+    pub unread: Vec<(InputKey, &'static str)>,
 }
 
 const MISSING: &str = "these values are not in the input; pass them as another file, or import the output of `helm get values`";
@@ -26,16 +26,16 @@ const PATCHES: &str = "patches target the source's manifests; see docs/platform/
 /// Extracts Helm releases from wrappers such as Flux and Argo CD resources, and resolves their
 /// references against the rest of the input.
 pub(super) struct ReleaseExtractor<'a> {
-    pub objects: &'a [Key],
+    pub objects: &'a [InputKey],
     /// The merged plain values files of the input. They stand in for the values files that a Flux,
     /// Argo CD or similar resource references.
-    pub plain: &'a Key,
+    pub plain: &'a InputKey,
     pub plain_count: usize,
     pub warnings: &'a mut Vec<String>,
 }
 
 impl ReleaseExtractor<'_> {
-    pub fn releases(&mut self, object: &Key) -> Result<Vec<ExtractedRelease>, Error> {
+    pub fn releases(&mut self, object: &InputKey) -> Result<Vec<ExtractedRelease>, Error> {
         let spec = object.at("spec.template.spec spec");
         match object.child("kind").text().as_str() {
             "HelmRelease" | "HelmChart" => Ok(vec![self.flux(object, &spec)?]),
@@ -57,7 +57,7 @@ impl ReleaseExtractor<'_> {
         }
     }
 
-    fn flux(&mut self, object: &Key, spec: &Key) -> Result<ExtractedRelease, Error> {
+    fn flux(&mut self, object: &InputKey, spec: &InputKey) -> Result<ExtractedRelease, Error> {
         let name = object.at("metadata.name").text();
         let target = spec.child("targetNamespace").text();
         let is_prefixed = !target.is_empty() && object.child("kind").is("HelmRelease");
@@ -116,7 +116,7 @@ impl ReleaseExtractor<'_> {
             }
         }
         // In k3s, the HelmChartConfig of the same name overrides the values of a HelmChart.
-        let mut overrides = Key::default();
+        let mut overrides = InputKey::default();
         if object.child("kind").is("HelmChart") {
             overrides = self
                 .object("HelmChartConfig", &object.child("metadata"), object)
@@ -139,7 +139,12 @@ impl ReleaseExtractor<'_> {
         Ok(release)
     }
 
-    fn argo(&mut self, object: &Key, spec: &Key, source: &Key) -> Result<ExtractedRelease, Error> {
+    fn argo(
+        &mut self,
+        object: &InputKey,
+        spec: &InputKey,
+        source: &InputKey,
+    ) -> Result<ExtractedRelease, Error> {
         let (helm, name) = (source.child("helm"), object.at("metadata.name").text());
         let is_packaged =
             source.child("chart").is_given() || source.child("repoURL").text().starts_with("oci:");
@@ -154,7 +159,7 @@ impl ReleaseExtractor<'_> {
             version: if is_packaged {
                 source.child("targetRevision")
             } else {
-                Key::default()
+                InputKey::default()
             },
             // Argo CD ignores `values` if there is a `valuesObject`.
             values: self
@@ -171,7 +176,7 @@ impl ReleaseExtractor<'_> {
 
     /// Reads a release from an entry of kustomize's `helmCharts` or helmfile's `releases`. In both, the file's top-level
     /// namespace overrides that of the entry.
-    fn listed(&mut self, object: &Key, entry: &Key) -> Result<ExtractedRelease, Error> {
+    fn listed(&mut self, object: &InputKey, entry: &InputKey) -> Result<ExtractedRelease, Error> {
         let name = entry.at("releaseName name").text();
         let mut release = ExtractedRelease {
             id: format!("release/{name}"),
@@ -196,7 +201,7 @@ impl ReleaseExtractor<'_> {
             .flat_map(|name| entry.child(name).items());
         let (inline, files): (Vec<_>, Vec<_>) = layers
             .chain([entry.child("valuesFile")])
-            .filter(Key::is_given)
+            .filter(InputKey::is_given)
             .partition(|layer| layer.value().is_object());
         release.values = inline
             .iter()
@@ -207,7 +212,7 @@ impl ReleaseExtractor<'_> {
         Ok(release)
     }
 
-    fn require(&self, release: &mut ExtractedRelease, files: Vec<Key>) {
+    fn require(&self, release: &mut ExtractedRelease, files: Vec<InputKey>) {
         if files.len() > self.plain_count {
             release
                 .unread
@@ -216,7 +221,7 @@ impl ReleaseExtractor<'_> {
     }
 
     /// The object that a reference in `owner` names. It is in the owner's namespace, unless the reference states another.
-    fn object(&self, kind: &str, reference: &Key, owner: &Key) -> Key {
+    fn object(&self, kind: &str, reference: &InputKey, owner: &InputKey) -> InputKey {
         let namespace = reference.child("namespace").or(namespace_of(owner));
         let name = reference.child("name").text();
         resolve(self.objects, kind, &name, &namespace.text())
@@ -224,7 +229,7 @@ impl ReleaseExtractor<'_> {
 }
 
 /// The value of a `--set` parameter, where `false` is a Boolean and not a string.
-fn typed(value: &Key) -> Key {
+fn typed(value: &InputKey) -> InputKey {
     if value.value().is_string() && value.text().eq_ignore_ascii_case("false") {
         value.parsed(false.into())
     } else {
@@ -233,7 +238,7 @@ fn typed(value: &Key) -> Key {
 }
 
 impl ExtractedRelease {
-    fn set_all(&mut self, parameters: &Key, are_strings: bool) {
+    fn set_all(&mut self, parameters: &InputKey, are_strings: bool) {
         for parameter in parameters.items() {
             let value = parameter.at("value values");
             let is_string = are_strings || parameter.child("forceString").is("true");
@@ -247,7 +252,7 @@ impl ExtractedRelease {
     }
 
     /// Applies one `--set` parameter, in which `\.` is a literal dot.
-    fn set(&mut self, path: &str, value: &Key) {
+    fn set(&mut self, path: &str, value: &InputKey) {
         if path.contains('[') {
             self.unread.push((value.clone(), "list indexes in parameters are not evaluated; import the output of `helm get values`"));
             return;

@@ -11,7 +11,7 @@ pub(crate) const OWN_EXPORTER: &str = "the chart has its own exporter image; see
 pub(crate) fn server(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    image: &Key,
+    image: &InputKey,
     product: Product,
     assumed: Series,
 ) -> Series {
@@ -30,7 +30,7 @@ pub(crate) fn server(
         && product.offered().iter().any(|row| row.0 == series);
     if is_one_of(repository, "*opstree* *ot-container-kit* *bitnami*") {
         if is_exact {
-            image.revise(crate::report::Status::Changed, "version", OFFICIAL);
+            image.revise(crate::report::KeyImportStatus::Changed, "version", OFFICIAL);
         }
     } else if !repository.is_empty() {
         if !is_official {
@@ -45,7 +45,7 @@ pub(crate) fn server(
 }
 
 /// Maps image pull Secrets, which may be given as names or as `{name: NAME}` references.
-pub(crate) fn pull_secrets(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(crate) fn pull_secrets(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     for item in key.items() {
         draft.set(
             "imagePullSecrets[]",

@@ -111,13 +111,13 @@ pub(crate) const BUDGET: Table = &[
     ),
 ];
 
-fn max_unavailable(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn max_unavailable(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if !key.text().ends_with('%') {
         draft.copy(field, key);
     }
 }
 
-pub(crate) fn resources(draft: &mut ValuesDraft, key: &Key, group: &str) {
+pub(crate) fn resources(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     for side in ["requests", "limits"] {
         for (name, amount) in key
             .child(side)
@@ -149,7 +149,7 @@ pub(crate) fn resources(draft: &mut ValuesDraft, key: &Key, group: &str) {
     }
 }
 
-pub(crate) fn annotations(draft: &mut ValuesDraft, key: &Key, field: &str) {
+pub(crate) fn annotations(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for (name, value) in key.fields() {
         if name.starts_with("prometheus.io/") {
             value.changed(OWN_SCRAPING);
@@ -161,7 +161,7 @@ pub(crate) fn annotations(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn grace_period(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn grace_period(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if draft.default_of(field).is_null()
         || key.value().as_u64().is_some_and(|seconds| seconds > 86400)
     {
@@ -171,14 +171,14 @@ fn grace_period(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn host_network(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn host_network(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.copy(field, key);
     if key.boolean() == Some(true) {
         draft.step("With hostNetwork, the new pods need other nodes than the source's, and usually networkPolicy.enabled: false.");
     }
 }
 
-fn environment(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn environment(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for variable in key.items().iter().filter(|variable| variable.is_open()) {
         let name = variable.child("name").text();
         if is_one_of(&name, "BITNAMI_* ALLOW_EMPTY_PASSWORD") {
@@ -204,7 +204,7 @@ fn environment(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn mounts(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn mounts(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for mount in key.items() {
         if mount.child("mountPath").text().contains("/bitnami") {
             mount.unsupported("the official image does not read this path");
@@ -214,7 +214,7 @@ fn mounts(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn containers(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn containers(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for item in key.items().iter().filter(|item| item.is_open()) {
         container(draft, item, field);
     }
@@ -222,8 +222,8 @@ fn containers(draft: &mut ValuesDraft, key: &Key, field: &str) {
 
 /// Copies a sidecar or init container to the generated values, unless it mounts a volume that only
 /// the imported deployment's pods have.
-pub(crate) fn container(draft: &mut ValuesDraft, key: &Key, field: &str) {
-    let is_copied = |mount: &Key| {
+pub(crate) fn container(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
+    let is_copied = |mount: &InputKey| {
         draft.assignments.iter().any(|one| {
             one.field.ends_with(".volumes[]") && one.value["name"] == mount.value()["name"]
         })
@@ -241,7 +241,7 @@ pub(crate) fn container(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn security(draft: &mut ValuesDraft, key: &Key, pod: &str) {
+fn security(draft: &mut ValuesDraft, key: &InputKey, pod: &str) {
     if key.child("enabled").boolean() == Some(false) {
         key.changed(
             "the chart always sets a security context; platform.openShift omits the user IDs",
@@ -284,7 +284,7 @@ fn security(draft: &mut ValuesDraft, key: &Key, pod: &str) {
     }
 }
 
-fn probe(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn probe(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if draft.default_of(field).is_null() {
         key.changed(
             "the chart has no such probe, which would kill a node that waits for its peers",
@@ -303,7 +303,7 @@ fn probe(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn startup_probe(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn startup_probe(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     let number = |name, default| u64::from(key.child(name).count(default));
     let seconds = number("initialDelaySeconds", 0)
         + number("periodSeconds", 10) * number("failureThreshold", 3);

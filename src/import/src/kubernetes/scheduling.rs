@@ -32,7 +32,7 @@ fn own_selector(draft: &mut ValuesDraft, component: &str) -> Value {
     json!({"matchLabels": {LABEL: value}})
 }
 
-fn selects_itself(draft: &ValuesDraft, term: &Key) -> bool {
+fn selects_itself(draft: &ValuesDraft, term: &InputKey) -> bool {
     let selector = term
         .at("podAffinityTerm.labelSelector labelSelector")
         .value()
@@ -45,7 +45,7 @@ fn selects_itself(draft: &ValuesDraft, term: &Key) -> bool {
     is_one_of(&selector, &format!("{words} *{{{{* *\"{}*", draft.name))
 }
 
-pub(crate) fn affinity(draft: &mut ValuesDraft, key: &Key, component: &str) {
+pub(crate) fn affinity(draft: &mut ValuesDraft, key: &InputKey, component: &str) {
     if key.value().is_string() {
         return key.unsupported("templates are not evaluated; write the result as a mapping");
     }
@@ -94,7 +94,7 @@ pub(crate) fn affinity(draft: &mut ValuesDraft, key: &Key, component: &str) {
     }
 }
 
-pub(crate) fn set_anti_affinity(draft: &mut ValuesDraft, group: &str, value: &str, key: &Key) {
+pub(crate) fn set_anti_affinity(draft: &mut ValuesDraft, group: &str, value: &str, key: &InputKey) {
     let note = if is_one_of(group, "shards brokers.pod") && key.is_given() {
         "applies within each shard or broker group"
     } else {
@@ -104,7 +104,7 @@ pub(crate) fn set_anti_affinity(draft: &mut ValuesDraft, group: &str, value: &st
 }
 
 /// Maps Bitnami's affinity presets in the section `key`.
-pub(crate) fn presets(draft: &mut ValuesDraft, key: &Key, component: &str) {
+pub(crate) fn presets(draft: &mut ValuesDraft, key: &InputKey, component: &str) {
     let (node, anti) = (
         key.child("nodeAffinityPreset"),
         key.child("podAntiAffinityPreset").or("soft"),
@@ -162,7 +162,7 @@ pub(crate) fn presets(draft: &mut ValuesDraft, key: &Key, component: &str) {
     }
 }
 
-pub(crate) fn spread(draft: &mut ValuesDraft, key: &Key, component: &str) {
+pub(crate) fn spread(draft: &mut ValuesDraft, key: &InputKey, component: &str) {
     let Some(group) = placement(draft, component) else {
         return key.not_needed(SINGLE);
     };

@@ -78,7 +78,7 @@ const REST: Table = &[
 
 /// Maps a Service for clients to the chart's external access values (`outside`), or to
 /// `haproxy.service`.
-pub(crate) fn service(draft: &mut ValuesDraft, key: &Key, group: &str) {
+pub(crate) fn service(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     let kind = key.at("type serviceType");
     let is_external = is_one_of(&kind.text(), "NodePort LoadBalancer");
     if draft.chart == "redis-cluster" && is_external {
@@ -120,11 +120,11 @@ pub(crate) fn service(draft: &mut ValuesDraft, key: &Key, group: &str) {
     }
 }
 
-fn node_port(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn node_port(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.defer(field, key.count(0), key);
 }
 
-fn external_annotations(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn external_annotations(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for (name, value) in key.fields().iter().filter(|entry| entry.1.is_open()) {
         if is_one_of(
             &name.to_lowercase(),
@@ -142,7 +142,7 @@ fn external_annotations(draft: &mut ValuesDraft, key: &Key, field: &str) {
 pub(crate) fn keep_name(draft: &mut ValuesDraft, name: &str, role: &str) {
     if role == "Master" && draft.get("haproxy.enabled") == false && draft.chart == "redis-sentinel"
     {
-        draft.defer("haproxy.enabled", true, &Key::default());
+        draft.defer("haproxy.enabled", true, &InputKey::default());
     }
     if name.contains("RELEASE") {
         draft.step("Import again with --release and the source's release name, to get its exact Secret and Service names.");
@@ -150,7 +150,7 @@ pub(crate) fn keep_name(draft: &mut ValuesDraft, name: &str, role: &str) {
         draft.defer(
             "extraServices[]",
             json!({"name": name, "role": role}),
-            &Key::default(),
+            &InputKey::default(),
         );
     }
 }

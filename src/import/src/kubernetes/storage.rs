@@ -47,7 +47,7 @@ pub(crate) const RETENTION: Table = &[
 /// Maps the storage of an imported deployment that has no PVC; `key` is the input key that says so.
 /// Returns whether the generated values use an `emptyDir` too. Pods whose cluster state must
 /// survive a restart get PVCs instead.
-pub(crate) fn ephemeral(draft: &mut ValuesDraft, key: &Key, group: &str) -> bool {
+pub(crate) fn ephemeral(draft: &mut ValuesDraft, key: &InputKey, group: &str) -> bool {
     let needs_identity = group == "sentinels.storage"
         || draft.chart == "redis-cluster"
         || draft.get("replicas").as_u64() > Some(1)
@@ -66,7 +66,7 @@ pub(crate) fn ephemeral(draft: &mut ValuesDraft, key: &Key, group: &str) -> bool
 }
 
 /// Maps an operator's setting that keeps PVCs when the resource is deleted.
-pub(crate) fn keep(draft: &mut ValuesDraft, key: &Key, group: &str) {
+pub(crate) fn keep(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     let note = if key.switch(false) {
         ""
     } else {

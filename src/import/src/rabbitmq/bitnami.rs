@@ -232,7 +232,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     bitnami::persistence(&mut draft, root, "persistence.storage");
     conf::setting(
         &mut draft,
-        &Key::implied("balanced"),
+        &InputKey::implied("balanced"),
         "queue_leader_locator",
     );
     apply(&mut draft, &server, SERVER, "");
@@ -254,7 +254,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
 
 /// Maps the settings for loading a RabbitMQ definitions file, and returns whether the imported
 /// release loads one.
-fn load_definition(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &Key) -> bool {
+fn load_definition(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &InputKey) -> bool {
     let root = context.root();
     if !key.child("enabled").switch(false) {
         key.not_needed("disabled in the source");
@@ -297,7 +297,7 @@ fn load_definition(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &K
     true
 }
 
-fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let secret = key.child("existingSecret");
     if secret.is_empty() {
         draft.change(
@@ -339,7 +339,7 @@ fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     );
 }
 
-pub(super) fn watermark(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn watermark(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let kind = if key.child("type").is("absolute") {
         "absolute"
     } else {
@@ -355,7 +355,7 @@ pub(super) fn watermark(draft: &mut ValuesDraft, key: &Key, _: &str) {
     }
 }
 
-fn tcp_options(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn tcp_options(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if !key.child("enabled").switch(true) {
         return;
     }
@@ -377,7 +377,7 @@ fn tcp_options(draft: &mut ValuesDraft, key: &Key, _: &str) {
     }
 }
 
-pub(super) fn plugin_port(_: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn plugin_port(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     let port = key.at("port containerPort").count(0);
     if midships_model::rabbitmq::plugins::PROTOCOLS
         .iter()
@@ -394,7 +394,7 @@ pub(super) fn plugin_port(_: &mut ValuesDraft, key: &Key, _: &str) {
 
 /// Maps the `ldap` section. If any setting uses LDAP, also enables the LDAP plugin, which Bitnami
 /// enables by default.
-fn directory(draft: &mut ValuesDraft, context: &ImportContext<'_>, server: &Key) {
+fn directory(draft: &mut ValuesDraft, context: &ImportContext<'_>, server: &InputKey) {
     let key = context.root().child("ldap");
     apply(draft, context.root(), &[("ldap ldap.tls", Optional)], "");
     if key.is_open() {
@@ -415,7 +415,7 @@ fn directory(draft: &mut ValuesDraft, context: &ImportContext<'_>, server: &Key)
     }
 }
 
-fn ldap(draft: &mut ValuesDraft, key: &Key, always_authorizes: bool) {
+fn ldap(draft: &mut ValuesDraft, key: &InputKey, always_authorizes: bool) {
     let (enabled, authorizes) = (key.child("enabled"), key.child("authorisationEnabled"));
     draft.set("plugins[]", "rabbitmq_auth_backend_ldap", &enabled);
     draft.set(
@@ -438,7 +438,7 @@ fn ldap(draft: &mut ValuesDraft, key: &Key, always_authorizes: bool) {
         .items()
         .into_iter()
         .chain([key.child("server")])
-        .filter(Key::is_open);
+        .filter(InputKey::is_open);
     for (index, server) in servers.enumerate() {
         conf::setting(draft, &server, &format!("auth_ldap.servers.{}", index + 1));
     }
@@ -452,13 +452,13 @@ fn ldap(draft: &mut ValuesDraft, key: &Key, always_authorizes: bool) {
         conf::setting(draft, &key.at("tls.enabled"), &name);
         key.at("tls.startTls")
             .mapped(&format!("tuning.configuration.{name}"));
-        conf::setting(draft, &Key::implied(636), "auth_ldap.port");
+        conf::setting(draft, &InputKey::implied(636), "auth_ldap.port");
     }
     apply(draft, key, LDAP, "");
 }
 
 /// Two Ingresses cannot serve one host, so all Ingress settings are deferred until cutover.
-fn ingress(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn ingress(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     let first = draft.assignments.len();
     let host = key.at("hostname hostName").or("rabbitmq.local");
     draft.copy("ingress.host", &host);

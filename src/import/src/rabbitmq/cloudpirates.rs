@@ -110,7 +110,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
 
 /// Maps the settings for loading RabbitMQ definitions, and returns whether the imported release
 /// loads any.
-fn load(draft: &mut ValuesDraft, key: &Key) -> bool {
+fn load(draft: &mut ValuesDraft, key: &InputKey) -> bool {
     if !key.child("enabled").switch(false) {
         key.not_needed("disabled in the source");
         return false;
@@ -144,7 +144,7 @@ fn load(draft: &mut ValuesDraft, key: &Key) -> bool {
 }
 
 /// Two Ingresses cannot serve one host, so all Ingress settings are deferred until cutover.
-fn ingress(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn ingress(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     const INGRESS: Table = &[
         ("className", To("ingress.className")),
         ("annotations", To("ingress.annotations")),

@@ -84,7 +84,7 @@ const SETTINGS: Table = &[
 ///
 /// Returns the settings that load a definitions file. The caller must record their status in the
 /// import report.
-pub(super) fn text(draft: &mut ValuesDraft, key: &Key, derived: &str) -> Vec<Key> {
+pub(super) fn text(draft: &mut ValuesDraft, key: &InputKey, derived: &str) -> Vec<InputKey> {
     let mut loaders = Vec::new();
     for directive in directives::parse(key, &['=']) {
         if directive.is_templated && is_one_of(&directive.name, derived) {
@@ -112,7 +112,7 @@ pub(super) fn text(draft: &mut ValuesDraft, key: &Key, derived: &str) -> Vec<Key
     loaders
 }
 
-pub(super) fn setting(draft: &mut ValuesDraft, key: &Key, name: &str) {
+pub(super) fn setting(draft: &mut ValuesDraft, key: &InputKey, name: &str) {
     if is_one_of(name, "*listeners.* *.ip")
         && is_one_of(&key.text(), "127.* localhost* ::1* [::1]*")
     {
@@ -158,7 +158,7 @@ pub(super) fn resolve_dependent_settings(draft: &mut ValuesDraft) {
         .map(|one| one.key.clone());
     if let Some(key) = asks {
         key.revise(
-            crate::report::Status::Unsupported,
+            crate::report::KeyImportStatus::Unsupported,
             "",
             OPTIONAL_CERTIFICATES,
         );
@@ -168,14 +168,14 @@ pub(super) fn resolve_dependent_settings(draft: &mut ValuesDraft) {
 pub(super) const OPTIONAL_CERTIFICATES: &str = "the chart either requires client certificates or never asks for them; if clients log in with one, set tls.verifyClients";
 const ASKS: &str = "client certificates are verified only with tls.verifyClients";
 
-fn verify(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn verify(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.is("verify_peer") && draft.assigned("tls.verifyClients").is_none() {
         draft.change("tls.verifyClients", false, key, ASKS);
     }
     key.changed(ASKS);
 }
 
-fn vhost(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn vhost(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.is("/") {
         key.not_needed("this virtual host always exists");
     } else {
@@ -187,7 +187,7 @@ fn vhost(draft: &mut ValuesDraft, key: &Key, _: &str) {
     }
 }
 
-fn partition_handling(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn partition_handling(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.is("pause_minority") {
         key.not_needed(MANAGED);
     }
@@ -196,7 +196,7 @@ fn partition_handling(_: &mut ValuesDraft, key: &Key, _: &str) {
     );
 }
 
-fn no_plaintext(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn no_plaintext(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.set(field, key.is("none"), key);
 }
 
@@ -204,7 +204,7 @@ pub(super) fn memory_limit(draft: &ValuesDraft) -> Option<u64> {
     mebibytes(draft.get("server.resources.limits.memory"))
 }
 
-fn watermark(draft: &mut ValuesDraft, key: &Key, kind: &str) {
+fn watermark(draft: &mut ValuesDraft, key: &InputKey, kind: &str) {
     let (percent, note) = match kind {
         "relative" => (scaled(&key.text(), 100), ""),
         _ => (
@@ -218,7 +218,7 @@ fn watermark(draft: &mut ValuesDraft, key: &Key, kind: &str) {
     }
 }
 
-fn disk_limit(draft: &mut ValuesDraft, key: &Key, kind: &str) {
+fn disk_limit(draft: &mut ValuesDraft, key: &InputKey, kind: &str) {
     let limit = match kind {
         "relative" => memory_limit(draft).and_then(|memory| scaled(&key.text(), memory)),
         _ => size(&key.text(), BINARY),

@@ -102,7 +102,7 @@ const LINK_OPTIONS: Table = &[
     ),
 ];
 
-pub(crate) fn is_definitions(document: &Key) -> bool {
+pub(crate) fn is_definitions(document: &InputKey) -> bool {
     let lists = "vhosts queues exchanges bindings permissions policies parameters users";
     let (own, other): (Vec<_>, Vec<_>) = document.fields().into_iter().partition(|(name, key)| {
         is_one_of(name, lists)
@@ -115,7 +115,7 @@ pub(crate) fn is_definitions(document: &Key) -> bool {
         .iter()
         .filter(|field| field.1.value().is_object())
         .collect();
-    let is_stray = |(name, _): &&(String, Key)| !name.to_lowercase().contains("rabbit");
+    let is_stray = |(name, _): &&(String, InputKey)| !name.to_lowercase().contains("rabbit");
     document.at("rabbit_version rabbitmq_version").is_given()
         || (sections.len() < own.len().min(2) && sections.iter().all(is_stray))
 }
@@ -147,12 +147,12 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
 }
 
 /// The definitions in the input, except those in the ConfigMaps and Secrets of other namespaces.
-pub(super) fn exports<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
+pub(super) fn exports<'a>(context: &ImportContext<'a>) -> Vec<&'a InputKey> {
     let foreign = context.objects.iter().filter(|one| !context.is_near(one));
     let foreign: Vec<_> = foreign
         .flat_map(|one| one.at("stringData data").fields())
         .collect();
-    let is_own = |file: &Key| !foreign.iter().any(|(_, text)| text.child("").is_same(file));
+    let is_own = |file: &InputKey| !foreign.iter().any(|(_, text)| text.child("").is_same(file));
     let files = context.objects.iter();
     files
         .filter(|file| is_definitions(file) && is_own(file))
@@ -164,7 +164,7 @@ pub(super) fn exports<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
 pub(super) fn add_from_input(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    loaders: &[Key],
+    loaders: &[InputKey],
     mut is_loaded: bool,
 ) {
     if is_loaded || !loaders.is_empty() {
@@ -184,7 +184,7 @@ pub(super) fn add_from_input(
     }
 }
 
-pub(super) fn declare(draft: &mut ValuesDraft, file: &Key) {
+pub(super) fn declare(draft: &mut ValuesDraft, file: &InputKey) {
     let items = |name| file.child(name).items();
     let queue_types = vhosts(draft, file);
     for key in items("users") {
@@ -227,13 +227,13 @@ pub(super) fn declare(draft: &mut ValuesDraft, file: &Key) {
     finish(file);
 }
 
-fn user(draft: &mut ValuesDraft, key: &Key) {
+fn user(draft: &mut ValuesDraft, key: &InputKey) {
     let (name, tags) = (key.child("name"), key.child("tags"));
     let tags = tags
         .items()
         .iter()
         .chain([&tags])
-        .map(Key::text)
+        .map(InputKey::text)
         .collect::<Vec<_>>()
         .join(",");
     let tags: Vec<_> = tags
@@ -272,7 +272,7 @@ fn user(draft: &mut ValuesDraft, key: &Key) {
     entry.add(draft);
 }
 
-fn policy(draft: &mut ValuesDraft, key: &Key) {
+fn policy(draft: &mut ValuesDraft, key: &InputKey) {
     let has_mirroring = draft.get("version") == "3.13";
     let (removed, kept): (Vec<_>, Vec<_>) = key
         .child("definition")
@@ -299,7 +299,7 @@ fn policy(draft: &mut ValuesDraft, key: &Key) {
     entry.add(draft);
 }
 
-fn queue(draft: &mut ValuesDraft, key: &Key, types: &BTreeMap<String, Value>) {
+fn queue(draft: &mut ValuesDraft, key: &InputKey, types: &BTreeMap<String, Value>) {
     if !key.child("durable").switch(true) || key.child("auto_delete").switch(false) {
         return key.unsupported(
             "topology has only durable queues without auto-delete; let the client declare this one",
@@ -316,7 +316,7 @@ fn queue(draft: &mut ValuesDraft, key: &Key, types: &BTreeMap<String, Value>) {
     entry.add(draft);
 }
 
-fn parameter(draft: &mut ValuesDraft, key: &Key) {
+fn parameter(draft: &mut ValuesDraft, key: &InputKey) {
     let (mut entry, plugin, uris): (_, _, FieldMappings) =
         match key.child("component").text().as_str() {
             "federation-upstream" => (
@@ -364,7 +364,7 @@ fn parameter(draft: &mut ValuesDraft, key: &Key) {
     entry.add(draft);
 }
 
-fn global_parameter(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn global_parameter(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if is_one_of(
         &key.child("name").text(),
         "cluster_name internal_cluster_id imported_definition_hash_value",

@@ -31,13 +31,13 @@ const EXCHANGE_PLUGINS: [(&str, &str); 5] = [
 
 /// An entry of a `topology` list under construction.
 pub(super) struct TopologyEntry<'a> {
-    key: &'a Key,
+    key: &'a InputKey,
     field: String,
     pub value: Value,
 }
 
 impl<'a> TopologyEntry<'a> {
-    pub fn new(key: &'a Key, list: &str, fields: FieldMappings) -> Self {
+    pub fn new(key: &'a InputKey, list: &str, fields: FieldMappings) -> Self {
         let mut entry = Self {
             key,
             field: format!("topology.{list}"),
@@ -111,15 +111,15 @@ pub(super) fn secret_key(name: &str) -> String {
 
 /// Adds virtual hosts to `topology`: those that the definitions file lists, and those that its other objects merely
 /// refer to. Returns the default queue type of each.
-pub(super) fn vhosts(draft: &mut ValuesDraft, file: &Key) -> BTreeMap<String, Value> {
+pub(super) fn vhosts(draft: &mut ValuesDraft, file: &InputKey) -> BTreeMap<String, Value> {
     let default = draft
         .get("tuning.configuration/default_queue_type")
         .as_str()
         .unwrap_or("classic")
         .to_owned();
     let objects = file.fields().into_iter().flat_map(|list| list.1.items());
-    let implied =
-        objects.map(|object| Key::implied(json!({"name": object.child("vhost").or("/").text()})));
+    let implied = objects
+        .map(|object| InputKey::implied(json!({"name": object.child("vhost").or("/").text()})));
     let mut types = BTreeMap::new();
     for key in file.child("vhosts").items().into_iter().chain(implied) {
         let name = key.child("name").text();
@@ -156,7 +156,7 @@ pub(super) fn vhosts(draft: &mut ValuesDraft, file: &Key) -> BTreeMap<String, Va
 }
 
 /// Enables the plugin of an exchange type.
-pub(super) fn exchange_plugin(draft: &mut ValuesDraft, kind: &Key) {
+pub(super) fn exchange_plugin(draft: &mut ValuesDraft, kind: &InputKey) {
     if let Some((_, plugin)) = EXCHANGE_PLUGINS.iter().find(|row| kind.is(row.0)) {
         draft.assume("plugins[]", *plugin, "an exchange needs it");
     }

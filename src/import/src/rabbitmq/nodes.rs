@@ -7,7 +7,7 @@ use crate::version::Series;
 /// the deprecated features of older clients.
 pub(super) const ASSUMED: Series = (4, 2);
 
-pub(super) fn replicas(draft: &mut ValuesDraft, key: &Key) {
+pub(super) fn replicas(draft: &mut ValuesDraft, key: &InputKey) {
     let wanted = key.count(1);
     if wanted > 7 {
         key.unsupported("the chart runs at most 7 nodes");
@@ -22,7 +22,7 @@ pub(super) fn replicas(draft: &mut ValuesDraft, key: &Key) {
 }
 
 /// Maps plugins, given as a list or as names separated by spaces or commas.
-pub(super) fn plugins(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn plugins(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let text = key.text();
     let names = text.split([' ', ',', '\n']).filter(|name| !name.is_empty());
     for plugin in key

@@ -90,12 +90,16 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     draft.assume("persistence.storage.size", "10Gi", "");
     conf::text(
         &mut draft,
-        &Key::implied("disk_free_limit.absolute = 2GB\nqueue_leader_locator = balanced"),
+        &InputKey::implied("disk_free_limit.absolute = 2GB\nqueue_leader_locator = balanced"),
         "",
     );
     if !spec.child("resources").is_given() {
         let resources = json!({"requests": {"cpu": "1", "memory": "2Gi"}, "limits": {"cpu": "2", "memory": "2Gi"}});
-        pod::resources(&mut draft, &Key::implied(resources), "server.resources");
+        pod::resources(
+            &mut draft,
+            &InputKey::implied(resources),
+            "server.resources",
+        );
     }
     let size = spec.at("persistence.storage");
     if crate::units::mebibytes(size.value()) == Some(0) {
@@ -127,13 +131,13 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     if series >= (4, 0) && !settings.text().contains("auth_mechanisms") {
         conf::text(
             &mut draft,
-            &Key::implied("auth_mechanisms.1 = PLAIN\nauth_mechanisms.2 = AMQPLAIN"),
+            &InputKey::implied("auth_mechanisms.1 = PLAIN\nauth_mechanisms.2 = AMQPLAIN"),
             "",
         );
     }
     conf::setting(
         &mut draft,
-        &Key::implied(if series < (4, 0) { "0.4" } else { "0.6" }),
+        &InputKey::implied(if series < (4, 0) { "0.4" } else { "0.6" }),
         "vm_memory_high_watermark.relative",
     );
     let loaders = conf::text(&mut draft, &settings, "");
@@ -196,7 +200,7 @@ fn credentials(draft: &mut ValuesDraft, context: &ImportContext<'_>, name: &str)
     }
 }
 
-fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let (secret, authority) = (key.child("secretName"), key.child("caSecretName"));
     if secret.is_empty() {
         return;
@@ -213,17 +217,17 @@ fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     ));
 }
 
-fn rebalance(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn rebalance(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.set(field, !key.switch(false), key);
 }
 
-fn skip_setup(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn skip_setup(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.child("name").is("setup-container") {
         key.not_needed("patches the operator's own init container");
     }
 }
 
-fn container(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn container(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     if key.child("name").is("rabbitmq") {
         apply(
             draft,
@@ -242,7 +246,7 @@ fn container(draft: &mut ValuesDraft, key: &Key, group: &str) {
     }
 }
 
-fn claim(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn claim(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     if key.at("metadata.name").is("persistence") {
         apply(draft, key, storage::TEMPLATE, group);
     }

@@ -1,7 +1,7 @@
 //! Resolves the references of Topology Operator resources to clusters and Secrets, within their namespaces.
 
 use crate::deployment::{SourceDeployment, may_be_same, namespace_of, resolve};
-use crate::options::Source;
+use crate::options::SourceFormat;
 use crate::prelude::*;
 
 pub(super) const KINDS: &str = "Vhost User Permission TopicPermission Policy OperatorPolicy Exchange Queue SuperStream Binding Federation Shovel SchemaReplication";
@@ -17,7 +17,7 @@ pub(crate) struct ClusterReference {
 }
 
 impl ClusterReference {
-    pub fn defined_by(object: &Key) -> Self {
+    pub fn defined_by(object: &InputKey) -> Self {
         Self {
             name: object.at("metadata.name").text(),
             namespace: namespace_of(object),
@@ -25,7 +25,7 @@ impl ClusterReference {
     }
 
     /// The cluster that a resource of the Topology Operator belongs to.
-    pub fn of(object: &Key) -> Option<Self> {
+    pub fn of(object: &InputKey) -> Option<Self> {
         let reference = object.at("spec.rabbitmqClusterReference");
         let stated = Some(reference.child("namespace").text()).filter(|name| !name.is_empty());
         (reference.is_given() && is_one_of(&object.child("kind").text(), KINDS)).then(|| Self {
@@ -44,7 +44,7 @@ impl ClusterReference {
 }
 
 /// The Topology Operator resources in the input that belong to the imported RabbitMQ cluster.
-pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
+pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a InputKey> {
     let deployment = context.deployment;
     let all = context.objects.iter();
     let mut resources: Vec<_> = all
@@ -52,7 +52,7 @@ pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
         .collect();
     if matches!(
         deployment.source,
-        Source::RabbitmqOperator | Source::TopologyOperator
+        SourceFormat::RabbitmqOperator | SourceFormat::TopologyOperator
     ) {
         resources.retain(|(cluster, _)| cluster.is(deployment));
     } else {
@@ -97,7 +97,7 @@ pub(super) fn accepted<'a>(context: &ImportContext<'a>) -> Vec<&'a Key> {
 
 /// The namespace of a resource, if it differs from the new release's. The release cannot read
 /// Secrets in such a namespace.
-fn foreign_namespace(context: &ImportContext<'_>, object: &Key) -> Option<String> {
+fn foreign_namespace(context: &ImportContext<'_>, object: &InputKey) -> Option<String> {
     let home = Some(context.deployment.namespace.clone()).filter(|own| !own.is_empty());
     let home = home.or_else(|| Some(ClusterReference::of(object)?.namespace))?;
     Some(namespace_of(object)).filter(|namespace| !may_be_same(namespace, &home))
@@ -107,7 +107,7 @@ fn foreign_namespace(context: &ImportContext<'_>, object: &Key) -> Option<String
 pub(super) fn localize(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    object: &Key,
+    object: &InputKey,
     secret: &mut Value,
 ) {
     if let Some((namespace, name)) = foreign_namespace(context, object).zip(secret.as_str()) {
@@ -120,7 +120,7 @@ pub(super) fn localize(
 pub(super) fn copy(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    object: &Key,
+    object: &InputKey,
     secret: &str,
 ) -> String {
     match foreign_namespace(context, object) {

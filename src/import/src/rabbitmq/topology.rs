@@ -107,7 +107,7 @@ pub(super) fn declare(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
         .map(|object| json!({"vhost": object.at("spec.vhost").or("/").text()}));
     let types = vhosts(
         draft,
-        &Key::implied(
+        &InputKey::implied(
             json!({"vhosts": listed.collect::<Vec<_>>(), "queues": used.collect::<Vec<_>>()}),
         ),
     );
@@ -121,7 +121,7 @@ pub(super) fn declare(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
             "Policy" => TopologyEntry::new(&spec, "policies", POLICY).add(draft),
             "Exchange" => {
                 exchange_plugin(draft, &spec.child("type"));
-                let defaults = Key::implied(json!({"type": "direct", "durable": false}));
+                let defaults = InputKey::implied(json!({"type": "direct", "durable": false}));
                 TopologyEntry::new(&defaults.merged(&spec), "exchanges", EXCHANGE).add(draft);
             }
             "Queue" => queue(draft, &spec, types.get(&spec.child("vhost").or("/").text())),
@@ -137,14 +137,14 @@ pub(super) fn declare(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
 }
 
 /// The Secret that a User imports its credentials from, if the input has it.
-fn credentials(context: &ImportContext<'_>, user: &Key) -> Key {
+fn credentials(context: &ImportContext<'_>, user: &InputKey) -> InputKey {
     let name = user.at("spec.importCredentialsSecret.name").text();
     resolve(context.objects, "Secret", &name, &namespace_of(user))
 }
 
 /// The RabbitMQ user name of a `User` resource. It is not in the spec, so it is read from the
 /// status or from the credentials Secret.
-fn user_name(context: &ImportContext<'_>, object: &Key) -> Option<String> {
+fn user_name(context: &ImportContext<'_>, object: &InputKey) -> Option<String> {
     let secret = credentials(context, object);
     let decoded = BASE64_STANDARD
         .decode(secret.at("data.username").text())
@@ -162,7 +162,7 @@ fn user_name(context: &ImportContext<'_>, object: &Key) -> Option<String> {
 const UNNAMED: &str =
     "the user's name is not in the input; pass the User as `kubectl get` prints it, or its Secret";
 
-fn user(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
+fn user(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &InputKey) {
     let spec = object.child("spec");
     let Some(name) = user_name(context, object) else {
         return object.at("spec metadata.name").unsupported(UNNAMED);
@@ -198,7 +198,7 @@ fn user(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
     entry.add(draft);
 }
 
-fn permission(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key, list: &str) {
+fn permission(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &InputKey, list: &str) {
     let spec = object.child("spec");
     let reference = spec.at("userReference.name").text();
     let referred = resolve(context.objects, "User", &reference, &namespace_of(object));
@@ -214,14 +214,14 @@ fn permission(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key
     } else {
         json!({"write": "", "read": ""})
     };
-    let spec = Key::implied(json!({"permissions": none})).merged(&spec);
+    let spec = InputKey::implied(json!({"permissions": none})).merged(&spec);
     let mut entry = TopologyEntry::new(&spec, list, PERMISSION);
     entry.value["user"] = name.into();
     entry.covers("user userReference");
     entry.add(draft);
 }
 
-fn queue(draft: &mut ValuesDraft, spec: &Key, default: Option<&Value>) {
+fn queue(draft: &mut ValuesDraft, spec: &InputKey, default: Option<&Value>) {
     if !spec.child("durable").switch(true) || spec.child("autoDelete").switch(false) {
         return spec.unsupported(
             "topology has only durable queues without auto-delete; let the client declare this one",
@@ -239,14 +239,14 @@ fn queue(draft: &mut ValuesDraft, spec: &Key, default: Option<&Value>) {
 }
 
 /// A super stream is an exchange with one stream per partition. The operator names it after the resource.
-fn super_stream(draft: &mut ValuesDraft, object: &Key) {
+fn super_stream(draft: &mut ValuesDraft, object: &InputKey) {
     let (spec, name) = (object.child("spec"), object.at("metadata.name").text());
     let vhost = spec.child("vhost").or("/").text();
     let mut keys: Vec<_> = spec
         .child("routingKeys")
         .items()
         .iter()
-        .map(Key::text)
+        .map(InputKey::text)
         .collect();
     if keys.is_empty() {
         keys = (0..spec.child("partitions").count(3))
@@ -272,7 +272,7 @@ fn super_stream(draft: &mut ValuesDraft, object: &Key) {
 
 const LINKS: &str = "Shovels and federation links start at install, and then compete with those of the source. Their Secrets must hold one URI per key.";
 
-fn upstream(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
+fn upstream(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &InputKey) {
     let spec = &object.child("spec");
     let mut entry = TopologyEntry::new(spec, "federationUpstreams", UPSTREAM);
     references::localize(draft, context, object, &mut entry.value["secretName"]);
@@ -285,7 +285,7 @@ fn upstream(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) 
     entry.add(draft);
 }
 
-fn shovel(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &Key) {
+fn shovel(draft: &mut ValuesDraft, context: &ImportContext<'_>, object: &InputKey) {
     let spec = &object.child("spec");
     if spec.child("srcQueue").is_empty() {
         return spec.unsupported(EXCHANGE_SHOVEL);

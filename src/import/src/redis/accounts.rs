@@ -12,7 +12,7 @@ pub(super) const RESTRICTED: &str =
 const FROM_SECRET: &str = "the password is read from a Secret";
 
 /// The arguments of a directive. With unbalanced quotes, they are split at spaces.
-pub(super) fn words(key: &Key) -> Vec<String> {
+pub(super) fn words(key: &InputKey) -> Vec<String> {
     let text = key.text();
     split(&text).unwrap_or_else(|| text.split_whitespace().map(str::to_owned).collect())
 }
@@ -38,7 +38,7 @@ pub(super) struct AclUser {
 }
 
 impl AclUser {
-    pub fn of(key: &Key) -> Self {
+    pub fn of(key: &InputKey) -> Self {
         let mut words = words(key).into_iter();
         let name = words.next().unwrap_or_default();
         let mut account = Self::default();
@@ -81,8 +81,13 @@ impl AclUser {
 /// password that `requirepass` sets.
 ///
 /// `file` can also be the section with which a chart or operator mounts an ACL file.
-pub(super) fn import(draft: &mut ValuesDraft, required: &Key, users: &[Key], file: &Key) {
-    let is_set = |key: &Key| words(key).iter().any(|word| !word.is_empty());
+pub(super) fn import(
+    draft: &mut ValuesDraft,
+    required: &InputKey,
+    users: &[InputKey],
+    file: &InputKey,
+) {
+    let is_set = |key: &InputKey| words(key).iter().any(|word| !word.is_empty());
     let accounts: Vec<_> = users.iter().map(|key| (AclUser::of(key), key)).collect();
     let (mut is_required, mut is_open) = (is_set(required), false);
     for (index, (account, key)) in accounts.iter().enumerate() {
@@ -111,7 +116,7 @@ pub(super) fn import(draft: &mut ValuesDraft, required: &Key, users: &[Key], fil
     required.not_needed("empty, or replaced by the ACL rules of the default user");
 }
 
-fn default_user(draft: &mut ValuesDraft, account: &AclUser, key: &Key) {
+fn default_user(draft: &mut ValuesDraft, account: &AclUser, key: &InputKey) {
     if account.closes_server() {
         draft.protection = Some("the source restricts clients that do not log in");
     }
@@ -130,7 +135,7 @@ fn default_user(draft: &mut ValuesDraft, account: &AclUser, key: &Key) {
     key.not_needed("this is the default");
 }
 
-fn user(draft: &mut ValuesDraft, account: &AclUser, key: &Key) {
+fn user(draft: &mut ValuesDraft, account: &AclUser, key: &InputKey) {
     if !account.is_on {
         key.not_needed("the user is disabled");
     } else if account.passwords.is_empty() || split(&key.text()).is_none() {
@@ -161,7 +166,7 @@ pub(super) fn withdraw_password(draft: &mut ValuesDraft, reason: &'static str) {
     }
 }
 
-fn password(draft: &mut ValuesDraft, key: &Key, content: &str) {
+fn password(draft: &mut ValuesDraft, key: &InputKey, content: &str) {
     let secret = format!("{}-password", draft.name);
     draft.step(format!(
         "Create the Secret {secret}, with {content} under the key password."

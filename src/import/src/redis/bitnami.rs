@@ -104,15 +104,15 @@ struct TopologyKeys {
     product: &'static str,
     /// `master` or `primary`.
     role: &'static str,
-    architecture: Key,
+    architecture: InputKey,
     is_replicated: bool,
-    replica: Key,
-    count: Key,
+    replica: InputKey,
+    count: InputKey,
     replicas: u32,
 }
 
 /// Whether the values have only the key names from before `redis` chart 14.
-fn has_legacy_keys(root: &Key) -> bool {
+fn has_legacy_keys(root: &InputKey) -> bool {
     root.at("usePassword cluster.enabled cluster.slaveCount slave configmap")
         .is_given()
         && !root
@@ -247,7 +247,7 @@ fn configuration(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
     layout: &TopologyKeys,
-    servers: &Key,
+    servers: &InputKey,
     has_sentinel: bool,
 ) {
     let existing = context.root().child("existingConfigmap");
@@ -356,7 +356,11 @@ fn with_sentinel(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, layout:
     let root = release.context.root();
     let (section, master) = (root.child("sentinel"), root.child(layout.role));
     for key in [&layout.architecture, &section.child("enabled")] {
-        key.mark(crate::report::Status::Mapped, "", "selects the chart");
+        key.mark(
+            crate::report::KeyImportStatus::Mapped,
+            "",
+            "selects the chart",
+        );
     }
     if layout.is_legacy {
         apply(
@@ -371,9 +375,9 @@ fn with_sentinel(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, layout:
         key.not_needed("Bitnami's chart ignores this key with Sentinel");
     }
     sentinel::servers(draft, layout.replicas, &layout.count);
-    sentinel::count(draft, layout.replicas, &Key::default());
+    sentinel::count(draft, layout.replicas, &InputKey::default());
     let defaults = json!({"masterSet": format!("my{}", layout.role), "quorum": 2, "downAfterMilliseconds": 60_000, "failoverTimeout": 180_000});
-    apply(draft, &Key::implied(defaults), sentinel::SETTINGS, "");
+    apply(draft, &InputKey::implied(defaults), sentinel::SETTINGS, "");
 
     sentinel::require_password(
         draft,

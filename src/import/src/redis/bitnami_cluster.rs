@@ -55,7 +55,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     let mut conf = RedisConfig::default();
     let base = servers.child("defaultConfigOverride");
     conf.text(&if base.is_empty() {
-        Key::implied("save 900 1 300 10 60 10000")
+        InputKey::implied("save 900 1 300 10 60 10000")
     } else {
         base
     });
@@ -70,7 +70,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
 
 /// Derives the shard count from the total node count and the replicas per shard. Each argument is a
 /// key and its default.
-pub(super) fn shards(draft: &mut ValuesDraft, nodes: (&Key, u16), replicas: (&Key, u16)) {
+pub(super) fn shards(draft: &mut ValuesDraft, nodes: (&InputKey, u16), replicas: (&InputKey, u16)) {
     let (total, per_shard) = (nodes.0.count(nodes.1), replicas.0.count(replicas.1) + 1);
     let shards = (total / per_shard).max(3);
     let note = if shards * per_shard == total {
@@ -82,10 +82,10 @@ pub(super) fn shards(draft: &mut ValuesDraft, nodes: (&Key, u16), replicas: (&Ke
     draft.set("shards.replicasPerShard", per_shard - 1, replicas.0);
 }
 
-fn external_access(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn external_access(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     service(
         draft,
-        &Key::implied(json!({"type": "LoadBalancer"})).merged(&key.child("service")),
+        &InputKey::implied(json!({"type": "LoadBalancer"})).merged(&key.child("service")),
         group,
     );
     apply(

@@ -5,7 +5,7 @@ use super::{security, sentinel};
 use crate::bitnami::{self, ImportedRelease};
 use crate::kubernetes::pod;
 use crate::kubernetes::service::{keep_name, service};
-use crate::options::Source;
+use crate::options::SourceFormat;
 use crate::prelude::*;
 
 const INTERNAL: &str = "internal to the source's chart";
@@ -64,7 +64,7 @@ const SENTINEL: Table = &[
 
 pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> {
     let root = context.root();
-    let is_valkey = context.deployment.source == Source::CloudPiratesValkey;
+    let is_valkey = context.deployment.source == SourceFormat::CloudPiratesValkey;
     let (architecture, count) = (root.child("architecture"), root.child("replicaCount"));
     if !is_one_of(&architecture.text(), "standalone replication cluster") {
         architecture.unsupported("expected standalone, replication or cluster");
@@ -107,7 +107,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     } else if has_sentinel {
         let section = root.child("sentinel");
         sentinel::servers(&mut draft, replicas + 1, &count);
-        sentinel::count(&mut draft, replicas + 1, &Key::default());
+        sentinel::count(&mut draft, replicas + 1, &InputKey::default());
         sentinel::defaults(
             &mut draft,
             (1_500, 15_000),
@@ -165,15 +165,18 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     Ok(draft)
 }
 
-fn cluster(draft: &mut ValuesDraft, root: &Key, conf: &mut RedisConfig) {
+fn cluster(draft: &mut ValuesDraft, root: &InputKey, conf: &mut RedisConfig) {
     let (nodes, replicas) = (
         root.child("replicaCount"),
         root.child("clusterReplicaCount"),
     );
     super::bitnami_cluster::shards(draft, (&nodes, 3), (&replicas, 0));
-    root.child("architecture")
-        .mark(crate::report::Status::Mapped, "", "selects the chart");
-    conf.push("appendonly", Key::implied("yes"));
+    root.child("architecture").mark(
+        crate::report::KeyImportStatus::Mapped,
+        "",
+        "selects the chart",
+    );
+    conf.push("appendonly", InputKey::implied("yes"));
     conf.push(
         "cluster-node-timeout",
         root.at("cluster.config.nodeTimeout").or(15_000),
@@ -218,7 +221,7 @@ fn configuration(context: &ImportContext<'_>, is_valkey: bool, conf: &mut RedisC
     } else {
         conf.text(&section.child("content"));
         if root.at("persistence.enabled").boolean() == Some(false) {
-            conf.push("save", Key::implied(""));
+            conf.push("save", InputKey::implied(""));
         }
     }
     conf.text(&root.child("extraConfig"));
@@ -239,7 +242,7 @@ fn configuration(context: &ImportContext<'_>, is_valkey: bool, conf: &mut RedisC
     }
 }
 
-fn master_service(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn master_service(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     draft.change(
         "haproxy.enabled",
         true,

@@ -85,11 +85,11 @@ const DIRECTIVES: Table = &[
 
 /// The directives of a server, in the order in which it reads them.
 #[derive(Default)]
-pub(super) struct RedisConfig(Vec<(String, Key)>);
+pub(super) struct RedisConfig(Vec<(String, InputKey)>);
 
 impl RedisConfig {
     /// Adds a directive, with its name and value normalized.
-    pub fn push(&mut self, name: &str, key: Key) {
+    pub fn push(&mut self, name: &str, key: InputKey) {
         let name = name
             .to_ascii_lowercase()
             .replace("slave", "replica")
@@ -113,7 +113,7 @@ impl RedisConfig {
     }
 
     /// Adds configuration text, or a list of lines.
-    pub fn text(&mut self, key: &Key) {
+    pub fn text(&mut self, key: &InputKey) {
         for directive in directives::parse(key, &[' ', '\t']) {
             self.line(directive);
         }
@@ -132,7 +132,7 @@ impl RedisConfig {
     }
 
     /// Adds lines that an operator applies with `CONFIG SET`, where each `save` replaces the earlier save points.
-    pub fn dynamic(&mut self, key: &Key) {
+    pub fn dynamic(&mut self, key: &InputKey) {
         for directive in directives::parse(key, &[' ', '\t']) {
             if directive.name.eq_ignore_ascii_case("save") {
                 self.take("save")
@@ -144,14 +144,18 @@ impl RedisConfig {
     }
 
     /// Adds flags. A flag and its value can be one list item or several.
-    pub fn flags(&mut self, key: &Key) {
+    pub fn flags(&mut self, key: &InputKey) {
         let items = if key.value().is_string() {
             vec![key.clone()]
         } else {
             key.items()
         };
         for group in items.chunk_by(|_, next| !next.text().starts_with("--")) {
-            let line = group.iter().map(Key::text).collect::<Vec<_>>().join(" ");
+            let line = group
+                .iter()
+                .map(InputKey::text)
+                .collect::<Vec<_>>()
+                .join(" ");
             let Some(line) = line.strip_prefix("--") else {
                 continue;
             };
@@ -172,14 +176,14 @@ impl RedisConfig {
         }
     }
 
-    fn take(&mut self, name: &str) -> Vec<Key> {
+    fn take(&mut self, name: &str) -> Vec<InputKey> {
         self.0
             .extract_if(.., |directive| directive.0 == name)
             .map(|directive| directive.1)
             .collect()
     }
 
-    pub fn take_last(&mut self, name: &str) -> Key {
+    pub fn take_last(&mut self, name: &str) -> InputKey {
         let mut keys = self.take(name);
         let last = keys.pop().unwrap_or_default();
         // Do not report the effective line as overridden by itself. It appears twice if its file is
@@ -248,7 +252,7 @@ impl RedisConfig {
     /// In Redis 6.2, the first `save` of each file discards the earlier ones. From 7.0, every
     /// `save` after the end of an included file does so, and so does the first of the other `save`
     /// lines.
-    fn take_saves(&mut self, version: Version) -> Vec<Key> {
+    fn take_saves(&mut self, version: Version) -> Vec<InputKey> {
         let is_listed = |name: &str| ["save", BEGIN_INCLUDE, END_INCLUDE].contains(&name);
         let (mut saves, mut dropped) = (Vec::new(), Vec::new());
         let (mut is_first_in_file, mut parents) = (true, Vec::new());
@@ -278,7 +282,7 @@ impl RedisConfig {
         }
         for key in dropped
             .iter()
-            .filter(|key| !saves.iter().any(|kept: &Key| kept.is_same(key)))
+            .filter(|key| !saves.iter().any(|kept: &InputKey| kept.is_same(key)))
         {
             key.not_needed(
                 "with included files, the server lets a later save line replace this one",
@@ -289,7 +293,7 @@ impl RedisConfig {
 
     fn persistence(&mut self, draft: &mut ValuesDraft, version: Version) {
         let (append_only, saves) = (self.take_last("appendonly"), self.take_saves(version));
-        let mut points: Vec<(Value, &Key)> = Vec::new();
+        let mut points: Vec<(Value, &InputKey)> = Vec::new();
         // Without any `save` directive, Redis takes snapshots at the same intervals as the chart.
         let mut has_snapshots = true;
         for key in &saves {
@@ -342,7 +346,7 @@ impl RedisConfig {
 }
 
 /// Maps a `redis.conf` directive to the chart's dedicated field for it.
-fn setting(draft: &mut ValuesDraft, name: &str, key: &Key) {
+fn setting(draft: &mut ValuesDraft, name: &str, key: &InputKey) {
     let (field, text) = (settings::field(name), key.text());
     let default = draft.default_of(&field);
     if field.starts_with("tuning.configuration.") {
@@ -358,18 +362,18 @@ fn setting(draft: &mut ValuesDraft, name: &str, key: &Key) {
     }
 }
 
-pub(super) fn replica(_: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn replica(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.text().eq_ignore_ascii_case("no one") {
         key.not_needed("the source is a master");
     }
     key.unsupported("the values describe a writable master; to keep following the source's master, use replication.role: Standby");
 }
 
-fn include(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn include(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     key.unsupported(&format!("the included file is {NOT_IN_INPUT}"));
 }
 
-fn bind(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn bind(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.text().split(' ').any(|address| {
         is_one_of(address.trim_start_matches('-'), "0.0.0.0 ::") || address.ends_with('*')
     }) {
@@ -380,7 +384,7 @@ fn bind(_: &mut ValuesDraft, key: &Key, _: &str) {
     );
 }
 
-fn lazy_freeing(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn lazy_freeing(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.change(
         field,
         key.switch(true),
@@ -389,7 +393,7 @@ fn lazy_freeing(draft: &mut ValuesDraft, key: &Key, field: &str) {
     );
 }
 
-fn megabytes(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn megabytes(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if let Some(megabytes) = size(&key.text(), &["b"]) {
         let is_exact = amount(&key.text()) == Some(i128::from(megabytes) << 20);
         draft.change(
@@ -405,7 +409,7 @@ fn megabytes(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-pub(super) fn rename_command(draft: &mut ValuesDraft, key: &Key, from: &str, to: &str) {
+pub(super) fn rename_command(draft: &mut ValuesDraft, key: &InputKey, from: &str, to: &str) {
     if to.is_empty() {
         draft.set(
             "tuning.disabledCommands[]",
@@ -418,13 +422,13 @@ pub(super) fn rename_command(draft: &mut ValuesDraft, key: &Key, from: &str, to:
     );
 }
 
-fn rename(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn rename(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if let [from, to] = &words(key)[..] {
         rename_command(draft, key, from, to);
     }
 }
 
-fn module(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn module(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if is_one_of(
         &key.text(),
         "*/redisbloom.so */redisearch.so */rejson.so */redistimeseries.so",

@@ -5,7 +5,7 @@ use midships_model::redis::directives::{exists, split};
 use super::accounts::words;
 use super::conf::{BEGIN_INCLUDE, END_INCLUDE, RedisConfig};
 use crate::directives::{self, Directive, lines, unquoted};
-use crate::key::Key;
+use crate::key::InputKey;
 use crate::table::is_one_of;
 
 /// The key under which the text of a configuration file such as `redis.conf` is stored. It is the
@@ -48,11 +48,11 @@ pub(crate) fn is_server_configuration(file: &str, text: &str) -> bool {
 
 /// Whether a file has any directive. An empty file can be included by another, but on its own it is
 /// more likely a failed export than a server with default settings.
-pub(crate) fn has_directives(file: &Key) -> bool {
+pub(crate) fn has_directives(file: &InputKey) -> bool {
     settings(&file.text()).next().is_some()
 }
 
-pub(super) fn is_for_sentinel(file: &Key) -> bool {
+pub(super) fn is_for_sentinel(file: &InputKey) -> bool {
     settings(&file.text()).any(|(name, _)| name == "sentinel")
 }
 
@@ -158,18 +158,18 @@ impl ConfigFiles<'_> {
             directive
                 .key
                 .not_needed("the included file is imported in its place");
-            conf.push(BEGIN_INCLUDE, Key::default());
+            conf.push(BEGIN_INCLUDE, InputKey::default());
             for one in included {
                 self.read(one, conf, open, seen);
             }
-            conf.push(END_INCLUDE, Key::default());
+            conf.push(END_INCLUDE, InputKey::default());
         }
         open.pop();
     }
 }
 
 /// Reads the top-level files in the given order, and expands each `include` in place.
-pub(super) fn read(servers: &[Key]) -> RedisConfig {
+pub(super) fn read(servers: &[InputKey]) -> RedisConfig {
     let parsed = servers
         .iter()
         .map(|file| (file.file(), directives::parse(file, &[' ', '\t'])));

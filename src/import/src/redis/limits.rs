@@ -13,7 +13,7 @@ pub(super) const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 
 /// Maps `maxmemory` to a percentage of the container's memory limit, from which the chart derives
 /// `maxmemory`. The derived value is never below the imported one.
-pub(super) fn memory(draft: &mut ValuesDraft, key: &Key) {
+pub(super) fn memory(draft: &mut ValuesDraft, key: &InputKey) {
     let limit = draft
         .assigned(LIMIT)
         .and_then(|limit| mebibytes(&limit.value));
@@ -64,7 +64,7 @@ pub(super) fn memory(draft: &mut ValuesDraft, key: &Key) {
 /// Maps `client-output-buffer-limit`. A `redis.conf` repeats the directive for each client class,
 /// but the chart's values can set it only once. Before Redis 7, one directive can hold only one
 /// class.
-pub(super) fn buffer_limits(draft: &mut ValuesDraft, version: Version, keys: &[Key]) {
+pub(super) fn buffer_limits(draft: &mut ValuesDraft, version: Version, keys: &[InputKey]) {
     let spelled = |text: &str| -> Vec<Vec<String>> {
         let text = unquoted(text)
             .to_ascii_lowercase()
@@ -72,7 +72,7 @@ pub(super) fn buffer_limits(draft: &mut ValuesDraft, version: Version, keys: &[K
         let words: Vec<_> = text.split_whitespace().map(str::to_owned).collect();
         words.chunks(4).map(<[_]>::to_vec).collect()
     };
-    let mut limits: Vec<(Vec<String>, &Key)> = Vec::new();
+    let mut limits: Vec<(Vec<String>, &InputKey)> = Vec::new();
     for key in keys {
         for limit in spelled(&key.text()) {
             limits.retain(|earlier| earlier.0[0] != limit[0]);

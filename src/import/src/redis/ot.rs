@@ -115,8 +115,11 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     } else {
         context.deployment.alias.as_str()
     };
-    spec.child("mode")
-        .mark(crate::report::Status::Mapped, "", "selects the chart");
+    spec.child("mode").mark(
+        crate::report::KeyImportStatus::Mapped,
+        "",
+        "selects the chart",
+    );
     let chart = match kind {
         "Redis" => "redis",
         "RedisCluster" => "redis-cluster",
@@ -157,7 +160,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     services(&mut draft, &spec.at("kubernetesConfig.service"), "outside");
     let has_storage = !spec.at("storage.volumeClaimTemplate").is_empty();
     if !has_storage {
-        storage::ephemeral(&mut draft, &Key::default(), "persistence.storage");
+        storage::ephemeral(&mut draft, &InputKey::default(), "persistence.storage");
     }
     apply(&mut draft, spec, SERVERS, "");
 
@@ -176,14 +179,14 @@ fn configuration(draft: &mut ValuesDraft, context: &ImportContext<'_>, has_stora
         .or(has_storage && !is_cluster);
     if !has_storage {
         persistent.not_needed("has no effect without storage");
-        persistent = Key::implied(false);
+        persistent = InputKey::implied(false);
     }
     if persistent.switch(false) {
-        conf.text(&Key::implied("save 900 1 300 10 60 10000"));
+        conf.text(&InputKey::implied("save 900 1 300 10 60 10000"));
     }
     conf.push("appendonly", persistent);
     if is_cluster {
-        conf.text(&Key::implied(
+        conf.text(&InputKey::implied(
             "cluster-node-timeout 5000\ncluster-require-full-coverage no",
         ));
         spec.at("redisConfig.additionalRedisConfig")
@@ -206,7 +209,7 @@ fn configuration(draft: &mut ValuesDraft, context: &ImportContext<'_>, has_stora
     files.not_needed(IGNORED);
 }
 
-fn cluster(draft: &mut ValuesDraft, spec: &Key, name: &str) {
+fn cluster(draft: &mut ValuesDraft, spec: &InputKey, name: &str) {
     let (leaders, followers) = (
         spec.at("redisLeader.replicas clusterSize size"),
         spec.at("redisFollower.replicas clusterSize size"),
@@ -285,7 +288,7 @@ fn replication(draft: &mut ValuesDraft, context: &ImportContext<'_>, name: &str)
 fn sentinels(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    spec: &Key,
+    spec: &InputKey,
     service: &str,
     master: &str,
 ) {
@@ -293,7 +296,9 @@ fn sentinels(
     sentinel::count(draft, size.count(3), &size);
     apply(
         draft,
-        &Key::implied(json!({"masterGroupName": master, "quorum": 2, "failoverTimeout": 10_000})),
+        &InputKey::implied(
+            json!({"masterGroupName": master, "quorum": 2, "failoverTimeout": 10_000}),
+        ),
         sentinel::SETTINGS,
         "",
     );
@@ -306,7 +311,7 @@ fn sentinels(
     finish(spec);
 }
 
-fn services(draft: &mut ValuesDraft, key: &Key, group: &str) {
+fn services(draft: &mut ValuesDraft, key: &InputKey, group: &str) {
     apply(
         draft,
         key,

@@ -15,7 +15,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         .iter()
         .map(|object| object.child(CONFIGURATION));
     let (sentinels, servers): (Vec<_>, Vec<_>) = files
-        .filter(Key::is_given)
+        .filter(InputKey::is_given)
         .partition(files::is_for_sentinel);
     let mut conf = files::read(&servers);
     let clustered = conf.take_last("cluster-enabled");
@@ -24,7 +24,11 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     } else {
         sentinel::chart(context, !sentinels.is_empty(), 1)
     };
-    clustered.mark(crate::report::Status::Mapped, "", "selects the chart");
+    clustered.mark(
+        crate::report::KeyImportStatus::Mapped,
+        "",
+        "selects the chart",
+    );
     let mut draft = ValuesDraft::new(chart, None)?;
     let series = version(&mut draft, context, &servers, &conf);
     draft.assume(
@@ -68,7 +72,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
 /// is so. The chart's servers accept connections from other pods, so they then need a password.
 fn local_only_reason(
     conf: &RedisConfig,
-    protected_mode: &Key,
+    protected_mode: &InputKey,
     series: Series,
 ) -> Option<&'static str> {
     let addresses = conf.last_words("bind");
@@ -97,7 +101,7 @@ fn local_only_reason(
 fn version(
     draft: &mut ValuesDraft,
     context: &ImportContext<'_>,
-    servers: &[Key],
+    servers: &[InputKey],
     conf: &RedisConfig,
 ) -> Series {
     let stated = context
@@ -143,7 +147,7 @@ fn version(
         Product::Redis
     };
     let assumed = best.map_or((8, 2), Version::number);
-    let series = context.set_version(draft, product, &Key::default(), None, assumed);
+    let series = context.set_version(draft, product, &InputKey::default(), None, assumed);
     // Turn lazy freeing off to match the imported server's default. Only Valkey 8 and later free
     // memory in the background by default, as the chart does.
     if product == Product::Redis || series < (8, 0) {
@@ -174,7 +178,7 @@ fn tls(draft: &mut ValuesDraft, conf: &mut RedisConfig) {
     if !port.is_given() || port.is("0") {
         return port.not_needed("TLS is off");
     }
-    security::tls(draft, &Key::default(), "");
+    security::tls(draft, &InputKey::default(), "");
     let plaintext = conf.take_last("port");
     draft.set("tls.enforced", plaintext.is("0"), &plaintext);
     port.changed("the chart serves TLS on port 6380");

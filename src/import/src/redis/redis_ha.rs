@@ -71,7 +71,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     let release = ImportedRelease::other(&mut draft, context, "redis-ha", (8, 8));
     let count = root.child("replicas");
     sentinel::servers(&mut draft, count.count(3), &count);
-    sentinel::count(&mut draft, count.count(3), &Key::default());
+    sentinel::count(&mut draft, count.count(3), &InputKey::default());
     sentinel::defaults(&mut draft, (10_000, 180_000), &[]);
     draft.assume("sentinels.parallelSyncs", 5, "");
     password(&mut draft, &release);
@@ -128,7 +128,7 @@ fn password(draft: &mut ValuesDraft, release: &ImportedRelease<'_>) {
             draft,
             &root.child("redisPassword"),
             &root.child("existingSecret"),
-            &Key::default(),
+            &InputKey::default(),
             "auth",
         );
         draft.copy("authentication.secretKey", &key);
@@ -151,7 +151,7 @@ fn password(draft: &mut ValuesDraft, release: &ImportedRelease<'_>) {
 }
 
 /// Maps TLS, which is on if the TLS port is set. The plaintext port stays open unless it is 0.
-fn tls(draft: &mut ValuesDraft, root: &Key) {
+fn tls(draft: &mut ValuesDraft, root: &InputKey) {
     let port = root.at("redis.tlsPort");
     if !port.is_empty() {
         security::tls(draft, &root.child("tls"), "");
@@ -187,7 +187,7 @@ fn tls(draft: &mut ValuesDraft, root: &Key) {
     );
 }
 
-fn volume(draft: &mut ValuesDraft, root: &Key) {
+fn volume(draft: &mut ValuesDraft, root: &InputKey) {
     const GROUP: &str = "persistence.storage";
     let (key, path) = (root.child("persistentVolume"), root.at("hostPath.path"));
     let enabled = key.child("enabled");
@@ -212,7 +212,7 @@ fn volume(draft: &mut ValuesDraft, root: &Key) {
     }
 }
 
-fn configuration(draft: &mut ValuesDraft, root: &Key) -> RedisConfig {
+fn configuration(draft: &mut ValuesDraft, root: &InputKey) -> RedisConfig {
     let (mut conf, custom) = (RedisConfig::default(), root.at("redis.customConfig"));
     if !custom.is_empty() {
         apply(
@@ -235,7 +235,7 @@ fn configuration(draft: &mut ValuesDraft, root: &Key) -> RedisConfig {
         rename_command(draft, &command, &command.text(), "");
     }
     let defaults = json!({"min-replicas-to-write": 1, "min-replicas-max-lag": 5, "maxmemory-policy": "volatile-lru", "save": "900 1"});
-    for (name, value) in Key::implied(defaults)
+    for (name, value) in InputKey::implied(defaults)
         .merged(&root.at("redis.config"))
         .fields()
     {
@@ -251,7 +251,7 @@ fn configuration(draft: &mut ValuesDraft, root: &Key) -> RedisConfig {
     conf
 }
 
-fn spread(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn spread(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let setting = |name: &str, default: &str| {
         Some(key.child(name).text())
             .filter(|text| !text.is_empty())

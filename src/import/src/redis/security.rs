@@ -22,7 +22,7 @@ const CERTIFICATE_FILES: Table = &[
 ];
 
 /// Maps an operator's password Secret. Without one, the servers have no password.
-pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &Key) {
+pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &InputKey) {
     if secret.is_empty() {
         draft.assume(
             "authentication.source",
@@ -40,8 +40,8 @@ pub(super) fn operator_password(draft: &mut ValuesDraft, secret: &Key) {
 pub(super) fn bitnami_password(
     draft: &mut ValuesDraft,
     release: &ImportedRelease<'_>,
-    section: &Key,
-    enabled: &Key,
+    section: &InputKey,
+    enabled: &InputKey,
     product: &str,
 ) {
     let global = release
@@ -67,8 +67,8 @@ pub(super) fn bitnami_password(
 pub(super) fn chart_password(
     draft: &mut ValuesDraft,
     release: &ImportedRelease<'_>,
-    section: &Key,
-    enabled: &Key,
+    section: &InputKey,
+    enabled: &InputKey,
     own_key: &str,
 ) {
     if enabled.condition(true) {
@@ -94,7 +94,7 @@ pub(super) fn chart_password(
     }
 }
 
-pub(super) fn bitnami_users(draft: &mut ValuesDraft, acl: &Key, _: &str) {
+pub(super) fn bitnami_users(draft: &mut ValuesDraft, acl: &InputKey, _: &str) {
     let existing = acl.child("userSecret");
     let secret = if existing.is_empty() {
         format!("{}-users", draft.name)
@@ -135,7 +135,7 @@ pub(super) fn bitnami_users(draft: &mut ValuesDraft, acl: &Key, _: &str) {
 }
 
 /// Maps a chart's `tls`, or the OT operator's `TLS`. Both disable the plaintext port.
-pub(super) fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn tls(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     let port = if draft.chart == "redis-sentinel" {
         "TLS uses port 6380 instead of 6379, and Sentinels use 26380 instead of 26379"
     } else {
@@ -183,7 +183,7 @@ pub(super) fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
 
 /// Reports that the imported servers require client certificates, which the midships chart cannot
 /// verify. The generated values then require a password.
-pub(super) fn client_certificates(draft: &mut ValuesDraft, key: &Key, path: &str) {
+pub(super) fn client_certificates(draft: &mut ValuesDraft, key: &InputKey, path: &str) {
     draft.protection = Some(CERTIFICATES);
     draft.report_lost(
         key,
@@ -194,7 +194,7 @@ pub(super) fn client_certificates(draft: &mut ValuesDraft, key: &Key, path: &str
 
 /// Warns if the source's chart reads its certificate from Secret keys other than `tls.crt` and
 /// `tls.key`. Each item of `files` is the name of a setting and its default.
-pub(super) fn certificate_names(draft: &mut ValuesDraft, tls: &Key, files: [(&str, &str); 2]) {
+pub(super) fn certificate_names(draft: &mut ValuesDraft, tls: &InputKey, files: [(&str, &str); 2]) {
     let [certificate, private] = files.map(|(name, default)| tls.child(name).or(default));
     if !certificate.is("tls.crt") || !private.is("tls.key") {
         let [(_, first), (_, second)] = files;

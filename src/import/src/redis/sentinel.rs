@@ -5,7 +5,7 @@ use crate::directives;
 use crate::kubernetes::pod;
 use crate::prelude::*;
 use crate::protection::SENTINEL_PASSWORD;
-use crate::report::Status;
+use crate::report::KeyImportStatus;
 
 /// The mapping table for Sentinel settings. It covers their names in Bitnami's values, in the
 /// OT-CONTAINER-KIT operator and in `sentinel.conf`.
@@ -68,11 +68,15 @@ pub(super) const HAPROXY: Table = &[
 
 /// Sets the quorum and timeouts that the imported chart or operator uses by default. Reports the
 /// input keys in `switches` as the ones that selected the Sentinel chart.
-pub(super) fn defaults(draft: &mut ValuesDraft, (down, failover): (u32, u32), switches: &[&Key]) {
+pub(super) fn defaults(
+    draft: &mut ValuesDraft,
+    (down, failover): (u32, u32),
+    switches: &[&InputKey],
+) {
     let defaults = json!({"quorum": 2, "downAfterMilliseconds": down, "failoverTimeout": failover});
-    apply(draft, &Key::implied(defaults), SETTINGS, "");
+    apply(draft, &InputKey::implied(defaults), SETTINGS, "");
     for key in switches {
-        key.mark(Status::Mapped, "", "selects the chart");
+        key.mark(KeyImportStatus::Mapped, "", "selects the chart");
     }
 }
 
@@ -80,12 +84,12 @@ pub(super) const PROTECTED: &str = "the source's Sentinels require a password";
 
 /// Handles a Sentinel password in the input. If one is set, the generated values must require a
 /// password too.
-pub(super) fn password(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn password(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     draft.protection = Some(PROTECTED);
     key.changed("Sentinels use the password of the servers");
 }
 
-fn server_password(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn server_password(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     draft.protection = Some("the source's Sentinels use a password for the servers");
     key.not_needed("the chart configures how Sentinels reach the servers");
 }
@@ -112,8 +116,8 @@ pub(super) fn chart(
 pub(super) fn plain_replicas(
     draft: &mut ValuesDraft,
     replicas: u32,
-    switch: &Key,
-    (count, path): (&Key, &str),
+    switch: &InputKey,
+    (count, path): (&InputKey, &str),
 ) -> &'static str {
     const DROPPED: &str = "the chart runs no replicas without Sentinel; pass --sentinel to keep them, with Sentinel and HAProxy";
     if draft.chart == "redis-sentinel" {
@@ -133,15 +137,15 @@ pub(super) fn plain_replicas(
             "Decide whether you need the source's read replicas ({replicas}): {DROPPED}."
         ));
     }
-    switch.mark(Status::Mapped, "", "selects the chart");
+    switch.mark(KeyImportStatus::Mapped, "", "selects the chart");
     count.not_needed("the source has no replicas");
     "outside"
 }
 
 /// Copies the servers' scheduling settings in `section` to the Sentinels, which are sidecars of the
 /// servers in the source.
-pub(super) fn place_like_servers(draft: &mut ValuesDraft, section: &Key) -> Key {
-    let placement = Key::implied(section.value().clone());
+pub(super) fn place_like_servers(draft: &mut ValuesDraft, section: &InputKey) -> InputKey {
+    let placement = InputKey::implied(section.value().clone());
     for name in [
         "nodeSelector",
         "tolerations",
@@ -161,7 +165,7 @@ pub(super) fn place_like_servers(draft: &mut ValuesDraft, section: &Key) -> Key 
 
 /// Adds a report entry if the imported servers have a password but their Sentinels do not. The
 /// chart's Sentinels require the password, so Sentinel clients must be reconfigured.
-pub(super) fn require_password(draft: &mut ValuesDraft, key: &Key, path: &str, default: bool) {
+pub(super) fn require_password(draft: &mut ValuesDraft, key: &InputKey, path: &str, default: bool) {
     if !key.switch(default) && draft.get("authentication.source") != "None" {
         draft.report_lost(key, path, SENTINEL_PASSWORD);
     }
@@ -169,7 +173,7 @@ pub(super) fn require_password(draft: &mut ValuesDraft, key: &Key, path: &str, d
 }
 
 /// Sets the replica count from `total`, which includes the master.
-pub(super) fn servers(draft: &mut ValuesDraft, total: u32, key: &Key) {
+pub(super) fn servers(draft: &mut ValuesDraft, total: u32, key: &InputKey) {
     let note = if total < 2 {
         "raised to a master and one replica, which failover needs"
     } else {
@@ -181,7 +185,7 @@ pub(super) fn servers(draft: &mut ValuesDraft, total: u32, key: &Key) {
     draft.change("servers.replicas", total.clamp(2, 9) - 1, key, note);
 }
 
-pub(super) fn count(draft: &mut ValuesDraft, wanted: u32, key: &Key) {
+pub(super) fn count(draft: &mut ValuesDraft, wanted: u32, key: &InputKey) {
     let count = wanted.clamp(3, 9) | 1;
     let note = if count == wanted {
         String::new()
@@ -192,7 +196,7 @@ pub(super) fn count(draft: &mut ValuesDraft, wanted: u32, key: &Key) {
 }
 
 /// Maps `sentinel.conf` text. Accepts both `sentinel NAME MASTER VALUE` and `NAME VALUE`.
-pub(super) fn configuration(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn configuration(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     for directive in directives::parse(key, &[' ', '\t']) {
         if directive.name.eq_ignore_ascii_case("user")
             && AclUser::of(&directive.key).closes_server()
@@ -209,7 +213,7 @@ pub(super) fn configuration(draft: &mut ValuesDraft, key: &Key, _: &str) {
             && command.eq_ignore_ascii_case("monitor")
         {
             draft.set("masterName", name, &directive.key);
-            draft.copy("sentinels.quorum", &Key::implied(quorum));
+            draft.copy("sentinels.quorum", &InputKey::implied(quorum));
         } else if let [name, .., value] = words[..] {
             apply(
                 draft,
@@ -230,7 +234,7 @@ pub(super) fn configuration(draft: &mut ValuesDraft, key: &Key, _: &str) {
 pub(super) fn storage(draft: &mut ValuesDraft) {
     let class = draft.get("persistence.storage.className").clone();
     if draft.assigned("sentinels.storage.mode").is_none() {
-        crate::kubernetes::storage::ephemeral(draft, &Key::default(), "sentinels.storage");
+        crate::kubernetes::storage::ephemeral(draft, &InputKey::default(), "sentinels.storage");
     }
     if class != "" && draft.assigned("sentinels.storage.className").is_none() {
         draft.assume(

@@ -66,7 +66,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     // Before API version 1, the image tag was a separate key.
     if !tag.is_empty() {
         let repository = spec.at("redis.image").or("redis");
-        image = Key::implied(format!("{}:{}", repository.text(), tag.text()));
+        image = InputKey::implied(format!("{}:{}", repository.text(), tag.text()));
         tag.mapped("version");
         repository.mapped("version");
     }
@@ -78,7 +78,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
         (8, 2),
     );
     // The operator treats a replica count of 0 as its default, which is 3.
-    let count = |key: &Key| Some(key.count(0)).filter(|count| *count > 0).unwrap_or(3);
+    let count = |key: &InputKey| Some(key.count(0)).filter(|count| *count > 0).unwrap_or(3);
     let (servers, sentinels) = (spec.at("redis.replicas"), spec.at("sentinel.replicas"));
     sentinel::servers(&mut draft, count(&servers), &servers);
     sentinel::count(&mut draft, count(&sentinels), &sentinels);
@@ -94,13 +94,13 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     draft.step("Before you install a standby of the source, scale its operator to zero. It would otherwise keep resetting the Sentinels.");
     security::operator_password(&mut draft, &spec.at("auth.secretPath"));
     if spec.at("redis.storage.persistentVolumeClaim").is_empty() {
-        storage::ephemeral(&mut draft, &Key::default(), "persistence.storage");
+        storage::ephemeral(&mut draft, &InputKey::default(), "persistence.storage");
     }
     apply(&mut draft, spec, SPEC, "");
     draft.copy("sentinels.metrics", &spec.at("sentinel.exporter.enabled"));
 
     let mut conf = RedisConfig::default();
-    conf.text(&Key::implied("tcp-keepalive 60\nsave 900 1 300 10"));
+    conf.text(&InputKey::implied("tcp-keepalive 60\nsave 900 1 300 10"));
     conf.dynamic(&spec.at("redis.customConfig"));
     conf.apply(&mut draft);
     sentinel::storage(&mut draft);
@@ -116,7 +116,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     Ok(draft)
 }
 
-fn rename(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn rename(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     rename_command(
         draft,
         key,
@@ -126,12 +126,12 @@ fn rename(draft: &mut ValuesDraft, key: &Key, _: &str) {
 }
 
 /// Before API version 1, `exporter` was a Boolean.
-fn exporter_switch(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn exporter_switch(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if key.boolean().is_some() {
         draft.copy(field, key);
     }
 }
 
-fn budget(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn budget(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     draft.set(field, !key.switch(false), key);
 }

@@ -173,7 +173,7 @@ pub(crate) fn import(context: &ImportContext<'_>) -> Result<ValuesDraft, Error> 
     Ok(draft)
 }
 
-fn volume(draft: &mut ValuesDraft, root: &Key, is_new: bool, has_replicas: bool) {
+fn volume(draft: &mut ValuesDraft, root: &InputKey, is_new: bool, has_replicas: bool) {
     const GROUP: &str = "persistence.storage";
     let key = root.at(match (is_new, has_replicas) {
         (true, _) => "persistence",
@@ -247,10 +247,10 @@ fn users(draft: &mut ValuesDraft, release: &ImportedRelease<'_>, conf: &mut Redi
 }
 
 /// Maps TLS. Unlike the other charts, the Valkey chart requires no client certificates by default.
-fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
+fn tls(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     security::tls(
         draft,
-        &Key::implied(json!({"requireClientCertificate": false})).merged(key),
+        &InputKey::implied(json!({"requireClientCertificate": false})).merged(key),
         "",
     );
     let files = [
@@ -260,7 +260,7 @@ fn tls(draft: &mut ValuesDraft, key: &Key, _: &str) {
     security::certificate_names(draft, key, files);
 }
 
-fn environment(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn environment(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for (name, value) in key.fields() {
         draft.set(
             &format!("{field}[]"),

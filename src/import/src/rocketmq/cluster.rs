@@ -151,7 +151,7 @@ fn raise_versions_for_acl(draft: &mut ValuesDraft) {
 
 /// Adds the imported cluster's name servers to `nameServers.extraAddresses`. The new brokers then
 /// register with them too, so that topics can be moved to the new brokers.
-fn former_name_servers(draft: &mut ValuesDraft, context: &ImportContext<'_>, addresses: &Key) {
+fn former_name_servers(draft: &mut ValuesDraft, context: &ImportContext<'_>, addresses: &InputKey) {
     let reported = context
         .all("NameService")
         .first()
@@ -175,7 +175,7 @@ fn former_name_servers(draft: &mut ValuesDraft, context: &ImportContext<'_>, add
     }
 }
 
-fn controllers(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key) {
+fn controllers(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &InputKey) {
     let mode = context.root().child("clusterMode");
     if !mode.is("CONTROLLER") {
         return spec.not_needed("the brokers do not use controllers");
@@ -215,7 +215,7 @@ fn brokers(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
             .unsupported("only a ConfigMap is read; copy the properties to brokers.configuration");
     }
     if volume.is_given() && !data.is_given() {
-        conf::access_control(draft, &Key::default(), "");
+        conf::access_control(draft, &InputKey::default(), "");
         draft.step("Pass the ConfigMap with the brokers' properties too. The values enforce ACL, because the missing properties may turn it on.");
     }
     spec.child("volumes")
@@ -223,7 +223,7 @@ fn brokers(draft: &mut ValuesDraft, context: &ImportContext<'_>) {
     component(draft, context, spec, "brokers");
 }
 
-fn component(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, name: &str) {
+fn component(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &InputKey, name: &str) {
     image(
         draft,
         context,
@@ -273,7 +273,7 @@ fn component(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, n
 
 /// Maps an image to the nearest official tag. The source's images are built for the operator, so
 /// only their version is kept.
-fn image(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &Key, component: &str) {
+fn image(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &InputKey, component: &str) {
     let version = if context.server_version.is_empty() {
         numbers(split_image(&key.text()).1)
     } else {
@@ -313,7 +313,7 @@ fn image(draft: &mut ValuesDraft, context: &ImportContext<'_>, key: &Key, compon
     );
 }
 
-fn jvm(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, component: &str) {
+fn jvm(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &InputKey, component: &str) {
     for variable in spec
         .child("env")
         .items()
@@ -338,7 +338,7 @@ fn jvm(draft: &mut ValuesDraft, context: &ImportContext<'_>, spec: &Key, compone
 
 /// Maps the name of a broker pod, `NAME-GROUP-master-0` or `NAME-GROUP-replica-N-0`, to its group
 /// index. New broker groups copy their topics from that group.
-fn source_group(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn source_group(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     let text = key.text();
     let group = text
         .strip_prefix(&draft.name)
@@ -351,7 +351,7 @@ fn source_group(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn replication_mode(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn replication_mode(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     if let Some((_, mode)) = conf::REPLICATION.iter().find(|row| key.is(row.0)) {
         draft.change(
             field,
@@ -362,7 +362,7 @@ fn replication_mode(draft: &mut ValuesDraft, key: &Key, field: &str) {
     }
 }
 
-fn host_network(_: &mut ValuesDraft, key: &Key, _: &str) {
+fn host_network(_: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.switch(false) {
         key.changed("name servers get stable DNS names instead of node IPs; for external clients, set outside.nodePorts");
     }

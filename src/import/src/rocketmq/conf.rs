@@ -39,7 +39,7 @@ const PROPERTIES: Table = &[
     ),
 ];
 
-pub(super) fn properties(draft: &mut ValuesDraft, key: &Key) {
+pub(super) fn properties(draft: &mut ValuesDraft, key: &InputKey) {
     for directive in directives::parse(key, &['=', ':', ' ', '\t']) {
         if directive.is_templated {
             directive.key.unsupported(TEMPLATED);
@@ -58,7 +58,7 @@ pub(super) fn properties(draft: &mut ValuesDraft, key: &Key) {
 
 /// Enables ACL in the generated values unless the broker property is `false`. Any other value, such
 /// as a placeholder, may enable ACL in the imported cluster.
-pub(super) fn access_control(draft: &mut ValuesDraft, key: &Key, _: &str) {
+pub(super) fn access_control(draft: &mut ValuesDraft, key: &InputKey, _: &str) {
     if key.boolean() == Some(false) {
         return key.not_needed("this value needs no setting");
     }
@@ -71,14 +71,14 @@ pub(super) fn access_control(draft: &mut ValuesDraft, key: &Key, _: &str) {
     draft.change("accessControl.enforced", true, key, note);
 }
 
-fn megabytes(draft: &mut ValuesDraft, key: &Key, field: &str) {
+fn megabytes(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     match size(&key.text(), &[""]) {
         Some(megabytes) => draft.set(field, megabytes, key),
         None => key.unsupported("expected a size"),
     }
 }
 
-pub(super) fn jvm_options(draft: &mut ValuesDraft, key: &Key, component: &str) {
+pub(super) fn jvm_options(draft: &mut ValuesDraft, key: &InputKey, component: &str) {
     for option in key.text().split_whitespace() {
         if let Some(heap) = option.strip_prefix("-Xmx") {
             megabytes(
@@ -111,7 +111,7 @@ pub(super) fn jvm_options(draft: &mut ValuesDraft, key: &Key, component: &str) {
     }
 }
 
-pub(super) fn addresses(draft: &mut ValuesDraft, key: &Key, field: &str) {
+pub(super) fn addresses(draft: &mut ValuesDraft, key: &InputKey, field: &str) {
     for list in key.items().iter().chain([key]) {
         for address in list
             .text()

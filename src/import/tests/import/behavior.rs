@@ -1,6 +1,6 @@
 //! Keys and defaults whose effect in the source differs from that of the field with the same name.
 
-use midships_import::Status::{Changed, NotNeeded, Unsupported};
+use midships_import::KeyImportStatus::{Changed, NotNeeded, Unsupported};
 use serde_json::json;
 
 use crate::{imported, try_import};

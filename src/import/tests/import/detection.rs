@@ -1,7 +1,7 @@
 //! Detection does not depend on ignored keys or on the place of an image, and takes nothing else for a server.
 
 use midships_generate::read_yaml;
-use midships_import::{Source, recognize};
+use midships_import::{SourceFormat, recognize};
 use serde_json::{Value, json};
 
 use crate::seeded::{cases, pick, random};
@@ -14,7 +14,7 @@ const KEYS: &str = "replica.replicas replica.enabled sentinel.auth sentinel.mast
     cluster.init primary master master.disableCommands primary.disableCommands haMode redisConfig redisExporter architecture \
     resources persistence replicas host valkeyConfig commonConfiguration usePassword";
 
-fn detected(documents: &[Value]) -> Option<Source> {
+fn detected(documents: &[Value]) -> Option<SourceFormat> {
     let texts: Vec<_> = documents
         .iter()
         .map(|one| format!("---\n{one}\n"))
@@ -65,18 +65,18 @@ fn one_more_key_does_not_change_the_source() {
     let mut keys: Vec<_> = KEYS.split(' ').collect();
     for (source, text) in samples::all()
         .into_iter()
-        .filter(|sample| sample.0 != Source::RedisConf)
+        .filter(|sample| sample.0 != SourceFormat::RedisConf)
     {
         let plain = read_yaml(&text).unwrap().0;
         let name = source.name().split_once('-').map_or("", |parts| parts.1);
         let mut forms = vec![plain.clone()];
         if samples::own().iter().any(|own| own.1 == text)
             && plain[0]["kind"].is_null()
-            && source != Source::RabbitmqDefinitions
+            && source != SourceFormat::RabbitmqDefinitions
         {
-            let alias = if source == Source::RedisHa {
+            let alias = if source == SourceFormat::RedisHa {
                 "redis-ha"
-            } else if source == Source::ValkeyHelm {
+            } else if source == SourceFormat::ValkeyHelm {
                 "valkey"
             } else {
                 name
@@ -92,8 +92,8 @@ fn one_more_key_does_not_change_the_source() {
                     add(documents[0].pointer_mut(&pointer).unwrap(), key);
                     let found = detected(&documents);
                     // With this key, values for Valkey are also typical values for Bitnami's PostgreSQL, so they are refused.
-                    let is_undecidable =
-                        (source, key, found) == (Source::BitnamiValkey, "auth.database", None);
+                    let is_undecidable = (source, key, found)
+                        == (SourceFormat::BitnamiValkey, "auth.database", None);
                     if found != Some(source) && !is_undecidable {
                         changed.push(format!(
                             "{pointer} {key}: {source:?} became {found:?} in {text:?}"
@@ -111,12 +111,15 @@ fn a_mirrored_image_does_not_change_the_source() {
     let mut random = random();
     let weak = [
         (
-            Source::BitnamiRedis,
+            SourceFormat::BitnamiRedis,
             "{architecture: standalone, auth: {existingSecret: login}}".to_owned(),
         ),
-        (Source::BitnamiValkey, "{auth: {enabled: true}}".to_owned()),
         (
-            Source::BitnamiRabbitmq,
+            SourceFormat::BitnamiValkey,
+            "{auth: {enabled: true}}".to_owned(),
+        ),
+        (
+            SourceFormat::BitnamiRabbitmq,
             "{auth: {username: shop}, replicaCount: 3}".to_owned(),
         ),
     ];
@@ -129,8 +132,8 @@ fn a_mirrored_image_does_not_change_the_source() {
             continue;
         };
         let name = match source {
-            Source::RedisHa => "redis",
-            Source::ValkeyHelm => "valkey",
+            SourceFormat::RedisHa => "redis",
+            SourceFormat::ValkeyHelm => "valkey",
             _ => name,
         };
         for _ in 0..cases(10) {

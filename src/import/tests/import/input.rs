@@ -1,5 +1,5 @@
-use midships_import::Status::{Mapped, NotNeeded};
-use midships_import::{Source, recognize};
+use midships_import::KeyImportStatus::{Mapped, NotNeeded};
+use midships_import::{SourceFormat, recognize};
 
 use crate::{imported, try_import};
 
@@ -79,13 +79,13 @@ fn a_section_with_an_image_is_no_subchart() {
 fn content_outweighs_names() {
     assert_eq!(
         recognize(b"redis: {image: {repository: bitnami/valkey}}"),
-        Some(Source::BitnamiValkey)
+        Some(SourceFormat::BitnamiValkey)
     );
     let wide: Vec<_> = "\u{feff}architecture: standalone"
         .encode_utf16()
         .flat_map(u16::to_le_bytes)
         .collect();
-    assert_eq!(recognize(&wide), Some(Source::BitnamiRedis));
+    assert_eq!(recognize(&wide), Some(SourceFormat::BitnamiRedis));
     for other in [
         "",
         "redis: {host: kv}",

@@ -19,7 +19,7 @@ mod sources;
 use std::collections::BTreeSet;
 
 use midships_generate::{read_yaml, rejected_directives, validate};
-use midships_import::{Error, Options, Report, Status, import};
+use midships_import::{Error, KeyImportStatus, Options, Report, import};
 use serde_json::Value;
 
 /// Every password in the test inputs contains this.
@@ -105,7 +105,7 @@ impl Outcome {
             .report
             .keys
             .iter()
-            .filter(|entry| entry.status == Status::Unsupported);
+            .filter(|entry| entry.status == KeyImportStatus::Unsupported);
         assert_eq!(
             entries.map(|entry| entry.key.as_str()).collect::<Vec<_>>(),
             expected,
@@ -123,7 +123,7 @@ impl Outcome {
     }
 
     #[track_caller]
-    fn reports(&self, key: &str, status: Status) -> &Self {
+    fn reports(&self, key: &str, status: KeyImportStatus) -> &Self {
         let entry = self.report.keys.iter().find(|entry| entry.key == key);
         assert_eq!(
             entry.map(|entry| entry.status),

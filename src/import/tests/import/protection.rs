@@ -1,47 +1,47 @@
 //! A protected source stays protected, no credential becomes valid, and the report names those that clients need.
 
-use midships_import::Source;
-use midships_import::Status::{Changed, Unsupported};
+use midships_import::KeyImportStatus::{Changed, Unsupported};
+use midships_import::SourceFormat;
 use serde_json::{Value, json};
 
 use crate::seeded::{cases, pick, random, respell};
 use crate::{Outcome, import_files, imported, samples, try_import, yaml};
 
 /// Each Redis source without a password. `CONF` stands for its configuration text.
-const OPEN: &[(Source, &str)] = &[
-    (Source::RedisConf, "protected-mode no\nCONF"),
+const OPEN: &[(SourceFormat, &str)] = &[
+    (SourceFormat::RedisConf, "protected-mode no\nCONF"),
     (
-        Source::BitnamiRedis,
+        SourceFormat::BitnamiRedis,
         "{auth: {enabled: false}, architecture: standalone, commonConfiguration: CONF}",
     ),
     (
-        Source::BitnamiValkey,
+        SourceFormat::BitnamiValkey,
         "{auth: {enabled: false}, sentinel: {enabled: true}, replica: {configuration: CONF}}",
     ),
     (
-        Source::BitnamiRedisCluster,
+        SourceFormat::BitnamiRedisCluster,
         "{usePassword: false, redis: {configmap: CONF}}",
     ),
     (
-        Source::BitnamiValkeyCluster,
+        SourceFormat::BitnamiValkeyCluster,
         "{usePassword: false, valkey: {configmap: CONF}}",
     ),
-    (Source::ValkeyHelm, "{valkeyConfig: CONF}"),
-    (Source::RedisHa, "{redis: {customConfig: CONF}}"),
+    (SourceFormat::ValkeyHelm, "{valkeyConfig: CONF}"),
+    (SourceFormat::RedisHa, "{redis: {customConfig: CONF}}"),
     (
-        Source::CloudPiratesRedis,
+        SourceFormat::CloudPiratesRedis,
         "{auth: {enabled: false}, config: {content: CONF}}",
     ),
     (
-        Source::CloudPiratesValkey,
+        SourceFormat::CloudPiratesValkey,
         "{auth: {enabled: false}, config: {extraConfig: CONF}}",
     ),
     (
-        Source::OtRedisOperator,
+        SourceFormat::OtRedisOperator,
         "{kind: Redis, metadata: {name: a}, spec: {redisConfig: {dynamicConfig: [CONF]}}}",
     ),
     (
-        Source::Spotahome,
+        SourceFormat::Spotahome,
         "{kind: RedisFailover, metadata: {name: a}, spec: {redis: {customConfig: [CONF]}}}",
     ),
 ];
@@ -131,7 +131,7 @@ fn directives_protect_a_server_in_every_source() {
             let lines: Vec<_> = lines.map(|line| respell(&mut random, line)).collect();
             let conf = lines.join(pick(&mut random, &["\n", "\r\n", "\r", "\n# comment\r\n"]));
             let text = match source {
-                Source::RedisConf => template.replace("CONF", &conf),
+                SourceFormat::RedisConf => template.replace("CONF", &conf),
                 _ => template.replace("CONF", &json!(conf).to_string()),
             };
             let outcome = try_import(&[&text], |options| options.from = Some(source)).unwrap();
@@ -172,7 +172,7 @@ fn an_unreadable_value_does_not_remove_the_password() {
         }
         assert_protected(&outcome);
         // The rest edits one YAML document.
-        if source == Source::RedisConf || text.contains("\n---") {
+        if source == SourceFormat::RedisConf || text.contains("\n---") {
             continue;
         }
         let mut pointers = leaves(&yaml(&text), "");
@@ -250,7 +250,7 @@ fn a_file_that_admits_only_its_own_host_gets_a_password() {
         ("protected-mode yes\nrequirepass s3cr3t", None, "Secret"),
     ] {
         let outcome = try_import(&[text], |options| {
-            options.from = Some(Source::RedisConf);
+            options.from = Some(SourceFormat::RedisConf);
             options.source_version = version.map(str::to_owned);
         })
         .unwrap();
@@ -407,13 +407,13 @@ fn a_file_with_comments_in_another_encoding_keeps_its_password() {
         .reports("conf[requirepass]", Changed);
 }
 
-fn from(source: Source, text: &str) -> Outcome {
+fn from(source: SourceFormat, text: &str) -> Outcome {
     try_import(&[text], |options| options.from = Some(source)).unwrap()
 }
 
 #[test]
 fn empty_input_is_not_taken_for_default_values() {
-    for source in [Source::RedisHa, Source::ValkeyHelm] {
+    for source in [SourceFormat::RedisHa, SourceFormat::ValkeyHelm] {
         assert_protected(from(source, "\n").advises("0.yaml is empty", true));
         for text in [
             "null\n",
@@ -536,43 +536,43 @@ fn the_password_that_the_source_reads_last_is_kept() {
     );
     for (source, auth, rest, is_kept) in [
         (
-            Source::RedisHa,
+            SourceFormat::RedisHa,
             own,
             "redis: {customConfig: requirepass replace-default-auth}",
             true,
         ),
         (
-            Source::RedisHa,
+            SourceFormat::RedisHa,
             own,
             "redis: {config: {requirepass: s3cr3t}}",
             true,
         ),
         (
-            Source::RedisHa,
+            SourceFormat::RedisHa,
             own,
             "redis: {customConfig: requirepass s3cr3t}",
             false,
         ),
         (
-            Source::CloudPiratesRedis,
+            SourceFormat::CloudPiratesRedis,
             login,
             "extraConfig: requirepass s3cr3t",
             true,
         ),
         (
-            Source::CloudPiratesRedis,
+            SourceFormat::CloudPiratesRedis,
             login,
             "extraFlags: [--requirepass s3cr3t]",
             false,
         ),
         (
-            Source::CloudPiratesValkey,
+            SourceFormat::CloudPiratesValkey,
             login,
             "config: {extraConfig: [requirepass s3cr3t]}",
             true,
         ),
         (
-            Source::BitnamiRedis,
+            SourceFormat::BitnamiRedis,
             login,
             "commonConfiguration: requirepass s3cr3t",
             false,

@@ -1,4 +1,4 @@
-use midships_import::Status::Changed;
+use midships_import::KeyImportStatus::Changed;
 
 use crate::{imported, try_import, yaml};
 

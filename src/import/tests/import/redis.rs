@@ -1,4 +1,4 @@
-use midships_import::Status::{Changed, Mapped, NotNeeded};
+use midships_import::KeyImportStatus::{Changed, Mapped, NotNeeded};
 
 use crate::{imported, try_import, yaml};
 

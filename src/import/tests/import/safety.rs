@@ -1,6 +1,6 @@
 //! The guarantees that `try_import` asserts, on careless input.
 
-use midships_import::Source;
+use midships_import::SourceFormat;
 use serde_json::{Value, json};
 
 use crate::{imported, try_import, yaml};
@@ -65,7 +65,7 @@ fn a_nonsensical_value_anywhere_is_unsupported_and_the_rest_stays_valid() {
             let mut values = base.clone();
             *values.pointer_mut(&pointer).unwrap() = wrong;
             let outcome = try_import(&[&values.to_string()], |options| {
-                options.from = Some(Source::BitnamiRedis);
+                options.from = Some(SourceFormat::BitnamiRedis);
             })
             .unwrap();
             assert!(

@@ -1,6 +1,6 @@
 //! The detection of each source, and the settings that its own templates give a server.
 
-use midships_import::{Error, Source, recognize};
+use midships_import::{Error, SourceFormat, recognize};
 
 use crate::{imported, try_import, yaml};
 
@@ -9,45 +9,45 @@ fn a_source_needs_positive_evidence() {
     for (text, source) in [
         (
             "{dataStorage: {enabled: true}, resources: {limits: {memory: 4Gi}}}",
-            Some(Source::ValkeyHelm),
+            Some(SourceFormat::ValkeyHelm),
         ),
         (
             "{auth: true, sentinel: {auth: false}, redis: {resources: {}}}",
-            Some(Source::RedisHa),
+            Some(SourceFormat::RedisHa),
         ),
         (
             "redis-ha: {enabled: true, replicas: 3}",
-            Some(Source::RedisHa),
+            Some(SourceFormat::RedisHa),
         ),
         (
             "{architecture: replication, replicaCount: 3, sentinel: {masterName: a}}",
-            Some(Source::CloudPiratesRedis),
+            Some(SourceFormat::CloudPiratesRedis),
         ),
         (
             "valkey: {enabled: true, config: {maxMemory: 1gb}}",
-            Some(Source::CloudPiratesValkey),
+            Some(SourceFormat::CloudPiratesValkey),
         ),
         (
             "{replicaCount: 3, peerDiscoveryK8sPlugin: {enabled: true}}",
-            Some(Source::CloudPiratesRabbitmq),
+            Some(SourceFormat::CloudPiratesRabbitmq),
         ),
         (
             "{kind: Application, metadata: {name: a}, spec: {source: {repoURL: registry-1.docker.io/cloudpirates, chart: redis}}}",
-            Some(Source::CloudPiratesRedis),
+            Some(SourceFormat::CloudPiratesRedis),
         ),
         (
             "{apiVersion: rabbitmq.pivotal.io/v1beta1, kind: RabbitmqCluster, spec: {}}",
-            Some(Source::RabbitmqOperator),
+            Some(SourceFormat::RabbitmqOperator),
         ),
         (
             "{apiVersion: storage.spotahome.com/v1alpha2, kind: RedisFailover, spec: {}}",
-            Some(Source::Spotahome),
+            Some(SourceFormat::Spotahome),
         ),
         (
             "{apiVersion: redis.opstreelabs.in/v1alpha1, kind: Redis, spec: {}}",
-            Some(Source::OtRedisOperator),
+            Some(SourceFormat::OtRedisOperator),
         ),
-        ("# cache\nmaxmemory 1gb\n", Some(Source::RedisConf)),
+        ("# cache\nmaxmemory 1gb\n", Some(SourceFormat::RedisConf)),
         (
             "{auth: {enabled: true}, resources: {limits: {memory: 4Gi}}}",
             None,
@@ -70,7 +70,7 @@ fn a_source_needs_positive_evidence() {
 fn from_finds_the_subchart_of_its_product() {
     let text = "{replicaCount: 9, valkey: {enabled: true, resources: {limits: {memory: 4Gi}}}}";
     let outcome = try_import(&[text], |options| {
-        options.from = Some(Source::CloudPiratesValkey);
+        options.from = Some(SourceFormat::CloudPiratesValkey);
     })
     .unwrap();
     outcome
@@ -190,7 +190,7 @@ fn plain_files_select_the_chart() {
         "bind 127.0.0.1\nrequirepass s3cr3t\nappendonly yes\nuser shop on >s3cr3t-2 ~shop:* +get\n";
     imported(server)
         .unsupported(&[])
-        .reports("conf[bind]", midships_import::Status::Changed)
+        .reports("conf[bind]", midships_import::KeyImportStatus::Changed)
         .has("{persistence.mode: Both, authentication.users: [{name: shop, rules: '~shop:* +get', secretName: redis-users, secretKey: shop}]}");
     try_import(
         &[

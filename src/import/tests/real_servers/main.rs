@@ -12,7 +12,7 @@ use std::process::Command;
 
 use fastrand::Rng;
 use midships_generate::{read_yaml, rejected_directives};
-use midships_import::{ImportResult, Options, Status, import};
+use midships_import::{ImportResult, KeyImportStatus, Options, import};
 use midships_model::redis::directives;
 use midships_model::redis::rules_of_servers::is_owned;
 use seeded::{cases, pick, random, respell};
@@ -183,7 +183,7 @@ fn a_server_has_the_same_settings_with_the_original_and_the_rendered_file() {
 
         let keys = imported.report.keys.iter();
         let mut excused: Vec<_> = OF_THE_CHART.into();
-        for key in keys.filter(|key| key.status == Status::Unsupported) {
+        for key in keys.filter(|key| key.status == KeyImportStatus::Unsupported) {
             assert!(key.note.contains("only one client class"), "{context}");
             excused.push("client-output-buffer-limit");
         }

@@ -10,18 +10,18 @@ pub(crate) const DRILL_SCHEDULE: &str = "0 4 * * 0";
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct ContinuousBackup {
+pub struct ContinuousBackupFields {
     /// Records every write in the backup destination, so that you can restore the data of any moment.
     #[schemars(title = "Point-in-time recovery")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将每次写入记录到备份存储中，以便恢复任意时刻的数据。"))]
-    pub continuous: Continuous,
+    pub continuous: ContinuousBackupSettings,
 }
 
 /// Fields of `backup.continuous`.
 #[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Continuous {
+pub struct ContinuousBackupSettings {
     /// Run a recorder that stores the replication stream (version 7.0 or later). No server restarts.
     #[schemars(title = "Enable continuous backup")]
     #[schemars(extend("x-title-zh" = "启用持续备份", "x-help-zh" = "运行记录器以保存复制流（7.0 或更高版本）。服务器不会重启。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
@@ -56,7 +56,7 @@ fn default_interval() -> u32 {
     3
 }
 
-impl Continuous {
+impl ContinuousBackupSettings {
     /// The interval in seconds at which the continuous backup uploads new writes (`intervalSeconds`).
     #[must_use]
     pub fn interval_seconds(&self) -> u32 {
@@ -70,7 +70,7 @@ impl Continuous {
     }
 }
 
-impl Default for Continuous {
+impl Default for ContinuousBackupSettings {
     fn default() -> Self {
         Self {
             enabled: false,

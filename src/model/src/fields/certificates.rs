@@ -17,7 +17,7 @@ pub const AUTHORITIES_KEY: &str = "ca.crt";
 /// Fields of `tls`.
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Issuance {
+pub(crate) struct CertificateIssuanceFields {
     /// The cert-manager issuer of a certificate with every name that the release needs.
     #[schemars(title = "Issuer")]
     #[schemars(extend("x-title-zh" = "签发者", "x-help-zh" = "cert-manager 签发者，用于签发包含该 Release 所需全部名称的证书。"))]
@@ -36,7 +36,7 @@ pub(crate) struct Issuance {
     lifetime_days: u32,
 }
 
-impl Default for Issuance {
+impl Default for CertificateIssuanceFields {
     fn default() -> Self {
         Self {
             issuer_ref: IssuerReference {

@@ -10,7 +10,7 @@ use crate::fields::{PassThroughObject, annotations_schema, labels_schema};
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Claims {
+pub struct PvcFields {
     /// Allow a change of `className` or a smaller `size`. The upgrade gives one pod at a time a new PVC, and refills it from its peers.
     #[schemars(title = "Replace volumes")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "更换存储卷", "x-help-zh" = "允许更改 className 或缩小 size。升级时逐个为 Pod 更换 PVC，并从其他成员恢复数据。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.5.0"))]
@@ -25,7 +25,7 @@ pub struct Claims {
     pub annotations: PassThroughObject,
 }
 
-impl Claims {
+impl PvcFields {
     /// Reads the PVC settings under `SECTION.storage`, for a section such as `persistence`. `changed` holds the values that differ from
     /// their defaults, by dotted path.
     #[must_use]

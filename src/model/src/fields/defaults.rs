@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::hook::{Hook, OutputLogs};
+use super::hook::{HookJobSettings, HookLogOutputPolicy};
 use super::{
-    AccessMode, Bytes, Cpu, Image, Limits, PullPolicy, Requests, Resources, Retention, Storage,
-    StorageMode,
+    AccessMode, ByteQuantity, Cpu, Image, Limits, PullPolicy, PvcRetention, Requests, Resources,
+    Storage, StorageMode,
 };
 
 pub(crate) fn image(repository: &str, tag: &str) -> Image {
@@ -20,11 +20,11 @@ pub(crate) fn resources(cpu: &str, memory: &str, memory_limit: &str) -> Resource
     Resources {
         requests: Requests {
             cpu: Cpu(cpu.to_owned()),
-            memory: Bytes(memory.to_owned()),
+            memory: ByteQuantity(memory.to_owned()),
         },
         limits: Limits {
             cpu: Cpu(String::new()),
-            memory: Bytes(memory_limit.to_owned()),
+            memory: ByteQuantity(memory_limit.to_owned()),
         },
     }
 }
@@ -32,23 +32,23 @@ pub(crate) fn resources(cpu: &str, memory: &str, memory_limit: &str) -> Resource
 pub(crate) fn storage(size: &str) -> Storage {
     Storage {
         mode: StorageMode::StorageClass,
-        size: Bytes(size.to_owned()),
+        size: ByteQuantity(size.to_owned()),
         class_name: String::new(),
         access_mode: AccessMode::ReadWriteOnce,
         host_path: String::new(),
         lost_nodes: Vec::new(),
-        on_scale_in: Retention::Retain,
-        on_uninstall: Retention::Retain,
+        on_scale_in: PvcRetention::Retain,
+        on_uninstall: PvcRetention::Retain,
     }
 }
 
 /// The default settings of the hook Jobs.
-pub(crate) fn hook() -> Hook {
-    Hook {
+pub(crate) fn hook() -> HookJobSettings {
+    HookJobSettings {
         image: image("midships/hook", env!("CARGO_PKG_VERSION")),
         resources: resources("20m", "32Mi", "128Mi"),
         deadline_seconds: 0,
-        output_logs: OutputLogs::Auto,
+        output_logs: HookLogOutputPolicy::Auto,
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
         node_selector: BTreeMap::new(),

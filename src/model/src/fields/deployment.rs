@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Spread, annotations_schema,
-    labels_schema,
+    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, TopologySpreadConstraint,
+    annotations_schema, labels_schema,
 };
 
 /// Scheduling settings and additions for the pods of a Deployment.
@@ -41,7 +41,7 @@ pub struct DeploymentPod {
     /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "多个 Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub topology_spread: Vec<Spread>,
+    pub topology_spread: Vec<TopologySpreadConstraint>,
     /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",

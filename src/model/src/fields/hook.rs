@@ -9,7 +9,7 @@ use super::{Image, PassThroughObject, Resources, annotations_schema, labels_sche
 
 /// The policy for printing the log of a hook Job in Helm's output.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum OutputLogs {
+pub enum HookLogOutputPolicy {
     /// When the Job fails, but never in a cluster that runs Flux.
     #[default]
     #[schemars(extend("x-help-zh" = "Job 失败时输出；集群中有 Flux 时不输出"))]
@@ -25,10 +25,13 @@ pub enum OutputLogs {
     Never,
 }
 
+/// The former name of [`HookLogOutputPolicy`].
+pub use self::HookLogOutputPolicy as OutputLogs;
+
 /// Settings of the hook Jobs, which run operations before and after an upgrade.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Hook {
+pub struct HookJobSettings {
     /// Container image of the hook Jobs.
     #[schemars(title = "Image", extend("x-title-zh" = "镜像", "x-help-zh" = "Hook Job 的容器镜像。"))]
     pub image: Image,
@@ -45,7 +48,7 @@ pub struct Hook {
     #[serde(default)]
     #[schemars(title = "Print Job logs")]
     #[schemars(extend("x-title-zh" = "输出 Job 日志", "x-help-zh" = "Helm 何时输出 Hook Job 的日志（helm.sh/hook-output-log-policy）。该注解会使 helm-controller 1.4 至 1.6 崩溃，因此集群中有 Flux API 时 Auto 不添加它。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub output_logs: OutputLogs,
+    pub output_logs: HookLogOutputPolicy,
     /// Additional labels for hook pods.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]
     #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Hook Pod 的附加标签。", "x-level" = "expert", "x-mutability" = "online"))]
@@ -63,3 +66,6 @@ pub struct Hook {
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Hook Pod 的容忍度，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "online"))]
     pub tolerations: Vec<PassThroughObject>,
 }
+
+/// The former name of [`HookJobSettings`].
+pub use self::HookJobSettings as Hook;

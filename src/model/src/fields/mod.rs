@@ -206,9 +206,12 @@ impl JsonSchema for Cpu {
 
 /// An amount of memory or disk, as a Kubernetes quantity.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Bytes(pub String);
+pub struct ByteQuantity(pub String);
 
-impl Bytes {
+/// The former name of [`ByteQuantity`].
+pub use self::ByteQuantity as Bytes;
+
+impl ByteQuantity {
     /// The amount in mebibytes, rounded down. None if it is not a quantity.
     #[must_use]
     pub fn mebibytes(&self) -> Option<u64> {
@@ -218,7 +221,7 @@ impl Bytes {
     }
 }
 
-impl JsonSchema for Bytes {
+impl JsonSchema for ByteQuantity {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Bytes".into()
     }
@@ -243,7 +246,7 @@ pub struct Requests {
     /// Memory reserved for the container.
     #[schemars(title = "Memory request", extend("pattern" = quantity::BYTES_OR_ZERO_PATTERN))]
     #[schemars(extend("x-title-zh" = "内存请求", "x-help-zh" = "为容器预留的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
-    pub memory: Bytes,
+    pub memory: ByteQuantity,
 }
 
 /// The resource limits of a container.
@@ -257,7 +260,7 @@ pub struct Limits {
     /// Maximum memory of the container.
     #[schemars(title = "Memory limit")]
     #[schemars(extend("x-title-zh" = "内存上限", "x-help-zh" = "容器最多使用的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
-    pub memory: Bytes,
+    pub memory: ByteQuantity,
 }
 
 /// CPU and memory of a container.
@@ -302,7 +305,7 @@ pub enum AccessMode {
 
 /// Whether a PVC is kept or deleted when it is no longer used.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Retention {
+pub enum PvcRetention {
     /// Keep the PVC and its data.
     #[schemars(extend("x-help-zh" = "保留 PVC 及其数据"))]
     Retain,
@@ -310,6 +313,9 @@ pub enum Retention {
     #[schemars(extend("x-help-zh" = "连同数据一起删除"))]
     Delete,
 }
+
+/// The former name of [`PvcRetention`].
+pub use self::PvcRetention as Retention;
 
 /// The data volume of each pod, and its retention.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -323,7 +329,7 @@ pub struct Storage {
     /// `sizeLimit` above which the pod is evicted.
     #[schemars(title = "Volume size")]
     #[schemars(extend("x-visible-if" = ".mode != HostPath", "x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
-    pub size: Bytes,
+    pub size: ByteQuantity,
     /// `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class.
     #[schemars(
         title = "Storage class",
@@ -352,11 +358,11 @@ pub struct Storage {
     /// Whether to keep the PVC of a pod that scale-in removes (`whenScaled`).
     #[schemars(title = "PVC retention on scale-in")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "缩容时的 PVC 保留策略", "x-help-zh" = "是否保留缩容所移除 Pod 的 PVC（whenScaled）。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub on_scale_in: Retention,
+    pub on_scale_in: PvcRetention,
     /// Whether to keep the PVCs when the release is uninstalled (`whenDeleted`).
     #[schemars(title = "PVC retention on uninstall")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载时的 PVC 保留策略", "x-help-zh" = "卸载 Release 时是否保留 PVC（whenDeleted）。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub on_uninstall: Retention,
+    pub on_uninstall: PvcRetention,
 }
 
 /// The strictness of the anti-affinity that places pods on different nodes.
@@ -375,7 +381,7 @@ pub enum AntiAffinity {
 
 /// The `whenUnsatisfiable` policy of a topology spread constraint.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Unsatisfiable {
+pub enum WhenUnsatisfiable {
     /// Leave the pod Pending.
     #[schemars(extend("x-help-zh" = "Pod 保持 Pending"))]
     DoNotSchedule,
@@ -384,10 +390,13 @@ pub enum Unsatisfiable {
     ScheduleAnyway,
 }
 
+/// The former name of [`WhenUnsatisfiable`].
+pub use self::WhenUnsatisfiable as Unsatisfiable;
+
 /// A topology spread constraint.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Spread {
+pub struct TopologySpreadConstraint {
     /// Node label that defines the topology domains, such as `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1, max = 317))]
     #[schemars(title = "Topology key", extend("x-title-zh" = "拓扑域标签", "x-help-zh" = "以其值划分拓扑域的节点标签，如 topology.kubernetes.io/zone。"))]
@@ -398,8 +407,11 @@ pub struct Spread {
     pub max_skew: u32,
     /// Scheduler behavior when the constraint cannot be met (`whenUnsatisfiable`).
     #[schemars(title = "When unsatisfiable", extend("x-title-zh" = "无法满足时", "x-help-zh" = "无法按要求分布时调度器如何处理（whenUnsatisfiable）。"))]
-    pub when_unsatisfiable: Unsatisfiable,
+    pub when_unsatisfiable: WhenUnsatisfiable,
 }
+
+/// The former name of [`TopologySpreadConstraint`].
+pub use self::TopologySpreadConstraint as Spread;
 
 /// An environment variable of a container.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -423,7 +435,7 @@ pub struct EnvironmentVariable {
 
 /// A volume or volume mount, in Kubernetes format.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Named {
+pub struct NamedVolumeOrMount {
     /// Name.
     #[schemars(regex(pattern = r"^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"), length(max = 63))]
     #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "名称。"))]
@@ -433,10 +445,13 @@ pub struct Named {
     pub rest: PassThroughObject,
 }
 
+/// The former name of [`NamedVolumeOrMount`].
+pub use self::NamedVolumeOrMount as Named;
+
 /// Scheduling settings and additions for a component's pods.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Pod {
+pub struct PodSettings {
     /// Additional pod labels.
     #[schemars(title = "Pod labels", schema_with = "labels_schema")]
     #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -452,11 +467,11 @@ pub struct Pod {
     /// Additional pod volumes, in Kubernetes format (`volumes`).
     #[schemars(title = "Extra volumes")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes（volumes）。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub volumes: Vec<Named>,
+    pub volumes: Vec<NamedVolumeOrMount>,
     /// Mounts of the extra volumes, in Kubernetes format (`volumeMounts`).
     #[schemars(title = "Extra volume mounts")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷挂载", "x-help-zh" = "附加卷的挂载，写法同 Kubernetes（volumeMounts）。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub volume_mounts: Vec<Named>,
+    pub volume_mounts: Vec<NamedVolumeOrMount>,
     /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
     #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -476,7 +491,7 @@ pub struct Pod {
     /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub topology_spread: Vec<Spread>,
+    pub topology_spread: Vec<TopologySpreadConstraint>,
     /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
@@ -495,7 +510,10 @@ pub struct Pod {
     pub startup_seconds: u32,
 }
 
-impl Default for Pod {
+/// The former name of [`PodSettings`].
+pub use self::PodSettings as Pod;
+
+impl Default for PodSettings {
     fn default() -> Self {
         Self {
             labels: BTreeMap::new(),
@@ -521,11 +539,14 @@ mod tests {
 
     #[test]
     fn amounts_are_read() {
-        assert_eq!(Bytes("2Gi".to_owned()).mebibytes(), Some(2048));
-        assert_eq!(Bytes("1Ti".to_owned()).mebibytes(), Some(1024 * 1024));
-        assert_eq!(Bytes("2G".to_owned()).mebibytes(), Some(1907));
+        assert_eq!(ByteQuantity("2Gi".to_owned()).mebibytes(), Some(2048));
+        assert_eq!(
+            ByteQuantity("1Ti".to_owned()).mebibytes(),
+            Some(1024 * 1024)
+        );
+        assert_eq!(ByteQuantity("2G".to_owned()).mebibytes(), Some(1907));
         for wrong in ["", "Mi", "2GB", "-1Mi", "é"] {
-            assert_eq!(Bytes(wrong.to_owned()).mebibytes(), None, "{wrong}");
+            assert_eq!(ByteQuantity(wrong.to_owned()).mebibytes(), None, "{wrong}");
         }
         assert_eq!(Cpu("1500m".to_owned()).thousandths(), Some(1500));
         assert_eq!(

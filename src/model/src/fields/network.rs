@@ -76,17 +76,17 @@ pub struct NetworkPolicy {
 /// Fields at the root of an operation chart, whose values have no `networkPolicy` of their own.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct OperationPolicy {
+pub(crate) struct OperationChartNetworkFields {
     /// Network policies of the Jobs.
     #[schemars(title = "Network policy")]
     #[schemars(extend("x-title-zh" = "网络策略", "x-help-zh" = "Job 的网络策略。"))]
-    network_policy: Policy,
+    network_policy: NetworkPolicyFields,
 }
 
 /// Fields of `networkPolicy`.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Policy {
+pub(crate) struct NetworkPolicyFields {
     /// Egress rules, for namespaces that deny egress by default.
     #[schemars(title = "Egress")]
     #[schemars(extend("x-title-zh" = "出站规则", "x-help-zh" = "出站规则，用于默认拒绝出站流量的命名空间。"))]

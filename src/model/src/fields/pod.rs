@@ -14,7 +14,7 @@ use super::quantity::{QUANTITY_PATTERN, RESOURCE_NAME_PATTERN};
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "tolerations"))]
-pub(crate) struct Security {
+pub(crate) struct SecurityContextFields {
     /// Overrides keys of `podSecurityContext` for these pods.
     #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
     #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "为这些 Pod 覆盖 podSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
@@ -32,7 +32,7 @@ pub(crate) struct Security {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "tolerations"))]
-pub(crate) struct PodAdditions {
+pub(crate) struct ExtraPodFields {
     /// Additional init containers, in Kubernetes format. They run after the chart's own.
     #[schemars(title = "Init containers", schema_with = "containers_schema")]
     #[schemars(extend("x-title-zh" = "Init 容器", "x-help-zh" = "附加的 Init 容器，写法同 Kubernetes，在 Chart 自带的之后运行。", "x-widget" = "yaml", "x-privileged" = true))]
@@ -62,7 +62,7 @@ pub(crate) struct EnvironmentSources {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "tolerations"))]
-pub(crate) struct Readiness {
+pub(crate) struct ReadinessProbeFields {
     /// Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
     #[schemars(title = "Readiness probe", schema_with = "probe_schema")]
     #[schemars(extend("x-title-zh" = "就绪探针", "x-help-zh" = "覆盖主容器就绪探针的时间和阈值，如 periodSeconds。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
@@ -73,7 +73,7 @@ pub(crate) struct Readiness {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "tolerations"))]
-pub(crate) struct Liveness {
+pub(crate) struct LivenessProbeFields {
     /// Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
     #[schemars(title = "Liveness probe", schema_with = "liveness_schema")]
     #[schemars(extend("x-title-zh" = "存活探针", "x-help-zh" = "覆盖主容器存活探针的时间和阈值，如 failureThreshold。", "x-widget" = "yaml", "x-privileged" = true, "x-since" = "0.2.0"))]
@@ -105,7 +105,7 @@ fn liveness_schema(generator: &mut SchemaGenerator) -> Schema {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "cpu"))]
-pub(crate) struct OtherResources {
+pub(crate) struct ExtendedResourceFields {
     /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
     #[schemars(title = "Other resources", schema_with = "resources_schema")]
     #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。"))]

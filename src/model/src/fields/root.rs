@@ -11,7 +11,7 @@ use super::{PassThroughObject, annotations_schema};
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
-pub(crate) struct Root {
+pub(crate) struct CommonTopLevelFields {
     /// Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice.
     #[schemars(
         title = "Name override",
@@ -50,7 +50,7 @@ pub(crate) struct Root {
     /// Adaptations to the cluster and the deployment tool.
     #[schemars(title = "Platform")]
     #[schemars(extend("x-title-zh" = "平台", "x-help-zh" = "针对集群和部署工具的适配。"))]
-    platform: Platform,
+    platform: PlatformSettings,
 }
 
 /// Settings of the `ServiceAccount`.
@@ -65,7 +65,7 @@ struct ServiceAccount {
 
 /// Whether an adaptation applies.
 #[derive(Default, Deserialize, JsonSchema, Serialize)]
-pub(super) enum Adaptation {
+pub(super) enum PlatformAdaptationMode {
     /// Detect when rendering.
     #[default]
     #[schemars(extend("x-help-zh" = "渲染时自动检测"))]
@@ -81,23 +81,23 @@ pub(super) enum Adaptation {
 /// Adaptations to the cluster and the deployment tool.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Platform {
+struct PlatformSettings {
     /// Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API.
     #[schemars(title = "OpenShift")]
     #[schemars(extend("x-title-zh" = "OpenShift", "x-help-zh" = "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。"))]
-    open_shift: Adaptation,
+    open_shift: PlatformAdaptationMode,
     /// Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd.
     #[schemars(title = "Service mesh")]
     #[schemars(extend("x-title-zh" = "服务网格", "x-help-zh" = "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。", "x-mutability" = "online"))]
-    service_mesh: Adaptation,
+    service_mesh: PlatformAdaptationMode,
     /// Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and
     /// clusters with Flux.
     #[schemars(title = "Unique object names")]
     #[schemars(extend("x-title-zh" = "对象名称唯一", "x-help-zh" = "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于安装、helm template 和装有 Flux 的集群。", "x-mutability" = "online"))]
-    unique_objects: Adaptation,
+    unique_objects: PlatformAdaptationMode,
     /// Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a
     /// restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart.
     #[schemars(title = "Legacy defaults")]
     #[schemars(extend("x-title-zh" = "旧版默认值", "x-help-zh" = "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。"))]
-    legacy_defaults: Adaptation,
+    legacy_defaults: PlatformAdaptationMode,
 }

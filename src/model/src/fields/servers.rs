@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::root::Adaptation;
+use super::root::PlatformAdaptationMode;
 use super::volume_size::MinimumSize;
 use super::{NAME_OR_EMPTY_PATTERN, PassThroughObject, annotations_schema};
 
@@ -13,7 +13,7 @@ use super::{NAME_OR_EMPTY_PATTERN, PassThroughObject, annotations_schema};
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
-pub(crate) struct ServerRoot {
+pub(crate) struct ServerChartTopLevelFields {
     /// Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label.
     #[schemars(
         title = "Name label",
@@ -46,7 +46,7 @@ pub(crate) struct ServerRoot {
     /// applies to releases that Helm or Flux has installed since version 0.6.0, except for standalone Redis.
     #[schemars(title = "Cluster Autoscaler")]
     #[schemars(extend("x-title-zh" = "Cluster Autoscaler", "x-help-zh" = "允许 Cluster Autoscaler 驱逐带有临时 emptyDir 卷的 Pod，数据未持久化的 Pod 除外。Auto 适用于 0.6.0 起由 Helm 或 Flux 安装的 Release，单机 Redis 除外。", "x-since" = "0.6.0"))]
-    cluster_autoscaler: Adaptation,
+    cluster_autoscaler: PlatformAdaptationMode,
 }
 
 #[derive(Default, JsonSchema, Serialize)]
@@ -100,14 +100,14 @@ impl Default for DisruptionBudget {
 /// Top-level fields of the charts that have servers.
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ServerChecks {
+pub(crate) struct ReplacementCheckField {
     /// Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled.
     #[schemars(title = "Check replacement pods")]
     #[schemars(extend("x-title-zh" = "检查替换 Pod", "x-help-zh" = "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。", "x-mutability" = "online", "x-since" = "0.2.0"))]
     check_replacements: bool,
 }
 
-impl Default for ServerChecks {
+impl Default for ReplacementCheckField {
     fn default() -> Self {
         Self {
             check_replacements: true,
@@ -119,7 +119,7 @@ impl Default for ServerChecks {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Stop {
+pub struct ReleaseStopFields {
     /// Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again.
     #[schemars(title = "Stopped")]
     #[schemars(extend("x-title-zh" = "停止", "x-help-zh" = "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。", "x-level" = "advanced", "x-mutability" = "stop_or_start", "x-since" = "0.3.0"))]
@@ -134,7 +134,7 @@ pub struct Stop {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "imagePullSecrets"))]
-pub(crate) struct LogFilesRoot {
+pub(crate) struct LogFilesTopLevelField {
     /// A copy of the server log on the data volume, which outlives the pod.
     #[schemars(title = "Log files")]
     #[schemars(extend("x-title-zh" = "日志文件", "x-help-zh" = "在数据卷上保留一份服务器日志，Pod 删除后仍然存在。"))]
@@ -166,7 +166,7 @@ impl Default for LogFiles {
 /// Fields of `connectionSecret` in the charts that declare users.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ConnectionUser {
+pub(crate) struct ConnectionSecretUserField {
     /// The declared user whose credentials the Secret holds. Leave empty for the administrator.
     #[schemars(title = "User", length(max = 255))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "用户", "x-help-zh" = "Secret 中保存哪个已声明用户的凭据。留空则为管理员。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]

@@ -5,12 +5,12 @@ use std::mem::discriminant;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use crate::backup::continuous::ContinuousBackup;
-use crate::fields::self_healing::HealingRestarts;
-use crate::fields::servers::Stop;
+use crate::backup::continuous::ContinuousBackupFields;
+use crate::fields::self_healing::SelfHealingRestartFields;
+use crate::fields::servers::ReleaseStopFields;
 use crate::rabbitmq::topology::TopologyFields;
 use crate::redis_cluster::replication::ClusterReplication;
-use crate::redis_cluster::shards::Redirects;
+use crate::redis_cluster::shards::ClientRedirectFields;
 use crate::rocketmq::access_control::DeclaredUsers;
 use crate::rocketmq::brokers::BrokerFields;
 use crate::rocketmq::name_servers::ExtraNameServers;
@@ -22,12 +22,12 @@ use crate::rocketmq::name_servers::ExtraNameServers;
 pub struct ManifestValues {
     /// The top-level fields that stop and start the release.
     #[serde(flatten)]
-    pub stop: Stop,
+    pub stop: ReleaseStopFields,
     /// The RocketMQ users that `accessControl.users` declares.
     #[serde(default)]
     pub access_control: DeclaredUsers,
     /// The continuous backup settings, for point-in-time recovery.
-    pub backup: ContinuousBackup,
+    pub backup: ContinuousBackupFields,
     /// The RocketMQ `brokers` fields that `desired.json` omits.
     #[serde(default)]
     pub brokers: BrokerFields,
@@ -36,10 +36,10 @@ pub struct ManifestValues {
     /// The standby settings of a Redis Cluster.
     pub replication: ClusterReplication,
     /// The optional actions of self-healing, such as pending restarts.
-    pub self_healing: HealingRestarts,
+    pub self_healing: SelfHealingRestartFields,
     /// The Redis Cluster `shards` fields that `desired.json` omits.
     #[serde(default)]
-    pub shards: Redirects,
+    pub shards: ClientRedirectFields,
     /// The RabbitMQ `topology` fields that `desired.json` omits.
     #[serde(default)]
     pub topology: TopologyFields,

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::manifest_values::{ManifestValues, restore};
-use crate::desired::Desired;
-use crate::fields::claims::Claims;
+use crate::desired::DesiredRelease;
+use crate::fields::claims::PvcFields;
 
 /// The name suffix of the Job that creates the generated Secrets during an install, and of its service account, Role and binding.
 pub const INIT_PASSWORD: &str = "init-password";
@@ -37,7 +37,7 @@ pub struct RenderTimeInput {
     /// values refer to.
     pub creates_secrets: bool,
     /// The content of the connection Secret, if the values enable it.
-    pub connection: Option<Connection>,
+    pub connection: Option<ConnectionSecretContent>,
     /// The full names of all midships charts in the release.
     pub siblings: Vec<String>,
     /// The chart's name in its parent chart, or empty without a parent. Set only if Helm's `lookup`
@@ -104,7 +104,7 @@ pub struct LegacyDifferences {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
-pub struct Connection {
+pub struct ConnectionSecretContent {
     /// The name of the Secret.
     pub secret: String,
     /// The labels to set on the Secret.
@@ -148,15 +148,15 @@ impl RenderTimeInput {
     /// The values of the same revision's `desired.json` together with those of `manifest.json`.
     #[doc(hidden)]
     #[must_use]
-    pub fn all_values(&self, desired: &Desired<Value>) -> Value {
+    pub fn all_values(&self, desired: &DesiredRelease<Value>) -> Value {
         restore(desired.values.clone(), &json!(self.manifest))
     }
 
     /// The PVC settings of a top-level group, such as `persistence` or `brokers`.
     #[doc(hidden)]
     #[must_use]
-    pub fn claims(&self, section: &str) -> Claims {
-        Claims::of(&self.manifest.values, section)
+    pub fn claims(&self, section: &str) -> PvcFields {
+        PvcFields::of(&self.manifest.values, section)
     }
 
     /// Whether two revisions agree on every field that extends the chart's values struct.

@@ -1,20 +1,20 @@
 //! The console chart's fields that are declared outside its values struct, and their validation
 //! rules.
 
-use super::fleet::FleetRoot;
+use super::fleet::FleetTopLevelField;
 use super::{CHART, fleet_rules};
 use crate::definition::ChartDefinition;
 use crate::extension::ValuesExtensions;
-use crate::fields::network::Policy;
-use crate::fields::root::Root;
+use crate::fields::network::NetworkPolicyFields;
+use crate::fields::root::CommonTopLevelFields;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
         ValuesExtensions::default()
-            .add::<Root>(&[""])
-            .add::<FleetRoot>(&[""])
-            .add::<Policy>(&["networkPolicy"])
+            .add::<CommonTopLevelFields>(&[""])
+            .add::<FleetTopLevelField>(&[""])
+            .add::<NetworkPolicyFields>(&["networkPolicy"])
             .pods(&["console.pod"])
             .resources(&["console"])
     },

@@ -32,16 +32,16 @@ pub fn describe_fleet_pattern(pattern: &str) -> Option<&'static str> {
 /// Root fields of the console's chart.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct FleetRoot {
+pub(super) struct FleetTopLevelField {
     /// Other Kubernetes clusters whose releases the console shows and operates, with each user's own token.
     #[schemars(title = "Fleet")]
     #[schemars(extend("x-title-zh" = "多集群", "x-help-zh" = "控制台查看和操作其 Release 的其他 Kubernetes 集群，均使用用户自己的令牌。"))]
-    fleet: Fleet,
+    fleet: FleetSettings,
 }
 
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Fleet {
+struct FleetSettings {
     /// Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context.
     #[schemars(title = "Name of this cluster", regex(pattern = CLUSTER_NAME_PATTERN), length(max = 100))]
     #[schemars(extend("x-title-zh" = "本集群名称", "x-help-zh" = "控制台所在集群的名称。页面给出的命令将其用作 kubeconfig 上下文。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.3.0"))]
@@ -53,10 +53,10 @@ struct Fleet {
     /// The other clusters. The console contacts only their API servers and their Prometheus servers.
     #[schemars(title = "Other clusters", length(max = 50))]
     #[schemars(extend("x-title-zh" = "其他集群", "x-help-zh" = "其他集群。控制台只访问它们的 API 服务器和 Prometheus。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.3.0"))]
-    clusters: Vec<Cluster>,
+    clusters: Vec<RemoteCluster>,
 }
 
-impl Default for Fleet {
+impl Default for FleetSettings {
     fn default() -> Self {
         Self {
             name: "local".to_owned(),
@@ -69,7 +69,7 @@ impl Default for Fleet {
 /// Another Kubernetes cluster.
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Cluster {
+struct RemoteCluster {
     /// Name of the cluster. Printed commands use it as the kubeconfig context.
     #[schemars(regex(pattern = CLUSTER_NAME_PATTERN), length(max = 100))]
     #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "集群的名称。页面给出的命令将其用作 kubeconfig 上下文。"))]

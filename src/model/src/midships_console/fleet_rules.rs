@@ -19,7 +19,7 @@ const OWN_SOURCE: Text = message!(
 
 pub(super) fn rules() -> Vec<Rule<Value>> {
     vec![
-        json_rule!(Spec {
+        json_rule!(RuleSpec {
             id: "cluster-names-are-distinct",
             allowed: "each name once, including fleet.name",
             hint: "rename the entry; the console's own cluster needs no entry",
@@ -40,7 +40,7 @@ pub(super) fn rules() -> Vec<Rule<Value>> {
                 ),
             ],
         }),
-        json_rule!(Spec {
+        json_rule!(RuleSpec {
             id: "clusters-have-their-own-prometheus",
             allowed: "another URL or token for each cluster, because queries select by namespace and would mix the clusters' data",
             hint: "use the cluster's own Prometheus, or a proxy or tenant that returns only its series",

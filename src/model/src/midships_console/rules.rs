@@ -24,7 +24,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonLabels", "console.pod.labels"],
         examples: &[
             accepted(r#"{"commonLabels":{"team":"platform"}}"#),
@@ -38,7 +38,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonAnnotations",
             "console.pod.annotations",
@@ -53,7 +53,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -midships-console is omitted if the name already contains midships-console",

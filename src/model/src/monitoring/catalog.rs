@@ -1,6 +1,6 @@
 //! The types that declare the alerts and dashboard panels of Redis, RabbitMQ and RocketMQ.
 //!
-//! Queries and descriptions contain `@name@` placeholders. [`Catalog::expand`] replaces the selectors. The chart replaces
+//! Queries and descriptions contain `@name@` placeholders. [`MonitoringCatalog::expand`] replaces the selectors. The chart replaces
 //! `@namespace@`, `@fullName@`, the thresholds and the desired sizes when Helm renders it.
 //!
 //! Queries aggregate by `pod` first, so a pod that two jobs scrape counts once.
@@ -8,7 +8,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::forecast::Forecast;
+use super::forecast::VolumeForecastWindows;
 
 /// The series in which each release records its desired number of pods.
 pub const DESIRED_PODS: &str = "midships:desired_pods";
@@ -30,7 +30,7 @@ pub enum Severity {
 
 /// When an alert fires.
 #[derive(Clone, Copy, Debug)]
-pub enum Trigger {
+pub enum AlertTrigger {
     /// For each series that the query returns.
     When(&'static str),
     /// When the query, which describes the healthy state, returns nothing. A release that was just installed or resized has
@@ -45,7 +45,10 @@ pub enum Trigger {
     },
 }
 
-impl Trigger {
+/// The former name of [`AlertTrigger`].
+pub use self::AlertTrigger as Trigger;
+
+impl AlertTrigger {
     /// The Prometheus expression, with placeholders.
     #[must_use]
     pub fn expression(self) -> String {
@@ -73,7 +76,7 @@ pub struct Alert {
     /// The feature that a release must have, as defined in the chart's `monitoring.yaml`. Empty for every release.
     pub requires: &'static str,
     /// The condition under which the alert fires.
-    pub trigger: Trigger,
+    pub trigger: AlertTrigger,
     /// The `summary` annotation.
     pub summary: &'static str,
     /// The `description` annotation, a Prometheus template.
@@ -100,7 +103,7 @@ pub enum Unit {
 
 /// A single series for the whole release, shown at the top of the dashboard and in the console.
 #[derive(Clone, Copy, Debug)]
-pub struct Stat {
+pub struct DashboardStat {
     /// A stable identifier.
     pub id: &'static str,
     /// The English title.
@@ -114,6 +117,9 @@ pub struct Stat {
     /// The Prometheus query, with placeholders.
     pub query: &'static str,
 }
+
+/// The former name of [`DashboardStat`].
+pub use self::DashboardStat as Stat;
 
 /// A time series panel.
 #[derive(Clone, Copy, Debug)]
@@ -132,7 +138,7 @@ pub struct Panel {
 
 /// The alerts and dashboard panels of one product: Redis, RabbitMQ or RocketMQ.
 #[derive(Debug)]
-pub struct Catalog {
+pub struct MonitoringCatalog {
     /// The product name, which prefixes the alert names.
     pub product: &'static str,
     /// A metric that every server exports, from which the dashboard lists releases.
@@ -147,12 +153,15 @@ pub struct Catalog {
     /// The alerts that Redis, RabbitMQ and RocketMQ share.
     pub common_alerts: &'static [Alert],
     /// The key metrics.
-    pub overview: &'static [Stat],
+    pub overview: &'static [DashboardStat],
     /// The dashboard rows, each with its title.
     pub rows: &'static [(&'static str, &'static [Panel])],
 }
 
-impl Catalog {
+/// The former name of [`MonitoringCatalog`].
+pub use self::MonitoringCatalog as Catalog;
+
+impl MonitoringCatalog {
     /// The names of all alerts.
     #[must_use]
     pub fn alert_names(&self) -> Vec<String> {
@@ -182,7 +191,10 @@ impl Catalog {
             .replace("( ", "(")
             .replace("@settled@", &settled)
             .replace("@release@", r#"@scope@,midships_cluster="@fullName@""#)
-            .replace("@secondsUntilFull@", &Forecast::of(self.product).query())
+            .replace(
+                "@secondsUntilFull@",
+                &VolumeForecastWindows::of(self.product).query(),
+            )
             .replace("@serverVolumes@", &volumes(self.servers))
             .replace("@volumes@", &volumes(&any));
         for (name, pattern) in pods {

@@ -4,8 +4,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::catalog::AlertTrigger::When;
 use super::catalog::Severity::{Critical, Warning};
-use super::catalog::Trigger::When;
 use super::catalog::{Alert, Panel, Unit};
 
 /// Fires when the latest writes are not yet restorable. Only products with continuous backup

@@ -12,7 +12,7 @@ pub mod rocketmq;
 pub(crate) mod rules;
 pub mod values;
 
-use self::catalog::Catalog;
+use self::catalog::MonitoringCatalog;
 pub use self::catalog::Unit;
 
 /// The alert label that holds the namespace of the release.
@@ -39,7 +39,7 @@ pub struct KeyMetric {
 
 /// The alerts and dashboard panels of a chart's product, if the chart runs servers.
 #[must_use]
-pub fn catalog_of(chart: &str) -> Option<&'static Catalog> {
+pub fn catalog_of(chart: &str) -> Option<&'static MonitoringCatalog> {
     Some(crate::definitions::servers(chart)?.catalog)
 }
 

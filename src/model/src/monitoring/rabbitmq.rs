@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::catalog::AlertTrigger::{FewerPods, Unless, When};
 use super::catalog::Severity::{Critical, Warning};
-use super::catalog::Trigger::{FewerPods, Unless, When};
-use super::catalog::{Alert, Catalog, Panel, Stat, Unit};
+use super::catalog::{Alert, DashboardStat, MonitoringCatalog, Panel, Unit};
 use super::common::{self, CommonThresholds};
 use super::values::{Alerts, FamilyThresholds};
 
@@ -40,10 +40,10 @@ impl Default for Thresholds {
 }
 
 impl FamilyThresholds for Thresholds {
-    const CATALOG: &'static Catalog = &CATALOG;
+    const CATALOG: &'static MonitoringCatalog = &CATALOG;
 }
 
-pub(crate) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: MonitoringCatalog = MonitoringCatalog {
     product: "RabbitMQ",
     discovery_metric: "rabbitmq_identity_info",
     servers: "server-[0-9]+",
@@ -278,8 +278,8 @@ const ALERTS: &[Alert] = &[
     },
 ];
 
-const OVERVIEW: &[Stat] = &[
-    Stat {
+const OVERVIEW: &[DashboardStat] = &[
+    DashboardStat {
         id: "nodes",
         title: "Nodes up",
         title_zh: "在线节点",
@@ -287,7 +287,7 @@ const OVERVIEW: &[Stat] = &[
         unit: Unit::Count,
         query: "count(count by (pod) (rabbitmq_identity_info{@servers@}))",
     },
-    Stat {
+    DashboardStat {
         id: "messagesIn",
         title: "Messages in",
         title_zh: "生产速率",
@@ -296,7 +296,7 @@ const OVERVIEW: &[Stat] = &[
         query: "sum(max by (pod, protocol, queue_type) (
             rate(rabbitmq_global_messages_received_total{@servers@}[@window@])))",
     },
-    Stat {
+    DashboardStat {
         id: "messagesOut",
         title: "Messages out",
         title_zh: "消费速率",
@@ -305,7 +305,7 @@ const OVERVIEW: &[Stat] = &[
         query: "sum(max by (pod, protocol, queue_type) (
             rate(rabbitmq_global_messages_delivered_total{@servers@}[@window@])))",
     },
-    Stat {
+    DashboardStat {
         id: "backlog",
         title: "Backlog",
         title_zh: "消息堆积量",

@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::catalog::AlertTrigger::{FewerPods, Unless, When};
 use super::catalog::Severity::{Critical, Warning};
-use super::catalog::Trigger::{FewerPods, Unless, When};
-use super::catalog::{Alert, Catalog, Panel, Stat, Unit};
+use super::catalog::{Alert, DashboardStat, MonitoringCatalog, Panel, Unit};
 use super::common::{self, CommonThresholds};
 use super::values::{Alerts, FamilyThresholds};
 
@@ -40,10 +40,10 @@ impl Default for Thresholds {
 }
 
 impl FamilyThresholds for Thresholds {
-    const CATALOG: &'static Catalog = &CATALOG;
+    const CATALOG: &'static MonitoringCatalog = &CATALOG;
 }
 
-pub(crate) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: MonitoringCatalog = MonitoringCatalog {
     product: "Redis",
     discovery_metric: "redis_up",
     servers: "(?:server|shard-[0-9]+)-[0-9]+",
@@ -293,8 +293,8 @@ const ALERTS: &[Alert] = &[
     },
 ];
 
-const OVERVIEW: &[Stat] = &[
-    Stat {
+const OVERVIEW: &[DashboardStat] = &[
+    DashboardStat {
         id: "servers",
         title: "Servers up",
         title_zh: "在线服务器",
@@ -302,7 +302,7 @@ const OVERVIEW: &[Stat] = &[
         unit: Unit::Count,
         query: "sum(max by (pod) (redis_up{@servers@}))",
     },
-    Stat {
+    DashboardStat {
         id: "commands",
         title: "Commands",
         title_zh: "命令速率",
@@ -310,7 +310,7 @@ const OVERVIEW: &[Stat] = &[
         unit: Unit::PerSecond,
         query: "sum(max by (pod) (rate(redis_commands_processed_total{@servers@}[@window@])))",
     },
-    Stat {
+    DashboardStat {
         id: "memory",
         title: "Memory usage",
         title_zh: "内存使用率",
@@ -318,7 +318,7 @@ const OVERVIEW: &[Stat] = &[
         unit: Unit::Ratio,
         query: "max(redis_memory_used_bytes{@servers@} / (redis_memory_max_bytes{@servers@} > 0))",
     },
-    Stat {
+    DashboardStat {
         id: "clients",
         title: "Clients",
         title_zh: "客户端连接",

@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::catalog::AlertTrigger::{FewerPods, Unless, When};
 use super::catalog::Severity::{Critical, Warning};
-use super::catalog::Trigger::{FewerPods, Unless, When};
-use super::catalog::{Alert, Catalog, Panel, Stat, Unit};
+use super::catalog::{Alert, DashboardStat, MonitoringCatalog, Panel, Unit};
 use super::common::{self, CommonThresholds};
 use super::values::{Alerts, FamilyThresholds};
 
@@ -50,10 +50,10 @@ impl Default for Thresholds {
 }
 
 impl FamilyThresholds for Thresholds {
-    const CATALOG: &'static Catalog = &CATALOG;
+    const CATALOG: &'static MonitoringCatalog = &CATALOG;
 }
 
-pub(crate) const CATALOG: Catalog = Catalog {
+pub(crate) const CATALOG: MonitoringCatalog = MonitoringCatalog {
     product: "RocketMQ",
     discovery_metric: "rocketmq_broker_permission",
     servers: "broker-[0-9]+-(?:master|replica-[0-9]+|[0-9]+)-0",
@@ -306,8 +306,8 @@ const ALERTS: &[Alert] = &[
     common::RECORDING_GAP,
 ];
 
-const OVERVIEW: &[Stat] = &[
-    Stat {
+const OVERVIEW: &[DashboardStat] = &[
+    DashboardStat {
         id: "brokers",
         title: "Brokers up",
         title_zh: "在线 Broker",
@@ -315,7 +315,7 @@ const OVERVIEW: &[Stat] = &[
         unit: Unit::Count,
         query: "count(max by (pod) (rocketmq_broker_permission{@servers@}))",
     },
-    Stat {
+    DashboardStat {
         id: "messagesIn",
         title: "Messages in",
         title_zh: "生产速率",
@@ -324,7 +324,7 @@ const OVERVIEW: &[Stat] = &[
         query: r#"sum(max by (pod, topic, message_type) (
             rate(rocketmq_messages_in_total{@servers@,is_system="false"}[@window@])))"#,
     },
-    Stat {
+    DashboardStat {
         id: "messagesOut",
         title: "Messages out",
         title_zh: "消费速率",
@@ -333,7 +333,7 @@ const OVERVIEW: &[Stat] = &[
         query: r#"sum(max by (pod, topic, consumer_group, is_retry) (
             rate(rocketmq_messages_out_total{@servers@,is_system="false"}[@window@])))"#,
     },
-    Stat {
+    DashboardStat {
         id: "lag",
         title: "Consumer lag",
         title_zh: "消费堆积量",

@@ -22,7 +22,7 @@ const INTERVAL: Int = int("metrics.serviceMonitor.intervalSeconds");
 
 /// Requires metrics when alerts are enabled. Without metrics, every server would be reported as
 /// down.
-pub(crate) const NEED_METRICS: Spec = Spec {
+pub(crate) const NEED_METRICS: RuleSpec = RuleSpec {
     id: "alerts-need-metrics",
     allowed: "true only while metrics.enabled is true",
     hint: "set metrics.enabled to true, or alerts.enabled to false",
@@ -41,7 +41,7 @@ pub(crate) const NEED_METRICS: Spec = Spec {
 
 /// Limits the scrape interval when alerts are enabled. Rate queries need two samples in five
 /// minutes, and a server without a recent sample counts as down.
-pub(crate) const NEED_RECENT_SAMPLES: Spec = Spec {
+pub(crate) const NEED_RECENT_SAMPLES: RuleSpec = RuleSpec {
     id: "alerts-need-recent-samples",
     allowed: "at most 120 while alerts.enabled is true",
     hint: "shorten the scrape interval",
@@ -60,7 +60,7 @@ pub(crate) const NEED_RECENT_SAMPLES: Spec = Spec {
     ],
 };
 
-pub(crate) const LABELS_ARE_FREE: Spec = Spec {
+pub(crate) const LABELS_ARE_FREE: RuleSpec = RuleSpec {
     id: "alert-labels-are-not-reserved",
     allowed: static_str!(ConstStringBuilder::listing(
         "names other than ",

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use super::catalog::{Catalog, Severity};
+use super::catalog::{MonitoringCatalog, Severity};
 use crate::fields::{NAME_OR_EMPTY_PATTERN, annotations_schema, labels_schema};
 
 /// The name of a Prometheus label or annotation.
@@ -19,12 +19,12 @@ pub const RUNBOOK_PATTERN: &str = "^[^# \\t\\r\\n]+$";
 /// accepts.
 pub trait FamilyThresholds: Default + JsonSchema + Serialize {
     /// The product's alerts and dashboard panels.
-    const CATALOG: &'static Catalog;
+    const CATALOG: &'static MonitoringCatalog;
 }
 
 /// How alert rules and the webhook receiver are delivered.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Format {
+pub enum AlertRuleFormat {
     /// Custom resources of the Prometheus Operator.
     #[schemars(extend("x-help-zh" = "Prometheus Operator 的自定义资源"))]
     PrometheusRule,
@@ -32,6 +32,9 @@ pub enum Format {
     #[schemars(extend("x-help-zh" = "存放在 ConfigMap 中的普通配置文件"))]
     ConfigMap,
 }
+
+/// The former name of [`AlertRuleFormat`].
+pub use self::AlertRuleFormat as Format;
 
 /// Prometheus alert rules.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -46,7 +49,7 @@ pub struct Alerts<T> {
     /// Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs.
     #[schemars(title = "Format")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "格式", "x-help-zh" = "存放规则的对象类型。PrometheusRule 需要 Prometheus Operator 的 CRD。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub format: Format,
+    pub format: AlertRuleFormat,
     /// Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`.
     #[schemars(title = "Resource labels", schema_with = "labels_schema")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源标签", "x-help-zh" = "所创建对象的标签，用于匹配 ruleSelector 和 alertmanagerConfigSelector。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -89,7 +92,7 @@ impl<T: Default> Default for Alerts<T> {
     fn default() -> Self {
         Self {
             enabled: false,
-            format: Format::PrometheusRule,
+            format: AlertRuleFormat::PrometheusRule,
             resource_labels: BTreeMap::new(),
             labels: BTreeMap::new(),
             annotations: BTreeMap::new(),
@@ -193,24 +196,24 @@ fn durations_schema<T: FamilyThresholds>(_: &mut SchemaGenerator) -> Schema {
 /// Fields of `alerts`.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Robots {
+pub(crate) struct ChatBotFields {
     /// Delivery to a DingTalk custom robot.
     #[schemars(title = "DingTalk robot")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "钉钉机器人", "x-help-zh" = "将告警发送到钉钉自定义机器人。"))]
-    ding_talk: Robot,
+    ding_talk: ChatBotReceiver,
     /// Delivery to a Feishu or Lark custom bot.
     #[schemars(title = "Feishu robot")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "飞书机器人", "x-help-zh" = "将告警发送到飞书或 Lark 自定义机器人。"))]
-    feishu: Robot,
+    feishu: ChatBotReceiver,
     /// Delivery to a WeCom group robot.
     #[schemars(title = "WeCom robot")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "企业微信机器人", "x-help-zh" = "将告警发送到企业微信群机器人。"))]
-    we_com: Robot,
+    we_com: ChatBotReceiver,
 }
 
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Robot {
+struct ChatBotReceiver {
     /// Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword `midships`, not a signature.
     #[schemars(title = "Enable robot")]
     #[schemars(extend("x-title-zh" = "启用机器人", "x-help-zh" = "将此 Release 的告警发送到该机器人。需要 Alertmanager 0.32 或更高版本。安全设置请使用关键词 midships，不支持加签。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
@@ -233,7 +236,7 @@ struct Robot {
     minimum_severity: Severity,
 }
 
-impl Default for Robot {
+impl Default for ChatBotReceiver {
     fn default() -> Self {
         Self {
             enabled: false,

@@ -3,15 +3,15 @@
 use super::CHART;
 use crate::definition::ChartDefinition;
 use crate::extension::ValuesExtensions;
-use crate::fields::network::Policy;
-use crate::fields::root::Root;
+use crate::fields::network::NetworkPolicyFields;
+use crate::fields::root::CommonTopLevelFields;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
         ValuesExtensions::default()
-            .add::<Root>(&[""])
-            .add::<Policy>(&["networkPolicy"])
+            .add::<CommonTopLevelFields>(&[""])
+            .add::<NetworkPolicyFields>(&["networkPolicy"])
             .pods(&["provisioner.pod"])
             .resources(&["provisioner"])
     },

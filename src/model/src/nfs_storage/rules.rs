@@ -29,7 +29,7 @@ const RECLAIMS: Bool = text("storageClass.reclaimPolicy").is("Delete");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "mount-options-are-distinct",
         allowed: "each option once",
         hint: "remove the duplicate option",
@@ -49,7 +49,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "nested-directories-are-not-deleted",
         allowed: "a pattern without slashes while storageClass.onDelete is Delete",
         hint: "remove the slashes from storageClass.pathPattern, or set storageClass.onDelete to Retain; with a nested path the provisioner deletes the wrong directory",
@@ -79,7 +79,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "archives-have-names-of-their-own",
         allowed: "an empty pattern while storageClass.onDelete is Archive",
         hint: "clear storageClass.pathPattern, or set storageClass.onDelete to Retain; archiving a recreated PVC would collide with its earlier archive",
@@ -116,7 +116,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonLabels", "provisioner.pod.labels"],
         examples: &[
             accepted(with_server!(r#""commonLabels":{"team":"storage"}"#)),
@@ -132,7 +132,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonAnnotations", "provisioner.pod.annotations"],
         examples: &[
             accepted(with_server!(
@@ -145,7 +145,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage",

@@ -6,10 +6,12 @@ use serde_json::Value;
 use super::topology::TopologyFields;
 use super::values::CHART;
 use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
-use crate::fields::claims::Claims;
-use crate::fields::pod::{EnvironmentSources, Readiness};
-use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
-use crate::monitoring::forecast::Forecast;
+use crate::fields::claims::PvcFields;
+use crate::fields::pod::{EnvironmentSources, ReadinessProbeFields};
+use crate::fields::servers::{
+    ConnectionSecretUserField, LogFilesTopLevelField, ServerChartTopLevelFields,
+};
+use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
     CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
@@ -18,21 +20,21 @@ use crate::rules::servers::{
 };
 use crate::tls_change;
 use crate::view::ReleaseValues;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
         server_extensions()
-            .add::<ServerRoot>(&[""])
-            .add::<LogFilesRoot>(&[""])
-            .add::<ConnectionUser>(&["connectionSecret"])
-            .add::<Claims>(&["persistence.storage"])
+            .add::<ServerChartTopLevelFields>(&[""])
+            .add::<LogFilesTopLevelField>(&[""])
+            .add::<ConnectionSecretUserField>(&["connectionSecret"])
+            .add::<PvcFields>(&["persistence.storage"])
             .add::<TopologyFields>(&["topology"])
             .pods(&["server.pod"])
             .add::<EnvironmentSources>(&["server.pod"])
             // There is no liveness probe, which would kill a node that is waiting for its peers.
-            .add::<Readiness>(&["server.pod"])
+            .add::<ReadinessProbeFields>(&["server.pod"])
             .resources(&["server", "agent"])
     },
     rules: || {
@@ -48,7 +50,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     servers: Some(ServerDefinition {
         service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
         catalog: &crate::monitoring::rabbitmq::CATALOG,
-        quorum: Some(Quorum {
+        quorum: Some(QuorumMembers {
             field: "replicas",
             component: Some("server"),
         }),
@@ -60,7 +62,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 const PRODUCT: ProductFacts = ProductFacts {
     test_command: "rabbitmq-check",
-    forecast: Forecast {
+    forecast: VolumeForecastWindows {
         window_hours: 1,
         horizon_hours: 24,
     },

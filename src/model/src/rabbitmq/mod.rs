@@ -24,7 +24,7 @@ pub use self::rules::RESERVED_VARIABLES;
 pub use self::values::{CHART, MAX_REPLICAS, STOP_SECONDS, Values};
 
 /// The content of `desired.json`.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 /// Describes a pattern of this chart's schema, for error messages.
 #[must_use]

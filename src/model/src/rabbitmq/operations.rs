@@ -22,7 +22,7 @@ pub struct FeatureFlags {
 /// Placement of quorum queues and streams.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Queues {
+pub struct QueuePlacement {
     /// Number of replicas to which quorum queues and streams are grown, limited by the node count. An odd number, or 0 for a
     /// replica on every node.
     #[schemars(title = "Replicas per queue", range(min = 0, max = 7))]
@@ -33,6 +33,9 @@ pub struct Queues {
     #[schemars(extend("x-title-zh" = "重新平衡 Leader", "x-help-zh" = "扩缩容和滚动重启后，将队列 Leader 均匀分布到各节点。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub rebalance: bool,
 }
+
+/// The former name of [`QueuePlacement`].
+pub use self::QueuePlacement as Queues;
 
 /// Scale-in safeguards.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -47,10 +50,13 @@ pub struct ScaleIn {
 /// Forced recovery after most nodes have lost their data.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Recovery {
+pub struct ForcedRecovery {
     /// One-time text that confirms a forced recovery, copied from the refused upgrade. Messages that the surviving node had not
     /// received are lost.
     #[schemars(title = "Confirmation", length(max = 255))]
     #[schemars(extend("x-title-zh" = "确认文本", "x-help-zh" = "用于确认强制恢复的一次性文本，从被拒绝的升级输出中复制。幸存节点未收到的消息将丢失。", "x-level" = "expert", "x-mutability" = "online"))]
     pub confirmation: String,
 }
+
+/// The former name of [`ForcedRecovery`].
+pub use self::ForcedRecovery as Recovery;

@@ -4,10 +4,10 @@ use super::topology::Topology;
 use super::values::Values;
 use super::version::Version;
 use crate::fields::StorageMode;
-use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::UpgradeAssessment;
 
-pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     assess_version(old, new, assessment);
     assess_restarts(old, new, assessment);
@@ -27,7 +27,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn assess_version(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_version(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     if new.version < old.version {
         assessment.refuse(
             &["version"],
@@ -71,7 +71,7 @@ fn assess_version(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn assess_restarts(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_restarts(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     let paths = assessment.restarts_outside("");
     let downtime = if old.replicas.min(new.replicas) == 1 {
         (
@@ -99,7 +99,7 @@ fn assess_restarts(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn assess_membership(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_membership(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     if new.replicas < old.replicas {
         let (kind, text) = if new.scale_in.discard_messages {
             (
@@ -151,7 +151,7 @@ fn assess_membership(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
 }
 
-fn assess_access(old: &Values, new: &Values, assessment: &mut Assessment) {
+fn assess_access(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     let (before, after) = (&old.topology, &new.topology);
     let paths: Vec<&str> = [
         ("authentication", true),
@@ -177,7 +177,7 @@ fn assess_access(old: &Values, new: &Values, assessment: &mut Assessment) {
     );
 }
 
-fn assess_topology(old: &Topology, new: &Topology, assessment: &mut Assessment) {
+fn assess_topology(old: &Topology, new: &Topology, assessment: &mut UpgradeAssessment) {
     let immutable = (
         "An existing entry cannot be changed. Use a policy, or declare a new name.",
         "已有条目不能更改，请使用策略或声明新的名称。",

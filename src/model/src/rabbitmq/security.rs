@@ -57,7 +57,7 @@ impl Default for Authentication {
 /// The shared secret with which nodes authenticate each other.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Cookie {
+pub struct ErlangCookie {
     /// Source of the Erlang cookie.
     #[schemars(title = "Cookie source")]
     #[schemars(extend("x-title-zh" = "Cookie 来源", "x-help-zh" = "Erlang Cookie 的来源。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -77,7 +77,10 @@ pub struct Cookie {
     pub allow_rotation: bool,
 }
 
-impl Default for Cookie {
+/// The former name of [`ErlangCookie`].
+pub use self::ErlangCookie as Cookie;
+
+impl Default for ErlangCookie {
     fn default() -> Self {
         Self {
             source: SecretSource::Generated,

@@ -12,8 +12,8 @@ use crate::fields::configuration::ConfigurationValue;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::HOST_OR_EMPTY_PATTERN;
 use crate::fields::{
-    AccessMode, Bytes, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Pod, Resources, Retention, StorageMode,
-    annotations_schema,
+    AccessMode, ByteQuantity, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, PodSettings, PvcRetention,
+    Resources, StorageMode, annotations_schema,
 };
 use crate::redis::authentication::SECRET_KEY_PATTERN;
 use crate::redis::server::ServerImage;
@@ -30,7 +30,7 @@ pub struct Server {
     pub resources: Resources,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }
 
 /// The sidecar that controls cluster formation.
@@ -54,7 +54,7 @@ pub struct Tuning {
     /// Free space on the data volume below which a node blocks publishers (`disk_free_limit`).
     #[schemars(title = "Free disk limit")]
     #[schemars(extend("x-title-zh" = "磁盘剩余空间下限", "x-help-zh" = "数据卷剩余空间低于该值时阻塞发布者（disk_free_limit）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub disk_free_limit: Bytes,
+    pub disk_free_limit: ByteQuantity,
     /// Additional `rabbitmq.conf` settings, such as `consumer_timeout`. `$(NAME)` in a value expands a variable from
     /// `server.pod.env`.
     #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
@@ -135,7 +135,7 @@ pub struct Volume {
     /// `sizeLimit` above which the pod is evicted.
     #[schemars(title = "Volume size")]
     #[schemars(extend("x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，缩小需启用 replaceVolumes；EmptyDir 时为超出后 Pod 被驱逐的上限。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
-    pub size: Bytes,
+    pub size: ByteQuantity,
     /// `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class.
     #[schemars(
         title = "Storage class",
@@ -151,11 +151,11 @@ pub struct Volume {
     /// Whether to keep the PVC of a pod that scale-in removes (`whenScaled`).
     #[schemars(title = "PVC retention on scale-in")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "缩容时的 PVC 保留策略", "x-help-zh" = "是否保留缩容所移除 Pod 的 PVC（whenScaled）。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub on_scale_in: Retention,
+    pub on_scale_in: PvcRetention,
     /// Whether to keep the PVCs when the release is uninstalled (`whenDeleted`).
     #[schemars(title = "PVC retention on uninstall")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载时的 PVC 保留策略", "x-help-zh" = "卸载 Release 时是否保留 PVC（whenDeleted）。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub on_uninstall: Retention,
+    pub on_uninstall: PvcRetention,
 }
 
 fn without_host_path(schema: &mut Schema) {

@@ -3,15 +3,15 @@ use serde_json::{Value, json};
 use super::Values;
 use super::topology::{FederationUpstream, Queue};
 use super::version::Version;
-use crate::change::Effect;
-use crate::model::Model;
-use crate::risk::Assessment;
+use crate::change::ChangeEffect;
+use crate::model::ChartModel;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::UpgradeAssessment;
 use crate::rules::tests::{examples_hold, lay_over};
 
 /// Assesses an upgrade that applies `change` to a release with the values `base`.
-fn assess(base: Value, change: Value) -> Assessment {
-    let model = Model::of::<Values>();
+fn assess(base: Value, change: Value) -> UpgradeAssessment {
+    let model = ChartModel::of::<Values>();
     let mut old = json!(Values::default());
     lay_over(&mut old, base);
     let mut new = old.clone();
@@ -27,11 +27,11 @@ fn each_rule_reports_exactly_its_examples() {
 #[test]
 fn downgrades_and_skipped_versions_are_refused() {
     for (old, new, effect) in [
-        ("3.13", "4.2", Effect::Restart),
-        ("4.2", "4.3", Effect::Restart),
-        ("3.13", "4.3", Effect::Refused),
-        ("4.1", "4.3", Effect::Refused),
-        ("4.1", "4.0", Effect::Refused),
+        ("3.13", "4.2", ChangeEffect::Restart),
+        ("4.2", "4.3", ChangeEffect::Restart),
+        ("3.13", "4.3", ChangeEffect::Refused),
+        ("4.1", "4.3", ChangeEffect::Refused),
+        ("4.1", "4.0", ChangeEffect::Refused),
     ] {
         let assessment = assess(json!({"version": old}), json!({"version": new}));
         assert_eq!(assessment.changes[0].effect, effect, "{old} to {new}");

@@ -201,7 +201,7 @@ pub struct Permission {
 
 /// The objects that a policy applies to.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum ApplyTo {
+pub enum PolicyTarget {
     /// Exchanges and queues.
     #[default]
     #[serde(rename = "all")]
@@ -229,7 +229,10 @@ pub enum ApplyTo {
     Streams,
 }
 
-impl ApplyTo {
+/// The former name of [`PolicyTarget`].
+pub use self::PolicyTarget as ApplyTo;
+
+impl PolicyTarget {
     /// The name that the values and RabbitMQ use.
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -265,7 +268,7 @@ pub struct Policy {
     #[serde(default)]
     #[schemars(title = "Apply to")]
     #[schemars(extend("x-title-zh" = "应用于", "x-help-zh" = "策略所匹配的对象类型。"))]
-    pub apply_to: ApplyTo,
+    pub apply_to: PolicyTarget,
     /// Only the matching policy with the highest priority applies.
     #[serde(default)]
     #[schemars(title = "Priority", range(min = -1_000_000, max = 1_000_000))]

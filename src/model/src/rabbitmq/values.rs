@@ -6,26 +6,26 @@ use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
 use super::migration::Migration;
-use super::operations::{FeatureFlags, Queues, Recovery, ScaleIn};
+use super::operations::{FeatureFlags, ForcedRecovery, QueuePlacement, ScaleIn};
 use super::plugins::PLUGIN_PATTERN;
-use super::security::{Authentication, Cookie, Tls};
+use super::security::{Authentication, ErlangCookie, Tls};
 use super::server::{Agent, Ingress, Management, Metrics, Persistence, Server, Tuning, Volume};
 use super::small_node;
 use super::topology::Topology;
 use super::version::Version;
 use crate::backup::{Backup, Restore};
 use crate::fields::defaults::{hook, resources};
-use crate::fields::hook::Hook;
+use crate::fields::hook::HookJobSettings;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
-    AccessMode, Bytes, IMAGE_REGISTRY_PATTERN, NAME_PATTERN, Pod, PullPolicy, Retention,
-    StorageMode, annotations_schema, labels_schema, restarts, reword,
+    AccessMode, ByteQuantity, IMAGE_REGISTRY_PATTERN, NAME_PATTERN, PodSettings, PullPolicy,
+    PvcRetention, StorageMode, annotations_schema, labels_schema, restarts, reword,
 };
 use crate::monitoring::rabbitmq::RabbitmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
-use crate::redis::outside::Outside;
+use crate::redis::outside::ExternalAccess;
 use crate::redis::server::ServerImage;
 use crate::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use crate::zones::Zones;
@@ -102,7 +102,7 @@ pub struct Values {
     /// Shared secret with which nodes authenticate each other.
     #[schemars(title = "Erlang cookie")]
     #[schemars(extend("x-title-zh" = "Erlang Cookie", "x-help-zh" = "节点之间相互认证所用的共享密钥。"))]
-    pub cookie: Cookie,
+    pub cookie: ErlangCookie,
     /// Encryption of client connections.
     #[schemars(title = "TLS")]
     #[schemars(extend("x-title-zh" = "TLS", "x-help-zh" = "客户端连接的加密。"))]
@@ -114,7 +114,7 @@ pub struct Values {
     /// Placement of quorum queues and streams.
     #[schemars(title = "Queue replication")]
     #[schemars(extend("x-title-zh" = "队列复制", "x-help-zh" = "仲裁队列和流的分布。"))]
-    pub queues: Queues,
+    pub queues: QueuePlacement,
     /// Feature flags for version upgrades. An enabled flag cannot be disabled.
     #[schemars(title = "Feature flags")]
     #[schemars(extend("x-title-zh" = "特性标志", "x-help-zh" = "用于版本升级的特性标志，启用后不能关闭。"))]
@@ -126,13 +126,13 @@ pub struct Values {
     /// Recovery after most nodes have lost their data.
     #[schemars(title = "Forced recovery")]
     #[schemars(extend("x-title-zh" = "强制恢复", "x-help-zh" = "多数节点丢失数据后的恢复。"))]
-    pub recovery: Recovery,
+    pub recovery: ForcedRecovery,
     /// Restrict which pods can connect.
     #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
     /// Access from outside the Kubernetes cluster. In-cluster clients keep using the existing Service.
     #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
-    pub outside: Outside,
+    pub outside: ExternalAccess,
     /// Settings of the management UI and HTTP API.
     #[serde(default)]
     #[schemars(title = "Management UI")]
@@ -180,7 +180,7 @@ pub struct Values {
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     #[schemars(transform = restart_for_image)]
-    pub hook: Hook,
+    pub hook: HookJobSettings,
 }
 
 /// Marks the `hook` fields as needing no restart, except for `hook.image`: the server pods run their agent container from that image.
@@ -253,31 +253,31 @@ impl Default for Values {
                     pull_policy: PullPolicy::IfNotPresent,
                 },
                 resources: resources("250m", "512Mi", "1Gi"),
-                pod: Pod::default(),
+                pod: PodSettings::default(),
             },
             persistence: Persistence {
                 storage: Volume {
                     mode: StorageMode::StorageClass,
-                    size: Bytes("8Gi".to_owned()),
+                    size: ByteQuantity("8Gi".to_owned()),
                     class_name: String::new(),
                     access_mode: AccessMode::ReadWriteOnce,
-                    on_scale_in: Retention::Retain,
-                    on_uninstall: Retention::Retain,
+                    on_scale_in: PvcRetention::Retain,
+                    on_uninstall: PvcRetention::Retain,
                 },
             },
             tuning: Tuning {
                 memory_percent: 60,
-                disk_free_limit: Bytes("512Mi".to_owned()),
+                disk_free_limit: ByteQuantity("512Mi".to_owned()),
                 configuration: BTreeMap::new(),
                 advanced_config: String::new(),
                 secret_configuration: Vec::new(),
                 permit_deprecated_features: false,
             },
             authentication: Authentication::default(),
-            cookie: Cookie::default(),
+            cookie: ErlangCookie::default(),
             tls: Tls::default(),
             topology: Topology::default(),
-            queues: Queues {
+            queues: QueuePlacement {
                 replicas: 0,
                 rebalance: true,
             },
@@ -286,12 +286,12 @@ impl Default for Values {
                 khepri: false,
             },
             scale_in: ScaleIn::default(),
-            recovery: Recovery::default(),
+            recovery: ForcedRecovery::default(),
             network_policy: NetworkPolicy {
                 enabled: true,
                 clients: Vec::new(),
             },
-            outside: Outside::default(),
+            outside: ExternalAccess::default(),
             management: Management::default(),
             ingress: Ingress::default(),
             metrics: Metrics {

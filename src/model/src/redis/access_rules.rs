@@ -27,7 +27,7 @@ const OPTIONAL_COMMANDS: &[&str] = &[
     "SWAPDB",
 ];
 
-pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: Spec = Spec {
+pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: RuleSpec = RuleSpec {
     id: "disabled-commands-are-optional",
     allowed: static_str!(ConstStringBuilder::listing("", OPTIONAL_COMMANDS, ", ")),
     hint: "replication or the hook Jobs may need other commands; deny them to applications in the rules of authentication.users",
@@ -45,7 +45,7 @@ pub(crate) const DISABLED_COMMANDS_ARE_OPTIONAL: Spec = Spec {
     ],
 };
 
-pub(crate) const BUNDLED_MODULES_EXIST: Spec = Spec {
+pub(crate) const BUNDLED_MODULES_EXIST: RuleSpec = RuleSpec {
     id: "bundled-modules-exist",
     allowed: "Enabled only on Redis 8.0 or newer",
     hint: "set tuning.bundledModules to Auto, and list the modules of a custom image in tuning.modules",
@@ -72,7 +72,7 @@ pub(crate) const BUNDLED_MODULES_EXIST: Spec = Spec {
 const PASSWORD_RULES: &[&str] = &[" >", " <", " #", " !", " nopass ", " resetpass ", " reset "];
 const USER_RULES: Text = message!(" {} ", text("{item}.rules").lowercase());
 
-pub(crate) const USERS_ARE_VALID: Spec = Spec {
+pub(crate) const USERS_ARE_VALID: RuleSpec = RuleSpec {
     id: "acl-users-are-valid",
     allowed: "unique names other than default, rules without passwords, and version 6.0 or newer",
     hint: "keep passwords in the Secret, and configure the default user with authentication.source",

@@ -99,7 +99,7 @@ impl Default for Authentication {
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(extend("x-mutability-of" = "users"))]
-pub(crate) struct SharedUsers {
+pub(crate) struct SharedUserFields {
     /// A Secret that the pods mount whole. Users with this `secretName` are added, changed and removed without a restart.
     #[schemars(title = "Shared Secret of ACL users", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-widget" = "secret", "x-title-zh" = "ACL 用户共用的 Secret", "x-help-zh" = "Pod 完整挂载的 Secret。secretName 为该 Secret 的用户，添加、修改和删除均无需重启。", "x-level" = "advanced", "x-since" = "0.3.0"))]

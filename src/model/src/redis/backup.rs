@@ -13,7 +13,7 @@ use crate::rules::prelude::*;
 /// A scheduled test restore.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-pub struct Drill {
+pub struct RestoreDrill {
     /// Restore the newest backup into a temporary server and compare key counts. The Job needs the resources of one server.
     #[schemars(title = "Enable drill")]
     #[schemars(extend("x-title-zh" = "启用演练", "x-help-zh" = "将最新的备份恢复到临时服务器并比较键的数量。该 Job 需要一台服务器的资源。"))]
@@ -26,7 +26,10 @@ pub struct Drill {
     pub schedule: String,
 }
 
-impl Default for Drill {
+/// The former name of [`RestoreDrill`].
+pub use self::RestoreDrill as Drill;
+
+impl Default for RestoreDrill {
     fn default() -> Self {
         Self {
             enabled: false,
@@ -46,7 +49,7 @@ pub struct RedisBackup {
     #[schemars(title = "Restore drill")]
     #[schemars(extend("x-title-zh" = "恢复演练", "x-help-zh" = "定期验证最新的备份可以恢复。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true"))]
-    pub drill: Drill,
+    pub drill: RestoreDrill,
 }
 
 /// The `backup` section of the Cluster chart.
@@ -60,7 +63,7 @@ pub struct ClusterBackup {
     #[schemars(title = "Restore drill")]
     #[schemars(extend("x-title-zh" = "恢复演练", "x-help-zh" = "定期验证最新的备份可以恢复。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true"))]
-    pub drill: Drill,
+    pub drill: RestoreDrill,
     /// Pause writes for at most this long, so that all shards are captured at the same instant (version 6.2 or later). 0 disables the
     /// pause.
     #[schemars(title = "Maximum write pause", range(min = 0, max = 30_000))]
@@ -69,7 +72,7 @@ pub struct ClusterBackup {
     pub write_pause_milliseconds: u32,
 }
 
-pub(crate) const DRILL_CAN_DECRYPT: Spec = Spec {
+pub(crate) const DRILL_CAN_DECRYPT: RuleSpec = RuleSpec {
     id: "drill-can-decrypt",
     allowed: "a Secret name when backups are encrypted and the drill is enabled",
     hint: "name the Secret with the age private key, or set backup.drill.enabled to false",
@@ -99,7 +102,7 @@ const JOB_MEMORY: Int = text("hook.resources.limits.memory").mebibytes();
 
 /// Allows pausing writes during a backup only if the version has `CLIENT PAUSE WRITE`, and the Job has enough memory for one upload buffer
 /// per shard.
-pub(crate) const WRITE_PAUSE_IS_POSSIBLE: Spec = Spec {
+pub(crate) const WRITE_PAUSE_IS_POSSIBLE: RuleSpec = RuleSpec {
     id: "write-pause-is-possible",
     allowed: "0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard",
     hint: "set it to 0, choose a later version, or raise hook.resources.limits.memory",

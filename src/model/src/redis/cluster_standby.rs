@@ -61,15 +61,15 @@ pub const ANNOUNCED: &str = "announced";
 #[non_exhaustive]
 pub struct StandbyRecord {
     /// The last replication status from the process that feeds the standby's servers.
-    pub status: Option<Status>,
+    pub status: Option<StandbyStatus>,
     /// The ID of a promotion that must be announced to the other site through the backup storage.
     pub intent: Option<u64>,
     /// A request to stop replicating to all shards at the same point in time.
     pub stop: Option<StopRequest>,
     /// The data that the servers had when they were demoted.
-    pub handover: Option<Dataset>,
+    pub handover: Option<SiteDataset>,
     /// The data that is being promoted. It is removed when every server has joined the cluster.
-    pub promotion: Option<Dataset>,
+    pub promotion: Option<SiteDataset>,
     /// The ID of the backup log (chain) that `discardLocalData` allowed to replace the local data.
     /// Any value means that this confirmation has been used.
     pub accepted: Option<String>,
@@ -106,7 +106,7 @@ impl StandbyRecord {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Status {
+pub struct StandbyStatus {
     /// A digest of the Helm values that the reporting process runs with.
     pub configuration: String,
     /// When this status was written, in Unix microseconds.
@@ -133,7 +133,10 @@ pub struct Status {
     pub stop: Option<StopResponse>,
 }
 
-impl Status {
+/// The former name of [`StandbyStatus`].
+pub use self::StandbyStatus as Status;
+
+impl StandbyStatus {
     /// The age in microseconds after which a status is stale. It is rewritten at least three times
     /// within this period.
     const MAX_AGE: i64 = 30_000_000;
@@ -247,7 +250,7 @@ pub use self::StopResponse as Stopped;
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Dataset {
+pub struct SiteDataset {
     /// Identifies the demotion or the promotion.
     pub id: u64,
     /// The ID of a backup log (chain). In a promotion, it is the log that the servers replay. In a
@@ -263,7 +266,10 @@ pub struct Dataset {
     pub holders: Vec<ShardServer>,
 }
 
-/// The server that has one shard of a [`Dataset`].
+/// The former name of [`SiteDataset`].
+pub use self::SiteDataset as Dataset;
+
+/// The server that has one shard of a [`SiteDataset`].
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[non_exhaustive]

@@ -4,17 +4,19 @@
 use serde_json::Value;
 
 use super::CHART;
-use super::authentication::SharedUsers;
-use super::server::Resize;
+use super::authentication::SharedUserFields;
+use super::server::InPlaceResizeFields;
 use super::version::Version;
-use crate::backup::continuous::ContinuousBackup;
+use crate::backup::continuous::ContinuousBackupFields;
 use crate::backup::rules::with_destination;
 use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
 use crate::extension::ValuesExtensions;
-use crate::fields::claims::Claims;
-use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
-use crate::fields::servers::{ConnectionUser, LogFilesRoot, ServerRoot};
-use crate::monitoring::forecast::Forecast;
+use crate::fields::claims::PvcFields;
+use crate::fields::pod::{EnvironmentSources, LivenessProbeFields, ReadinessProbeFields};
+use crate::fields::servers::{
+    ConnectionSecretUserField, LogFilesTopLevelField, ServerChartTopLevelFields,
+};
+use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::rules::prelude::*;
 use crate::rules::servers::{
     CONNECTION_USER, IS_EMPTY_DIR, IS_FULL_NAME, ISSUER_KIND_EXISTS, SERVER_ENV_FROM,
@@ -55,7 +57,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 pub(crate) const PRODUCT: ProductFacts = ProductFacts {
     test_command: "redis-check",
-    forecast: Forecast {
+    forecast: VolumeForecastWindows {
         window_hours: 3,
         horizon_hours: 24,
     },
@@ -81,17 +83,17 @@ pub(crate) fn restart_refusal(
 /// groups.
 pub(crate) fn family_extensions(first: ValuesExtensions, pods: &[&str]) -> ValuesExtensions {
     first
-        .add::<ServerRoot>(&[""])
-        .add::<LogFilesRoot>(&[""])
-        .add::<SharedUsers>(&["authentication"])
-        .add::<ContinuousBackup>(&["backup"])
-        .add::<ConnectionUser>(&["connectionSecret"])
-        .add::<Claims>(&["persistence.storage"])
-        .add::<Resize>(&["server"])
+        .add::<ServerChartTopLevelFields>(&[""])
+        .add::<LogFilesTopLevelField>(&[""])
+        .add::<SharedUserFields>(&["authentication"])
+        .add::<ContinuousBackupFields>(&["backup"])
+        .add::<ConnectionSecretUserField>(&["connectionSecret"])
+        .add::<PvcFields>(&["persistence.storage"])
+        .add::<InPlaceResizeFields>(&["server"])
         .pods(pods)
         .add::<EnvironmentSources>(&["server.pod"])
-        .add::<Readiness>(pods)
-        .add::<Liveness>(pods)
+        .add::<ReadinessProbeFields>(pods)
+        .add::<LivenessProbeFields>(pods)
         .resources(&["server", "metrics"])
 }
 
@@ -141,7 +143,7 @@ const CONNECTION_USER_IS_DECLARED: Rule<Value> = connection_user_is_declared!(
     r#""authentication":{"users":[{"name":"a","rules":"+get","secretName":"a"}]}"#
 );
 
-const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(Spec {
+const RECORDING_IS_POSSIBLE: Rule<Value> = json_rule!(RuleSpec {
     id: "recording-is-possible",
     allowed: "false, unless the version is 7.0 or later",
     hint: "upgrade the servers first, or set it to false",

@@ -39,9 +39,9 @@ use serde_json::Value;
 use self::backup::RedisBackup;
 use self::haproxy::Haproxy;
 use self::metrics::Metrics;
-use self::outside::Outside;
-use self::persistence::{Flush, Persistence, PersistenceMode, SavePoint};
-use self::server::{Eviction, Memory, Server, ServerImage, ServerPod};
+use self::outside::ExternalAccess;
+use self::persistence::{FsyncPolicy, Persistence, PersistenceMode, SavePoint};
+use self::server::{EvictionPolicy, Memory, Server, ServerImage, ServerPod};
 use self::shared_values::redis_values;
 pub use self::timing::{
     DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, MEGABYTES_A_SECOND, OPERATION_SECONDS,
@@ -53,7 +53,7 @@ use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::restarts;
 use crate::fields::{PullPolicy, reword};
 use crate::redis::replication::Replication;
-use crate::redis::takeover::Takeover;
+use crate::redis::takeover::TakeoverSettings;
 
 /// The chart's name.
 pub const CHART: &str = "redis";
@@ -76,11 +76,11 @@ redis_values! {
         access {
             /// Access from outside the Kubernetes cluster. In-cluster clients keep using the existing Service.
             #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
-            outside: Outside = Outside::default(),
+            outside: ExternalAccess = ExternalAccess::default(),
             /// Optional proxy for clients that should not connect to Redis directly.
             #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "服务器之前的 HAProxy，供不应直接访问服务器的客户端使用。"))]
             #[schemars(transform = crate::fields::rolled_out)]
-            haproxy: Haproxy<Outside> = Haproxy::default(),
+            haproxy: Haproxy<ExternalAccess> = Haproxy::default(),
         }
         sites {
             /// A standby at another site, for disaster recovery.
@@ -90,7 +90,7 @@ redis_values! {
             /// Migrate the data of a master from another chart or an operator.
             #[serde(default)]
             #[schemars(title = "Takeover", extend("x-title-zh" = "接管", "x-help-zh" = "从其他 Chart 或 Operator 的主节点迁移数据。"))]
-            takeover: Takeover = Takeover::default(),
+            takeover: TakeoverSettings = TakeoverSettings::default(),
         }
     }
     backup: RedisBackup,
@@ -137,7 +137,7 @@ fn reworded(schema: &mut Schema) {
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 impl Default for Server {
     fn default() -> Self {
@@ -157,7 +157,7 @@ impl Default for Memory {
     fn default() -> Self {
         Self {
             percent: 0,
-            policy: Eviction::Nothing,
+            policy: EvictionPolicy::Nothing,
         }
     }
 }
@@ -170,7 +170,7 @@ impl Default for Persistence {
             save_points: save_points
                 .map(|(seconds, changes)| SavePoint { seconds, changes })
                 .into(),
-            flush: Flush::EverySecond,
+            flush: FsyncPolicy::EverySecond,
             rewrite_percent: 100,
             rewrite_least_megabytes: 64,
             storage: storage("8Gi"),
@@ -196,7 +196,7 @@ impl Default for Metrics {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fields::Bytes;
+    use crate::fields::ByteQuantity;
     use crate::redis::servers::ServerValues;
 
     #[test]
@@ -215,7 +215,7 @@ mod tests {
         assert_eq!(values.stop_seconds(), 60 + 32);
         assert_eq!(values.estimate_seconds(), 600 + 92 + 300);
         assert_eq!(values.deadline_seconds(), 3600);
-        values.server.resources.limits.memory = Bytes("128Gi".to_owned());
+        values.server.resources.limits.memory = ByteQuantity("128Gi".to_owned());
         assert_eq!(values.deadline_seconds(), 600 + 60 + 4096 + 300 + 600);
         values.hook.deadline_seconds = 7000;
         assert_eq!(values.deadline_seconds(), 7000);

@@ -11,7 +11,7 @@ use crate::fields::network::{KEY_OR_EMPTY_PATTERN, RANGE_PATTERN, ServiceType};
 /// Access from outside the Kubernetes cluster. Clients inside it keep using the existing Service.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Outside {
+pub struct ExternalAccess {
     /// `NodePort` and `LoadBalancer` create a separate Service for external clients.
     #[schemars(title = "Service type")]
     #[schemars(extend("x-title-zh" = "Service 类型", "x-help-zh" = "NodePort 和 LoadBalancer 会为外部客户端另建一个 Service。", "x-level" = "basic", "x-mutability" = "online"))]
@@ -39,7 +39,10 @@ pub struct Outside {
     pub annotations: BTreeMap<String, String>,
 }
 
-impl Default for Outside {
+/// The former name of [`ExternalAccess`].
+pub use self::ExternalAccess as Outside;
+
+impl Default for ExternalAccess {
     fn default() -> Self {
         Self {
             kind: ServiceType::ClusterIP,

@@ -52,7 +52,7 @@ pub struct SavePoint {
 
 /// The fsync policy of the append-only file (`appendfsync`).
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Flush {
+pub enum FsyncPolicy {
     /// Before each write is acknowledged (`always`).
     #[schemars(extend("x-help-zh" = "确认写入之前"))]
     Always,
@@ -64,7 +64,10 @@ pub enum Flush {
     Never,
 }
 
-impl Flush {
+/// The former name of [`FsyncPolicy`].
+pub use self::FsyncPolicy as Flush;
+
+impl FsyncPolicy {
     /// The corresponding value of the `appendfsync` directive.
     #[must_use]
     pub const fn word(self) -> &'static str {
@@ -92,7 +95,7 @@ pub struct Persistence {
     /// When the AOF is flushed to disk (`appendfsync`).
     #[schemars(title = "AOF fsync policy")]
     #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "AOF 刷盘策略", "x-help-zh" = "AOF 文件的内容何时落盘（appendfsync）。", "x-level" = "basic", "x-mutability" = "online"))]
-    pub flush: Flush,
+    pub flush: FsyncPolicy,
     /// AOF growth that triggers a rewrite (`auto-aof-rewrite-percentage`). 0 disables automatic rewrites.
     #[schemars(title = "AOF rewrite percentage", range(min = 0, max = 10_000))]
     #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "AOF 重写百分比", "x-help-zh" = "AOF 文件增长多少后重写（auto-aof-rewrite-percentage）。0 表示从不重写。", "x-unit" = "%", "x-level" = "expert", "x-mutability" = "online"))]

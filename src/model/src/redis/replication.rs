@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::patterns;
 pub use super::role::Role;
-use super::takeover::{SourceWrites, Takeover};
-use crate::risk::{Assessment, RiskKind};
+use super::takeover::{SourceWritePolicy, TakeoverSettings};
+use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::rules::prelude::*;
 
 /// Replication between sites.
@@ -70,9 +70,9 @@ impl Replication {
     pub(crate) fn assess(
         &self,
         new: &Self,
-        takeover: &Takeover,
+        takeover: &TakeoverSettings,
         has_sentinels: bool,
-        assessment: &mut Assessment,
+        assessment: &mut UpgradeAssessment,
     ) {
         let role = ["replication.role"];
         if has_sentinels && self.role == Role::None && new.role == Role::Standby {
@@ -107,7 +107,7 @@ impl Replication {
             );
             assessment.warn(RiskKind::DataLoss, &all, text);
         } else if self.role == Role::Standby && takeover.enabled {
-            if takeover.source_writes == SourceWrites::Continue {
+            if takeover.source_writes == SourceWritePolicy::Continue {
                 assessment.refuse(
                     &role,
                     (
@@ -137,7 +137,7 @@ const STALE: Text = message!("true with role {}", ROLE);
 
 /// Rejects `forcePromotion` or `discardLocalData` when left set after a role change, because the flag would silently confirm the next role
 /// change.
-pub(crate) const CONFIRMATIONS_MATCH_ROLE: Spec = Spec {
+pub(crate) const CONFIRMATIONS_MATCH_ROLE: RuleSpec = RuleSpec {
     id: "confirmation-matches-role",
     allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",
     hint: "set the field to false; it confirms a single role change",

@@ -5,11 +5,11 @@ use super::Values;
 use super::authentication::{Authentication, PasswordSource};
 use super::image_rules::contradicts;
 use super::persistence::PersistenceMode;
-use super::server::Eviction;
+use super::server::EvictionPolicy;
 use super::servers::ServerValues;
 use crate::fields::StorageMode;
-use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::UpgradeAssessment;
 
 const PASSWORD: [&str; 3] = [
     "authentication.source",
@@ -24,7 +24,7 @@ pub(crate) fn servers<V: ServerValues>(
     old: &V,
     new: &V,
     replicas: u32,
-    assessment: &mut Assessment,
+    assessment: &mut UpgradeAssessment,
 ) {
     let (before, after) = (old.groups(), new.groups());
     // If the image tag is pinned and unchanged, a lower `version` only corrects the value and is
@@ -118,7 +118,7 @@ pub(crate) fn servers<V: ServerValues>(
     assess_modules(old, new, assessment);
 }
 
-fn assess_modules<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment) {
+fn assess_modules<V: ServerValues>(old: &V, new: &V, assessment: &mut UpgradeAssessment) {
     let has_bundled = |values: &V| {
         values
             .groups()
@@ -146,8 +146,8 @@ fn assess_modules<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment
     }
 }
 
-fn assess_memory<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment) {
-    let evicts = |values: &V| values.groups().memory.policy != Eviction::Nothing;
+fn assess_memory<V: ServerValues>(old: &V, new: &V, assessment: &mut UpgradeAssessment) {
+    let evicts = |values: &V| values.groups().memory.policy != EvictionPolicy::Nothing;
     let limit = |values: &V| values.groups().server.resources.limits.memory.mebibytes();
     let shrinks = new.data_megabytes() < old.data_megabytes();
     let paths = [MEMORY_LIMIT, "memory", "persistence.mode"];
@@ -175,7 +175,7 @@ fn assess_memory<V: ServerValues>(old: &V, new: &V, assessment: &mut Assessment)
 }
 
 /// Assesses a standalone server.
-pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment) {
+pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     old.replication
         .assess(&new.replication, &new.takeover, false, assessment);
     servers(old, new, 0, assessment);
@@ -211,7 +211,7 @@ pub(crate) fn shared_password(
     old: &Authentication,
     new: &Authentication,
     can_enable: bool,
-    assessment: &mut Assessment,
+    assessment: &mut UpgradeAssessment,
 ) {
     let source = ["authentication.source"];
     if new.source == PasswordSource::None {
@@ -256,7 +256,7 @@ pub(crate) fn shared_password(
 }
 
 /// The paths of the changed fields that restart Redis servers. `alerts.enabled` is excluded, because it restarts only Sentinels.
-pub(crate) fn server_restarts(assessment: &Assessment) -> Vec<String> {
+pub(crate) fn server_restarts(assessment: &UpgradeAssessment) -> Vec<String> {
     let mut paths = assessment.restarts_outside("sentinels");
     paths.retain(|path| path != "alerts.enabled");
     paths

@@ -21,7 +21,7 @@ const TLS_PORT: Int = HAS_NODE_PORTS.select(&int("outside.tlsNodePort"), &number
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::memory_fits(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "nothing-kept-needs-no-volume",
         allowed: "EmptyDir while persistence.mode is None",
         hint: "set persistence.storage.mode to EmptyDir, or set persistence.mode to Snapshots, AppendOnly or Both",
@@ -55,7 +55,7 @@ pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::threads_are_of_version_6(),
     rules_of_servers::tls_is_of_version_6(),
     rules_of_servers::tls_has_certificates(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
         hint: "set the port to 0 to let Kubernetes assign one",
@@ -88,7 +88,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-differ",
         allowed: "0, or a port that no other NodePort field uses",
         hint: "choose another port, or set it to 0 to let Kubernetes assign one",
@@ -120,7 +120,7 @@ pub const RULES: &[Rule<Values>] = &[
     }),
     rules_of_servers::configuration_is_not_owned(),
     shared_rules::release_name_makes_services(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis is omitted if the name already contains redis",
@@ -152,7 +152,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -175,7 +175,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",

@@ -10,7 +10,7 @@ use super::servers::ServerValues;
 use super::small_volume::{COPIES_OF_APPEND_ONLY_FILES, COPIES_OF_SNAPSHOTS};
 use crate::rules::prelude::*;
 use crate::rules::select::select;
-use crate::rules::{Example, common, pods, shared};
+use crate::rules::{RuleTestCase, common, pods, shared};
 
 /// The `redis.conf` directives that users may not set, in addition to those matching [`OWNED_PREFIXES`].
 ///
@@ -141,7 +141,7 @@ pub const fn memory_fits<V: ServerValues>() -> Rule<V> {
     const LIMIT: Text = text("server.resources.limits.memory");
     const FOUND: Text = message!("{} MB of maxmemory with a limit of {}", DATA, LIMIT);
     const TOTAL: Int = DATA.plus(&number(MEMORY_BESIDE_DATA));
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "memory-fits",
         allowed: "a maxmemory of at least 16 MB and at most the memory limit minus 24 MB",
         hint: "raise server.resources.limits.memory or change memory.percent",
@@ -180,7 +180,7 @@ pub const fn volume_holds_data<V: ServerValues>() -> Rule<V> {
         &number(COPIES_OF_SNAPSHOTS),
         &number(COPIES_OF_APPEND_ONLY_FILES),
     );
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "volume-holds-data",
         allowed: "at least 2 times maxmemory with RDB snapshots, or 3 times with AOF, to leave room for rewrites",
         hint: "raise persistence.storage.size or lower memory.percent",
@@ -233,7 +233,7 @@ pub const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
     const PATH: &str = "server.pod.terminationGracePeriodSeconds";
     const SET: Int = int(PATH);
     const NEEDED: Int = helper("stopSeconds");
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "grace-period-covers-stop",
         allowed: "0, or at least 60 seconds plus 1 second per 32 MB of the memory limit",
         hint: "set server.pod.terminationGracePeriodSeconds to 0 to derive it automatically; a server that is killed while saving loses data",
@@ -253,7 +253,9 @@ pub const fn grace_period_covers_stop<V: ServerValues>() -> Rule<V> {
 
 /// Requires a hook Job deadline of at least the estimated duration of an operation.
 #[must_use]
-pub const fn deadline_covers_estimate<V: ServerValues>(examples: &'static [Example]) -> Rule<V> {
+pub const fn deadline_covers_estimate<V: ServerValues>(
+    examples: &'static [RuleTestCase],
+) -> Rule<V> {
     let rule = server_rule!(common::deadline_covers_estimate!(
         helper("estimateSeconds"),
         &[
@@ -269,7 +271,7 @@ pub const fn deadline_covers_estimate<V: ServerValues>(examples: &'static [Examp
 #[must_use]
 pub const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
     const THREADS: Int = int("tuning.threads");
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "threads-are-of-version-6",
         allowed: "1 on versions before 6.0",
         hint: "set tuning.threads to 1, or set version to Redis 6.0 or newer",
@@ -291,7 +293,7 @@ pub const fn threads_are_of_version_6<V: ServerValues>() -> Rule<V> {
 /// Refuses TLS before Redis 6.0, which introduced it.
 #[must_use]
 pub const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "tls-is-of-version-6",
         allowed: "TLS only on version 6.0 or newer",
         hint: "set version to Redis 6.0 or newer, or clear tls.secretName",
@@ -312,7 +314,7 @@ pub const fn tls_is_of_version_6<V: ServerValues>() -> Rule<V> {
 /// Requires a certificate Secret when TLS is enforced.
 #[must_use]
 pub const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         examples: &[
             accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
             refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
@@ -324,7 +326,7 @@ pub const fn tls_has_certificates<V: ServerValues>() -> Rule<V> {
 /// Refuses `redis.conf` directives that the chart manages.
 #[must_use]
 pub const fn configuration_is_not_owned<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         id: "configuration-is-not-owned",
         allowed: "keys that the chart does not manage",
         hint: "remove the key; the chart does not support overriding it",
@@ -374,7 +376,7 @@ pub const fn requests_are_within_limits<V: ServerValues>() -> Rule<V> {
 /// Refuses labels that the chart sets itself.
 #[must_use]
 pub const fn labels_are_not_owned<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -431,7 +433,7 @@ pub const fn volumes_are_distinct<V: ServerValues>() -> Rule<V> {
 /// Requires each extra volume mount to refer to one of the extra volumes.
 #[must_use]
 pub const fn mounted_volumes_exist<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         sections: &["server"],
         examples: &[
             accepted(
@@ -467,7 +469,7 @@ pub const fn mounts_are_not_owned<V: ServerValues>() -> Rule<V> {
 /// Requires a label selector or a CIDR in each NetworkPolicy client.
 #[must_use]
 pub const fn network_clients_select<V: ServerValues>() -> Rule<V> {
-    server_rule!(Spec {
+    server_rule!(RuleSpec {
         examples: &[
             accepted(
                 r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{"cidr":"10.0.0.0/8"}]}}"#,

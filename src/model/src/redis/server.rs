@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::{
-    EnvironmentVariable, NAME_OR_EMPTY_PATTERN, Named, PassThroughObject, PullPolicy, Resources,
-    annotations_schema, labels_schema,
+    EnvironmentVariable, NAME_OR_EMPTY_PATTERN, NamedVolumeOrMount, PassThroughObject, PullPolicy,
+    Resources, annotations_schema, labels_schema,
 };
 
 /// Matches an image repository, or the empty string.
@@ -70,11 +70,11 @@ pub struct ServerPod {
     /// Additional pod volumes, in Kubernetes format (`volumes`).
     #[schemars(title = "Extra volumes")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes（volumes）。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub volumes: Vec<Named>,
+    pub volumes: Vec<NamedVolumeOrMount>,
     /// Mounts of the extra volumes, in Kubernetes format (`volumeMounts`).
     #[schemars(title = "Extra volume mounts")]
     #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷挂载", "x-help-zh" = "附加卷在服务器容器中的挂载，写法同 Kubernetes（volumeMounts）。", "x-level" = "expert", "x-mutability" = "restart"))]
-    pub volume_mounts: Vec<Named>,
+    pub volume_mounts: Vec<NamedVolumeOrMount>,
     /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
     #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -142,7 +142,7 @@ pub struct Server {
 /// The eviction policy (`maxmemory-policy`), with the names that Redis uses.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Eviction {
+pub enum EvictionPolicy {
     /// Reject writes and evict nothing.
     #[serde(rename = "noeviction")]
     #[schemars(extend("x-help-zh" = "拒绝写入，不淘汰任何键"))]
@@ -170,6 +170,9 @@ pub enum Eviction {
     VolatileTtl,
 }
 
+/// The former name of [`EvictionPolicy`].
+pub use self::EvictionPolicy as Eviction;
+
 /// The share of the memory limit that data may use, and the eviction policy.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -182,13 +185,13 @@ pub struct Memory {
     /// Which keys to evict when `maxmemory` is reached (`maxmemory-policy`).
     #[schemars(title = "Eviction policy")]
     #[schemars(extend("x-title-zh" = "淘汰策略", "x-help-zh" = "数据内存用满时的处理方式（maxmemory-policy）。", "x-level" = "basic", "x-mutability" = "online"))]
-    pub policy: Eviction,
+    pub policy: EvictionPolicy,
 }
 
 /// Fields of `server` in the Redis charts.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Resize {
+pub(crate) struct InPlaceResizeFields {
     /// Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on `pods/resize` to enable it.
     #[schemars(title = "Resize in place")]
     #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]

@@ -15,7 +15,7 @@ use super::timing::{
 use super::tls::Tls;
 use super::tuning::Tuning;
 use super::version::Version;
-use crate::fields::hook::Hook;
+use crate::fields::hook::HookJobSettings;
 use crate::fields::network::NetworkPolicy;
 
 /// A borrowed view of the field groups that all Redis charts have.
@@ -41,7 +41,7 @@ pub struct SharedFieldGroups<'a> {
     /// The exporter and its `ServiceMonitor`.
     pub metrics: &'a Metrics,
     /// The settings of the hook Jobs.
-    pub hook: &'a Hook,
+    pub hook: &'a HookJobSettings,
 }
 
 /// The former name of [`SharedFieldGroups`].

@@ -13,7 +13,7 @@ pub(crate) const HAPROXY_PORT: Int = int("haproxy.service.nodePort");
 pub(crate) const HAPROXY_TLS_PORT: Int = int("haproxy.service.tlsNodePort");
 
 /// Rejects `EmptyDir` for the section's volume.
-pub(crate) const VOLUME_PERSISTS: Check =
+pub(crate) const VOLUME_PERSISTS: RuleStatement =
     reject(text("{section}.storage.mode")).when(&[text("{section}.storage.mode").is("EmptyDir")]);
 
 /// Rejects `$port` if it is set and equals one of the `$other` ports.
@@ -77,7 +77,7 @@ macro_rules! chart_values {
                 $crate::redis::settings::managed_keys(online)
             }
 
-            fn assess(&self, new: &Self, assessment: &mut $crate::risk::Assessment) {
+            fn assess(&self, new: &Self, assessment: &mut $crate::risk::UpgradeAssessment) {
                 $risks(self, new, assessment);
             }
 

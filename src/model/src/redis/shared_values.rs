@@ -95,7 +95,7 @@ macro_rules! redis_values {
             /// Helm hook Jobs that run operations before and after an upgrade.
             #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
             #[schemars(transform = $crate::fields::restarts::nothing)]
-            pub hook: $crate::fields::hook::Hook,
+            pub hook: $crate::fields::hook::HookJobSettings,
         }
 
         impl Default for Values {

@@ -46,7 +46,7 @@ impl Default for SourceAuthentication {
 /// How the promotion of a takeover treats writes to the source.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
-pub enum SourceWrites {
+pub enum SourceWritePolicy {
     /// Leave the source unchanged, and refuse the promotion.
     #[default]
     #[schemars(extend("x-help-zh" = "不修改源端，并拒绝提升"))]
@@ -59,11 +59,14 @@ pub enum SourceWrites {
     AlreadyStopped,
 }
 
+/// The former name of [`SourceWritePolicy`].
+pub use self::SourceWritePolicy as SourceWrites;
+
 /// A migration from another chart or an operator.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Takeover {
+pub struct TakeoverSettings {
     /// Treat `replication.primaryHost` as a master that midships does not manage. Install with the role Standby, then change the role to
     /// Primary to cut over.
     #[schemars(title = "Take over a master")]
@@ -74,14 +77,17 @@ pub struct Takeover {
     #[schemars(title = "Writes to the source")]
     #[schemars(extend("x-title-zh" = "源端写入", "x-help-zh" = "提升本 Release 之前如何结束对源端的写入。"))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.2.0"))]
-    pub source_writes: SourceWrites,
+    pub source_writes: SourceWritePolicy,
     /// Password of the source, which can differ from this release's.
     #[schemars(title = "Source authentication")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "源端身份验证", "x-help-zh" = "源端的密码，可与本 Release 的密码不同。"))]
     pub authentication: SourceAuthentication,
 }
 
-impl Takeover {
+/// The former name of [`TakeoverSettings`].
+pub use self::TakeoverSettings as Takeover;
+
+impl TakeoverSettings {
     /// The settings, if a takeover is enabled.
     #[must_use]
     pub fn effective(&self) -> Option<Self> {
@@ -91,7 +97,7 @@ impl Takeover {
 
 /// Requires a `replication.role` while `takeover.enabled` is true. Without one, the release would
 /// start as an empty master instead of replicating the source.
-pub(crate) const TAKEOVER_HAS_ROLE: Spec = Spec {
+pub(crate) const TAKEOVER_HAS_ROLE: RuleSpec = RuleSpec {
     id: "takeover-has-role",
     allowed: "Standby or Primary while takeover.enabled is true",
     hint: "set replication.role to Standby and replication.primaryHost to the source; after the cutover, set takeover.enabled to false",

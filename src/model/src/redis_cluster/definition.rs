@@ -3,8 +3,8 @@
 
 use serde_json::Value;
 
-use super::replication::{self, ClusterSites};
-use super::shards::Redirects;
+use super::replication::{self, ReplicationTopLevelField};
+use super::shards::ClientRedirectFields;
 use super::{CHART, standby_rules};
 use crate::definition::{ChartDefinition, ServerDefinition, server_extensions};
 use crate::redis::definition::{
@@ -13,16 +13,16 @@ use crate::redis::definition::{
 use crate::rules::prelude::*;
 use crate::rules::servers::{service_names_are_free, stop_keeps_data};
 use crate::tls_change;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
     extensions: || {
         family_extensions(
-            server_extensions().add::<ClusterSites>(&[""]),
+            server_extensions().add::<ReplicationTopLevelField>(&[""]),
             &["server.pod"],
         )
-        .add::<Redirects>(&["shards"])
+        .add::<ClientRedirectFields>(&["shards"])
     },
     rules: || {
         let mut rules = family_rules(
@@ -35,7 +35,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     servers: Some(ServerDefinition {
         service_roles: &[["Client", "Any ready server.", "任意就绪的服务器"]],
         catalog: &crate::monitoring::redis::CATALOG,
-        quorum: Some(Quorum {
+        quorum: Some(QuorumMembers {
             field: "shards.count",
             component: None,
         }),

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use schemars::Schema;
 
-use self::outside::Outside;
+use self::outside::ClusterExternalAccess;
 use self::shards::Shards;
 use crate::fields::{restarts, reword};
 use crate::redis::backup::ClusterBackup;
@@ -59,7 +59,7 @@ redis_values! {
         access {
             /// Access to each server from outside the pod network.
             #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "Pod 网络之外的客户端如何访问每台服务器。"))]
-            outside: Outside = Outside::default(),
+            outside: ClusterExternalAccess = ClusterExternalAccess::default(),
         }
         sites {
             /// Placement that survives the loss of an availability zone.
@@ -169,7 +169,7 @@ impl Values {
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 #[cfg(test)]
 mod tests {

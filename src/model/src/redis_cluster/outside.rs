@@ -19,7 +19,7 @@ const APART: u16 = 400;
 /// Clients inside it keep working.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Outside {
+pub struct ClusterExternalAccess {
     /// Create a `LoadBalancer` Service per server (version 7.0 or later). Redirects then use host names, which your external DNS
     /// must resolve to the load balancers.
     #[schemars(title = "Enable load balancers")]
@@ -62,7 +62,10 @@ pub struct Outside {
     pub annotations: BTreeMap<String, String>,
 }
 
-impl Default for Outside {
+/// The former name of [`ClusterExternalAccess`].
+pub use self::ClusterExternalAccess as Outside;
+
+impl Default for ClusterExternalAccess {
     fn default() -> Self {
         Self {
             load_balancers: false,
@@ -78,7 +81,7 @@ impl Default for Outside {
     }
 }
 
-impl Outside {
+impl ClusterExternalAccess {
     /// The first server's plaintext, TLS and bus node ports, each as the field's path, the port, and whether it is in use.
     #[must_use]
     pub const fn first_ports(&self, tls: &Tls) -> [(&'static str, u16, bool); 3] {

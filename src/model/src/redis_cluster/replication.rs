@@ -7,8 +7,8 @@ use crate::backup::{Location, RELEASE_PATTERN};
 use crate::fields::NAME_OR_EMPTY_PATTERN;
 use crate::redis::replication::Replication;
 use crate::redis::role::Role;
-use crate::redis::takeover::Takeover;
-use crate::risk::Assessment;
+use crate::redis::takeover::TakeoverSettings;
+use crate::risk::UpgradeAssessment;
 use crate::view::ReleaseValues;
 
 /// Matches an RFC 3339 time with optional seconds, or the empty string. Relative times are excluded, because a retry would shift them.
@@ -17,7 +17,7 @@ pub const TIME_PATTERN: &str = "^([0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2
 /// Top-level fields of `redis-cluster`.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ClusterSites {
+pub(super) struct ReplicationTopLevelField {
     /// A standby in another region, which follows the continuous backup of the primary.
     #[schemars(title = "Cross-site replication")]
     #[schemars(extend("x-title-zh" = "跨站点复制", "x-help-zh" = "位于其他地域的备站点，跟随主站点的持续备份。"))]
@@ -108,7 +108,11 @@ impl ClusterReplication {
 }
 
 /// Adds the consequences of a role change, given the complete values of a `redis-cluster` release.
-pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+pub(super) fn assess(
+    old: ReleaseValues<'_>,
+    new: ReleaseValues<'_>,
+    assessment: &mut UpgradeAssessment,
+) {
     let [old, new] = [old, new].map(|values| {
         let replication = values.replication().parse::<ClusterReplication>();
         replication.unwrap_or_default().common()
@@ -121,6 +125,6 @@ pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment:
         (Role::None, Role::Standby) | (Role::Standby, Role::None) => {
             assessment.refuse(&["replication.role"], reason);
         }
-        _ => old.assess(&new, &Takeover::default(), false, assessment),
+        _ => old.assess(&new, &TakeoverSettings::default(), false, assessment),
     }
 }

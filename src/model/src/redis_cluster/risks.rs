@@ -2,7 +2,7 @@
 
 use super::Values;
 use crate::redis::risks;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 
 const NODE_PORTS: [&str; 4] = [
     "outside.nodePorts",
@@ -11,7 +11,7 @@ const NODE_PORTS: [&str; 4] = [
     "outside.firstBusNodePort",
 ];
 
-pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     if !new.version.has_hostnames() {
         if old.outside.node_ports {
             assessment.refuse(

@@ -37,11 +37,11 @@ const OVERLAPS_PLAINTEXT: Bool = FIRST.distance(&int("outside.firstNodePort")).a
 const OVERLAPS_TLS: Bool = FIRST
     .distance(&int("outside.firstTlsNodePort"))
     .at_most(&SPAN);
-const REPORT_RANGE: Check = report("outside.{section}", message!("{} to {}", FIRST, LAST));
+const REPORT_RANGE: RuleStatement = report("outside.{section}", message!("{} to {}", FIRST, LAST));
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "servers-know-themselves",
         allowed: "StorageClass or HostPath, because nodes.conf must survive pod recreation",
         hint: "set persistence.storage.mode to StorageClass; without persistence, a small persistence.storage.size is enough",
@@ -56,7 +56,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "replicas-have-other-nodes",
         allowed: "Soft or None when shards have replicas and the node selector matches a single node",
         hint: "set shards.antiAffinity to Soft, or widen server.pod.nodeSelector; otherwise the replicas stay Pending",
@@ -77,7 +77,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "volumes-are-kept-alike",
         allowed: "the same as persistence.storage.onUninstall",
         hint: "set persistence.storage.onScaleIn and persistence.storage.onUninstall to the same value; scale-in deletes a shard's StatefulSet, just as uninstall does",
@@ -100,7 +100,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "cluster-has-one-database",
         allowed: "1",
         hint: "remove tuning.databases; Redis Cluster supports only database 0",
@@ -130,7 +130,7 @@ pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::threads_are_of_version_6(),
     rules_of_servers::tls_is_of_version_6(),
     rules_of_servers::tls_has_certificates(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "load-balancers-need-names",
         allowed: "false on versions before 7.0, which cannot redirect clients by host name",
         hint: "use outside.nodePorts instead, or set version to Redis 7.0 or newer",
@@ -147,7 +147,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "servers-are-reached-in-one-way",
         allowed: "false while outside.loadBalancers is true, because a server advertises only one endpoint",
         hint: "enable either outside.loadBalancers or outside.nodePorts",
@@ -163,7 +163,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-reach-the-last-server",
         allowed: "a port range, five ports per shard, that ends at 32767 or lower",
         hint: "choose a lower first port, or lower shards.count",
@@ -193,7 +193,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-of-servers-differ",
         allowed: "client, TLS and cluster bus port ranges that do not overlap; each has five ports per shard",
         hint: "set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart",
@@ -229,7 +229,7 @@ pub const RULES: &[Rule<Values>] = &[
     }),
     rules_of_servers::configuration_is_not_owned(),
     shared_rules::release_name_makes_services(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis-cluster is omitted if the name already contains redis-cluster",
@@ -250,7 +250,7 @@ pub const RULES: &[Rule<Values>] = &[
     }),
     rules_of_servers::requests_are_within_limits(),
     rules_of_servers::labels_are_not_owned(),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",

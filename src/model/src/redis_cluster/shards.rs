@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fields::{AntiAffinity, Spread};
+use crate::fields::{AntiAffinity, TopologySpreadConstraint};
 
 /// The minimum number of shards. With two, losing one master leaves no majority to authorize a failover.
 pub const FEWEST_SHARDS: u32 = 3;
@@ -48,7 +48,7 @@ pub struct Shards {
     /// Spread the pods of each shard across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "每个分片的 Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub topology_spread: Vec<Spread>,
+    pub topology_spread: Vec<TopologySpreadConstraint>,
 }
 
 impl Default for Shards {
@@ -80,10 +80,13 @@ impl Shards {
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[non_exhaustive]
-pub struct Redirects {
+pub struct ClientRedirectFields {
     /// Redirect clients to a Service name for each server, which survives a restart, instead of the pod IP. Recommended if all clients
     /// resolve cluster DNS names. It has no effect before version 7.0, or with TLS, load balancers or `NodePort` Services.
     #[schemars(title = "Announce host names")]
     #[schemars(extend("x-title-zh" = "公布主机名", "x-help-zh" = "将客户端重定向到每个节点各自的 Service 名称（重启后不变），而不是 Pod IP。所有客户端都能解析集群 DNS 名称时建议开启。7.0 之前，或启用 TLS、负载均衡器、NodePort 时不起作用。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.7.0"))]
     pub announce_hostnames: bool,
 }
+
+/// The former name of [`ClientRedirectFields`].
+pub use self::ClientRedirectFields as Redirects;

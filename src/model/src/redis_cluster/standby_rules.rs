@@ -34,7 +34,7 @@ const HAS_ROLE: Bool = ROLE.is("None").not();
 const VERSION: Text = text("version");
 const MODE: Text = text("persistence.mode");
 
-const SITES_RECORD_SEPARATELY: Spec = Spec {
+const SITES_RECORD_SEPARATELY: RuleSpec = RuleSpec {
     id: "sites-record-separately",
     allowed: "a prefix other than replication.source.prefix when both sites share the storage and the release name",
     hint: "give each site its own backup.destination.prefix, such as east and west, or set replication.primaryRelease",
@@ -69,7 +69,7 @@ const SITES_RECORD_SEPARATELY: Spec = Spec {
     ],
 };
 
-const CONFIRMATIONS: Spec = Spec {
+const CONFIRMATIONS: RuleSpec = RuleSpec {
     examples: &[
         accepted(site!("Primary", r#","forcePromotion":true"#, "")),
         refused(
@@ -84,7 +84,7 @@ const CONFIRMATIONS: Spec = Spec {
     ..CONFIRMATIONS_MATCH_ROLE
 };
 
-const PROMOTION_TIME_IS_FORCED: Spec = Spec {
+const PROMOTION_TIME_IS_FORCED: RuleSpec = RuleSpec {
     id: "promotion-time-is-forced",
     allowed: "empty, unless replication.forcePromotion is true",
     hint: "a promotion to a time leaves out later writes: set replication.forcePromotion to true, or clear the time",
@@ -108,7 +108,7 @@ const PROMOTION_TIME_IS_FORCED: Spec = Spec {
     ],
 };
 
-const ROLE_IS_POSSIBLE: Spec = Spec {
+const ROLE_IS_POSSIBLE: RuleSpec = RuleSpec {
     id: "site-role-is-possible",
     allowed: "None, unless the version is 7.0 or later",
     hint: "upgrade the servers first, or set it to None",
@@ -132,7 +132,7 @@ const ROLE_IS_POSSIBLE: Spec = Spec {
     ],
 };
 
-const STANDBY_KEEPS_ITS_DATA: Spec = Spec {
+const STANDBY_KEEPS_ITS_DATA: RuleSpec = RuleSpec {
     id: "standby-keeps-its-data",
     allowed: "any mode but None on a standby",
     hint: "choose another persistence.mode; a promotion restarts the servers from their files",
@@ -149,7 +149,7 @@ const STANDBY_KEEPS_ITS_DATA: Spec = Spec {
     ],
 };
 
-const ROLE_CAN_RESTART_SERVERS: Spec = Spec {
+const ROLE_CAN_RESTART_SERVERS: RuleSpec = RuleSpec {
     id: "site-role-can-restart-servers",
     allowed: "any optional command but SHUTDOWN while replication.role is set",
     hint: "a role change restarts the servers with SHUTDOWN; deny it to applications in the rules of authentication.users",

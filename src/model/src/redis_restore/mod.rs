@@ -12,7 +12,7 @@ pub use self::live_source::LiveSource;
 use crate::backup::location::PATH_PATTERN;
 use crate::backup::{ID_PATTERN, Location, RELEASE_PATTERN, Restore};
 use crate::definition::ChartDefinition;
-use crate::fields::hook::Hook;
+use crate::fields::hook::HookJobSettings;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
@@ -24,7 +24,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition::of_operation(CHA
 
 /// The policy for data that already exists in the target of a restore.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Overwrite {
+pub enum OverwritePolicy {
     /// Refuse a target that has keys.
     #[default]
     #[schemars(extend("x-help-zh" = "目标中已有键时拒绝恢复"))]
@@ -36,6 +36,9 @@ pub enum Overwrite {
     #[schemars(extend("x-help-zh" = "先删除所有键和函数"))]
     Everything,
 }
+
+/// The former name of [`OverwritePolicy`].
+pub use self::OverwritePolicy as Overwrite;
 
 /// The target's password.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -121,7 +124,7 @@ pub struct Values {
     #[schemars(title = "Overwrite existing data")]
     #[schemars(extend("x-title-zh" = "覆盖已有数据", "x-help-zh" = "如何处理目标中的数据。被覆盖的数据只能通过备份找回，helm rollback 和 helm uninstall 都无法找回。"))]
     #[schemars(extend("x-level" = "basic", "x-mutability" = "online"))]
-    pub overwrite: Overwrite,
+    pub overwrite: OverwritePolicy,
     /// Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten.
     #[serde(default = "default_backup_first")]
     #[schemars(title = "Back up first")]
@@ -165,7 +168,7 @@ pub struct Values {
     /// Helm hook Job that runs the restore.
     #[schemars(title = "Hook Job", transform = crate::fields::restarts::nothing)]
     #[schemars(extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行恢复的 Helm Hook Job。"))]
-    pub hook: Hook,
+    pub hook: HookJobSettings,
 }
 
 const fn default_backup_first() -> bool {
@@ -182,7 +185,7 @@ impl Default for Values {
             backup: Restore::default().backup,
             files: Vec::new(),
             identity_secret_name: String::new(),
-            overwrite: Overwrite::Never,
+            overwrite: OverwritePolicy::Never,
             backup_first: default_backup_first(),
             skip_memory_check: false,
             authentication: Authentication::default(),

@@ -1,8 +1,8 @@
 //! Validation rules of the `redis-restore` chart.
 
-use super::{CHART, Overwrite, Values};
+use super::{CHART, OverwritePolicy, Values};
 use crate::model::ChartValues;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
@@ -28,7 +28,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonLabels", "hook.labels"],
         examples: &[
             accepted(with_target!(r#""commonLabels":{"team":"orders"}"#)),
@@ -39,7 +39,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonAnnotations", "hook.annotations"],
         examples: &[
             accepted(with_target!(r#""commonAnnotations":{"team":"orders"}"#)),
@@ -50,7 +50,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "a full name of at most 59 characters",
         hint: "choose a shorter release name",
@@ -78,8 +78,8 @@ impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [Rule<Self>] = RULES;
 
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
-        if new.overwrite != Overwrite::Never {
+    fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
+        if new.overwrite != OverwritePolicy::Never {
             let text = (
                 "The restore overwrites data in the target.",
                 "恢复会覆盖目标中的数据。",

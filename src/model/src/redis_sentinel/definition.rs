@@ -3,14 +3,14 @@
 
 use super::CHART;
 use crate::definition::{ChartDefinition, ServerDefinition, server_extensions};
-use crate::fields::claims::Claims;
+use crate::fields::claims::PvcFields;
 use crate::redis::definition::{
     IS_OWN_SERVICE, PRODUCT, STOP_KEEPS_DATA, family_extensions, family_rules, restart_refusal,
 };
 use crate::rules::prelude::*;
 use crate::rules::servers::{ROLE, service_names_are_free};
 use crate::tls_change;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 
 pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     name: CHART,
@@ -19,7 +19,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             server_extensions(),
             &["server.pod", "sentinels.pod", "haproxy.pod"],
         )
-        .add::<Claims>(&["sentinels.storage"])
+        .add::<PvcFields>(&["sentinels.storage"])
         .resources(&["sentinels", "haproxy"])
     },
     rules: || {
@@ -51,7 +51,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             ],
         ],
         catalog: &crate::monitoring::redis::CATALOG,
-        quorum: Some(Quorum {
+        quorum: Some(QuorumMembers {
             field: "sentinels.count",
             component: Some("sentinel"),
         }),
@@ -63,7 +63,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     }),
 };
 
-const MASTER_SERVICE_HAS_HAPROXY: Spec = Spec {
+const MASTER_SERVICE_HAS_HAPROXY: RuleSpec = RuleSpec {
     id: "master-service-has-haproxy",
     allowed: "Master only with HAProxy, which follows failovers",
     hint: "set haproxy.enabled to true, which restarts no server",

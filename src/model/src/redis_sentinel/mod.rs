@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use schemars::Schema;
 
 use self::haproxy::HaproxyService;
-use self::outside::Outside;
+use self::outside::SentinelExternalAccess;
 use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
 use crate::fields::{restarts, reword};
@@ -27,7 +27,7 @@ use crate::redis::replication::Replication;
 use crate::redis::server::Server;
 use crate::redis::servers::online;
 use crate::redis::shared_values::{self, redis_values};
-use crate::redis::takeover::Takeover;
+use crate::redis::takeover::TakeoverSettings;
 use crate::redis::tuning::Tuning;
 use crate::zones::Zones;
 
@@ -76,7 +76,7 @@ redis_values! {
         access {
             /// Access for Sentinel-aware clients outside the Kubernetes cluster.
             #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外查询 Sentinel 的客户端如何访问 Sentinel 和服务器。"))]
-            outside: Outside = Outside::default(),
+            outside: SentinelExternalAccess = SentinelExternalAccess::default(),
             /// A single endpoint for clients without Sentinel support, inside or outside the cluster.
             #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "供不查询 Sentinel 的客户端使用的统一地址，也可对集群外开放。"))]
             #[schemars(transform = crate::fields::rolled_out)]
@@ -94,7 +94,7 @@ redis_values! {
             /// Migrate the data of a master from another chart or an operator.
             #[serde(default)]
             #[schemars(title = "Takeover", extend("x-title-zh" = "接管", "x-help-zh" = "从其他 Chart 或 Operator 的主节点迁移数据。"))]
-            takeover: Takeover = Takeover::default(),
+            takeover: TakeoverSettings = TakeoverSettings::default(),
         }
     }
     backup: RedisBackup,
@@ -168,7 +168,7 @@ fn reworded(schema: &mut Schema) {
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 #[cfg(test)]
 mod tests {

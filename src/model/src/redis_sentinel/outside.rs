@@ -23,7 +23,7 @@ const _: () = assert!(super::sentinels::MOST_SENTINELS <= SENTINELS_ABOVE as u32
 /// working, and no pod restarts.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Outside {
+pub struct SentinelExternalAccess {
     /// Type of the per-pod Services. Sentinel returns in-cluster host names (IPs before 6.2), so external DNS or the client must
     /// map them to these Services; otherwise use `haproxy`.
     #[schemars(title = "Service type")]
@@ -52,7 +52,10 @@ pub struct Outside {
     pub annotations: BTreeMap<String, String>,
 }
 
-impl Default for Outside {
+/// The former name of [`SentinelExternalAccess`].
+pub use self::SentinelExternalAccess as Outside;
+
+impl Default for SentinelExternalAccess {
     fn default() -> Self {
         Self {
             kind: ServiceType::ClusterIP,

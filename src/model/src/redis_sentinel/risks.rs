@@ -2,9 +2,9 @@
 
 use super::Values;
 use crate::redis::risks;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 
-pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     old.replication
         .assess(&new.replication, &new.takeover, true, assessment);
     risks::shared_password(

@@ -26,7 +26,7 @@ const FIRST_POD_PORT: Int = int("outside.firstNodePort");
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "sentinels-are-odd",
         allowed: "an odd number",
         hint: "raise or lower sentinels.count by one; an even count tolerates no additional failure",
@@ -37,7 +37,7 @@ pub const RULES: &[Rule<Values>] = &[
             refused(r#"{"sentinels":{"count":4}}"#, &["sentinels.count"]),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "quorum-is-of-sentinels",
         allowed: "0, or at most sentinels.count",
         hint: "set sentinels.quorum to 0 to use a majority",
@@ -50,7 +50,7 @@ pub const RULES: &[Rule<Values>] = &[
             refused(r#"{"sentinels":{"quorum":4}}"#, &["sentinels.quorum"]),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "replicas-for-a-write-exist",
         allowed: "at most servers.replicas",
         hint: "lower servers.minReplicas or raise servers.replicas; if they are equal, writes are rejected while a replica restarts",
@@ -66,7 +66,7 @@ pub const RULES: &[Rule<Values>] = &[
             refused(r#"{"servers":{"minReplicas":3}}"#, &["servers.minReplicas"]),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "strict-anti-affinity-has-nodes",
         allowed: "Soft or None when the node selector matches a single node",
         hint: "set antiAffinity to Soft, or widen the nodeSelector; otherwise all pods but one stay Pending",
@@ -89,7 +89,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "sentinels-remember",
         allowed: "StorageClass or HostPath, because a Sentinel's votes must survive pod recreation",
         hint: "set sentinels.storage.mode to StorageClass; the smallest volume is enough",
@@ -122,7 +122,7 @@ pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::tls_has_certificates(),
     rules_of_servers::configuration_is_not_owned(),
     shared_rules::release_name_makes_services(),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis-sentinel is omitted if the name already contains redis-sentinel",
@@ -137,7 +137,7 @@ pub const RULES: &[Rule<Values>] = &[
             named("redis-sentinel-of-forty-three-characters-12", "{}", &[]),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
         hint: "set the port to 0 to let Kubernetes assign one",
@@ -162,7 +162,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-differ",
         allowed: "0, or a port that no other NodePort field uses",
         hint: "choose another port, or set it to 0 to let Kubernetes assign one",
@@ -192,7 +192,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "node-ports-are-not-those-of-pods",
         allowed: "0, or a port outside the 20 ports that start at outside.firstNodePort",
         hint: "choose another port, or change outside.firstNodePort",
@@ -240,7 +240,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -265,7 +265,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",

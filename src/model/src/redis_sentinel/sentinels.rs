@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::fields::defaults::{resources, storage};
 use crate::fields::{
-    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Resources, Spread, Storage,
-    annotations_schema, labels_schema,
+    AntiAffinity, NAME_OR_EMPTY_PATTERN, PassThroughObject, Resources, Storage,
+    TopologySpreadConstraint, annotations_schema, labels_schema,
 };
 
 /// The smallest number of Sentinels that tolerates the loss of one.
@@ -47,7 +47,7 @@ pub struct SentinelPod {
     /// Spread Sentinels across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Sentinel 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub topology_spread: Vec<Spread>,
+    pub topology_spread: Vec<TopologySpreadConstraint>,
     /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",

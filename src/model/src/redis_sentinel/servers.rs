@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fields::{AntiAffinity, Spread};
+use crate::fields::{AntiAffinity, TopologySpreadConstraint};
 
 /// The upper bound of `servers.replicas`.
 pub const MOST_REPLICAS: u32 = 8;
@@ -33,7 +33,7 @@ pub struct SentinelServers {
     /// Spread servers across zones or other topology domains (`topologySpreadConstraints`).
     #[schemars(title = "Topology spread constraints")]
     #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "服务器在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
-    pub topology_spread: Vec<Spread>,
+    pub topology_spread: Vec<TopologySpreadConstraint>,
 }
 
 impl Default for SentinelServers {

@@ -125,7 +125,7 @@ pub struct DeclaredUser {
 /// Fields of `connectionSecret` in the RocketMQ chart, whose accounts are not values.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ConnectionAccount {
+pub(crate) struct ConnectionSecretUserField {
     /// Secret with the `accessKey` and `secretKey` of an application's account. Leave empty for the administrator.
     #[schemars(title = "Account Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-widget" = "secret", "x-visible-if" = ".enabled == true", "x-title-zh" = "账号 Secret", "x-help-zh" = "包含应用账号的 accessKey 和 secretKey 的 Secret。留空则为管理员。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.3.0"))]

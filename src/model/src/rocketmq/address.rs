@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 /// The address of a name server, `host:port`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Address(pub String);
+pub struct NameServerAddress(pub String);
 
-impl JsonSchema for Address {
+impl JsonSchema for NameServerAddress {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Address".into()
     }

@@ -7,7 +7,7 @@ use crate::rules::prelude::*;
 
 /// Where a broker's advertised host (`brokerIP1`) comes from.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Advertise {
+pub enum AdvertisedHostSource {
     /// The in-cluster DNS name of the broker's Service, which external clients must be able to resolve.
     #[default]
     #[schemars(extend("x-help-zh" = "Broker Service 的集群内域名，集群外客户端须能解析"))]
@@ -23,12 +23,15 @@ pub enum Advertise {
     Host,
 }
 
+/// The former name of [`AdvertisedHostSource`].
+pub use self::AdvertisedHostSource as Advertise;
+
 const MODE: Text = text("outside.advertise");
 const IS_BALANCED: Bool = MODE.is("LoadBalancer");
 
 /// Requires the address that brokers advertise to be exposed. With controllers, node ports are
 /// required too: broker IDs then change, so the hook identifies a broker by its node port.
-pub(super) const ADDRESS_IS_EXPOSED: Spec = Spec {
+pub(super) const ADDRESS_IS_EXPOSED: RuleSpec = RuleSpec {
     id: "advertised-address-is-exposed",
     allowed: "NodeIP or Host with outside.nodePorts; LoadBalancer with outside.loadBalancers, and \
               with controllers also outside.nodePorts",

@@ -3,11 +3,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::backup::continuous::{Continuous, DRILL_SCHEDULE};
+use crate::backup::continuous::{ContinuousBackupSettings, DRILL_SCHEDULE};
 use crate::fields::self_healing::SCHEDULE_PATTERN;
 use crate::rules::prelude::*;
 
-pub(super) const NEEDS_BROKERS: Spec = Spec {
+pub(super) const NEEDS_BROKERS: RuleSpec = RuleSpec {
     id: "backup-needs-brokers",
     allowed: "backup and restore only in a release with brokers",
     hint: "enable it in the brokers' release, which also covers the name servers' KV config",
@@ -27,21 +27,21 @@ pub(super) const NEEDS_BROKERS: Spec = Spec {
 /// Fields of `backup` in the RocketMQ chart.
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct MessageBackup {
+pub(crate) struct MessageBackupFields {
     /// Records messages and consumer offsets in the backup destination, so that you can restore those of any second.
     #[schemars(title = "Point-in-time recovery")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将消息和消费位点记录到备份存储中，以便恢复到任意一秒。"))]
-    continuous: MessageRecording,
+    continuous: ContinuousMessageBackup,
     /// Scheduled proof that the recording can be restored.
     #[schemars(title = "Restore drill")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "恢复演练", "x-help-zh" = "定期验证记录可以恢复。"))]
-    drill: Drill,
+    drill: RestoreDrill,
 }
 
-/// The fields of [`Continuous`], which the hook reads, with the help texts of RocketMQ.
+/// The fields of [`ContinuousBackupSettings`], which the hook reads, with the help texts of RocketMQ.
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct MessageRecording {
+struct ContinuousMessageBackup {
     /// Run a recorder that stores the commit log of each broker group. No broker restarts.
     #[schemars(title = "Enable continuous backup")]
     #[schemars(extend("x-title-zh" = "启用持续备份", "x-help-zh" = "运行记录器以保存每个 Broker 组的 CommitLog。Broker 不会重启。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.5.0"))]
@@ -70,16 +70,16 @@ struct MessageRecording {
     write_once: bool,
 }
 
-impl Default for MessageRecording {
+impl Default for ContinuousMessageBackup {
     fn default() -> Self {
-        let Continuous {
+        let ContinuousBackupSettings {
             enabled,
             keep_hours,
             base_interval_hours,
             buffer_megabytes,
             interval_seconds,
             write_once,
-        } = Continuous::default();
+        } = ContinuousBackupSettings::default();
         Self {
             enabled,
             keep_hours,
@@ -93,7 +93,7 @@ impl Default for MessageRecording {
 
 #[derive(JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Drill {
+struct RestoreDrill {
     /// Restore the newest window of the continuous backup into a temporary broker, and compare its queues. The Job needs the resources of
     /// one broker, and node disk for all retained messages.
     #[schemars(title = "Enable drill")]
@@ -105,7 +105,7 @@ struct Drill {
     schedule: String,
 }
 
-impl Default for Drill {
+impl Default for RestoreDrill {
     fn default() -> Self {
         Self {
             enabled: false,

@@ -10,11 +10,11 @@ use super::constants::{DRAIN_LOOK_SECONDS, DRAIN_MARGIN_SECONDS, SHUTDOWN_SECOND
 use super::heap::two_fifths_unless_set;
 use super::{jvm, settings};
 use crate::fields::configuration::ConfigurationValue;
-use crate::fields::{Image, Pod, Resources, Storage};
+use crate::fields::{Image, PodSettings, Resources, Storage};
 
 /// Whether replication or a flush to disk is synchronous or asynchronous.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Timing {
+pub enum SyncMode {
     /// Acknowledge without waiting.
     #[schemars(extend("x-help-zh" = "不等待即确认"))]
     Asynchronous,
@@ -25,7 +25,7 @@ pub enum Timing {
 
 /// How a scale-out treats ordered topics.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum OrderedTopics {
+pub enum OrderedTopicPolicy {
     /// Keep them on their current groups, preserving per-key order.
     #[schemars(extend("x-help-zh" = "保留在原来的组，同一键的消息仍在一起"))]
     Leave,
@@ -36,7 +36,7 @@ pub enum OrderedTopics {
 
 /// How a scale-out treats the PVCs that an earlier scale-in has retained.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum KeptVolumes {
+pub enum RetainedPvcPolicy {
     /// Refuse the upgrade and list the PVCs.
     #[schemars(extend("x-help-zh" = "拒绝升级，并列出这些卷"))]
     Refuse,
@@ -87,12 +87,12 @@ pub struct Brokers {
     /// messages.
     #[schemars(title = "Replication mode")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "复制方式", "x-help-zh" = "发送是否等待副本确认（brokerRole）。异步复制时，主节点的卷丢失会丢失尚未复制的消息。", "x-level" = "basic", "x-mutability" = "restart"))]
-    pub replication: Timing,
+    pub replication: SyncMode,
     /// Whether a send waits for the disk flush (`flushDiskType`). With `Asynchronous`, a broker crash loses nothing, but a node
     /// power failure can lose the last ten seconds.
     #[schemars(title = "Flush mode")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "刷盘方式", "x-help-zh" = "发送是否等待刷盘（flushDiskType）。异步刷盘时，Broker 崩溃不丢消息，但节点断电可能丢失最后十秒的消息。", "x-level" = "basic", "x-mutability" = "restart"))]
-    pub flush: Timing,
+    pub flush: SyncMode,
     /// Allow an upgrade to drain and restart brokers for a new image, resources or configuration, or for new name servers before
     /// 4.9.4. When false, such changes are refused.
     #[schemars(title = "Allow rolling restart")]
@@ -105,11 +105,11 @@ pub struct Brokers {
     /// Whether new groups receive topics that are marked as ordered by their config, message type or `ORDER_TOPIC_CONFIG`.
     #[schemars(title = "Ordered topics on scale-out")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "扩容时的顺序主题", "x-help-zh" = "增加组时如何处理顺序主题（由主题配置、消息类型或顺序配置标明）。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub ordered_topics: OrderedTopics,
+    pub ordered_topics: OrderedTopicPolicy,
     /// How to handle PVCs left by an earlier scale-in when brokers with the same names are added.
     #[schemars(title = "Retained PVCs on scale-out")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "扩容时的遗留 PVC", "x-help-zh" = "新增的组或副本存在以前同名 Broker 留下的卷时如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub kept_volumes: KeptVolumes,
+    pub kept_volumes: RetainedPvcPolicy,
     /// How long scale-in waits for consumers to read the remaining messages. On timeout, the groups are not removed.
     #[schemars(title = "Drain timeout", range(min = 1, max = 1440))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "排空超时", "x-help-zh" = "减少组时，等待消费者取完剩余消息的最长时间；超时则保留这些组。", "x-unit" = "min", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -162,7 +162,7 @@ pub struct Brokers {
     pub storage: Storage,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }
 
 impl Brokers {
@@ -221,13 +221,13 @@ pub struct BrokerFields {
     /// How the brokers' objects are named. Set it to `Roles` when you enable controllers on an existing release.
     #[schemars(title = "Broker names")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 命名", "x-help-zh" = "Broker 对象的命名方式。为已有 Release 启用 Controller 时请设为 Roles。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.6.0"))]
-    pub naming: Naming,
+    pub naming: BrokerNamingScheme,
 }
 
 /// How the `StatefulSet`, the Service and the PVC of a broker are named.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[non_exhaustive]
-pub enum Naming {
+pub enum BrokerNamingScheme {
     /// By number with controllers, and by role without them.
     #[default]
     #[schemars(extend("x-help-zh" = "有 Controller 时按编号命名，否则按角色命名"))]

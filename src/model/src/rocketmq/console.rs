@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::fields::defaults::{image, resources};
-use crate::fields::{Image, NAME_OR_EMPTY_PATTERN, Pod, Resources};
+use crate::fields::{Image, NAME_OR_EMPTY_PATTERN, PodSettings, Resources};
 
 /// The dashboard's HTTP port.
 pub const CONSOLE_PORT: u16 = 8082;
@@ -42,7 +42,7 @@ pub struct Console {
     pub heap_megabytes: u32,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }
 
 impl Default for Console {
@@ -54,7 +54,7 @@ impl Default for Console {
             image: image("apacherocketmq/rocketmq-dashboard", "2.1.0"),
             resources: resources("100m", "512Mi", "768Mi"),
             heap_megabytes: 0,
-            pod: Pod::default(),
+            pod: PodSettings::default(),
         }
     }
 }

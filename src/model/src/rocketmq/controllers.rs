@@ -3,11 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fields::{Image, Pod, Resources, Storage};
+use crate::fields::{Image, PodSettings, Resources, Storage};
 
-/// The port on which a controller serves brokers and operations. With [`Consensus::DLedger`] it also carries the Raft traffic.
+/// The port on which a controller serves brokers and operations. With [`ConsensusImplementation::DLedger`] it also carries the Raft
+/// traffic.
 pub const CONTROLLER_PORT: u16 = 9878;
-/// The port for Raft traffic between controllers with [`Consensus::JRaft`].
+/// The port for Raft traffic between controllers with [`ConsensusImplementation::JRaft`].
 pub const CONTROLLER_RAFT_PORT: u16 = 9880;
 /// The upper bound of `controllers.count`.
 pub const MOST_CONTROLLERS: u32 = 7;
@@ -18,7 +19,7 @@ pub const CONTROLLER_MEMORY_BESIDE_HEAP: u64 = 96;
 
 /// The consensus implementation of the controllers.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Consensus {
+pub enum ConsensusImplementation {
     /// The RocketMQ default.
     #[schemars(extend("x-help-zh" = "RocketMQ 默认实现"))]
     DLedger,
@@ -26,6 +27,9 @@ pub enum Consensus {
     #[schemars(extend("x-help-zh" = "SOFAJRaft，通过快照压缩所保存的内容。自 5.2.0 起"))]
     JRaft,
 }
+
+/// The former name of [`ConsensusImplementation`].
+pub use self::ConsensusImplementation as Consensus;
 
 /// The controllers, which elect the master of each broker group.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -43,7 +47,7 @@ pub struct Controllers {
     /// Raft implementation (`controllerType`). The two use incompatible storage formats.
     #[schemars(title = "Consensus implementation")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "一致性协议", "x-help-zh" = "Raft 实现（controllerType）。两者的存储格式互不兼容。", "x-level" = "advanced", "x-mutability" = "create-only"))]
-    pub consensus: Consensus,
+    pub consensus: ConsensusImplementation,
     /// Image of the controllers.
     #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "Controller 的镜像。"))]
     pub image: Image,
@@ -64,5 +68,5 @@ pub struct Controllers {
     pub storage: Storage,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }

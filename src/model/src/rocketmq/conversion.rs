@@ -1,9 +1,9 @@
 //! Checks an upgrade that enables controllers: the changes that may accompany it, and the refused changes of broker names.
 
-use super::brokers::Naming;
-use crate::change::{Change, Effect};
+use super::brokers::BrokerNamingScheme;
+use crate::change::{ChangeEffect, FieldChange};
 use crate::description::is_within;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::view::ReleaseValues;
 
 const ENABLED: &str = "controllers.enabled";
@@ -21,7 +21,7 @@ const SERVER_SECTIONS: [&str; 6] = [
 
 /// If `changes` enable controllers, the paths of the other changes that must be made in a separate upgrade.
 #[must_use]
-pub fn conflicts(changes: &[Change]) -> Vec<String> {
+pub fn conflicts(changes: &[FieldChange]) -> Vec<String> {
     if !changes
         .iter()
         .any(|change| change.path == ENABLED && change.new == true)
@@ -31,8 +31,10 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
     let conflicting = changes.iter().filter(|change| {
         // Adding replicas normally needs no operation. It still conflicts, because the switch to
         // controllers would wait for the new replicas.
-        (matches!(change.effect, Effect::Restart | Effect::Operation(_))
-            || change.path == "brokers.replicasPerGroup")
+        (matches!(
+            change.effect,
+            ChangeEffect::Restart | ChangeEffect::Operation(_)
+        ) || change.path == "brokers.replicasPerGroup")
             && change.path != "brokers.replication"
             && SERVER_SECTIONS
                 .iter()
@@ -43,10 +45,14 @@ pub fn conflicts(changes: &[Change]) -> Vec<String> {
 
 /// Adds the refusals and the downtime that result from changing `controllers.enabled` or `brokers.naming`. `old` and `new` must include the
 /// defaults.
-pub(super) fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+pub(super) fn assess(
+    old: ReleaseValues<'_>,
+    new: ReleaseValues<'_>,
+    assessment: &mut UpgradeAssessment,
+) {
     let is_elected = |values: ReleaseValues<'_>| values.controllers().enabled();
     let is_numbered = |values: ReleaseValues<'_>| {
-        is_elected(values) && !values.brokers().naming().is(Naming::Roles)
+        is_elected(values) && !values.brokers().naming().is(BrokerNamingScheme::Roles)
     };
     if is_elected(old) && !is_elected(new) {
         return assessment.refuse(

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::access_control::AccessControl;
-use super::advertising::Advertise;
-use super::brokers::{Brokers, KeptVolumes, OrderedTopics, Timing};
+use super::advertising::AdvertisedHostSource;
+use super::brokers::{Brokers, OrderedTopicPolicy, RetainedPvcPolicy, SyncMode};
 use super::console::Console;
 use super::constants::APP_VERSION;
-use super::controllers::{Consensus, Controllers};
-use super::name_servers::{NameServerSource, NameServers, OtherRelease};
-use super::outside::Outside;
+use super::controllers::{ConsensusImplementation, Controllers};
+use super::name_servers::{NameServerReleaseRef, NameServerSource, NameServers};
+use super::outside::ExternalAccess;
 use super::proxy::{Proxy, ProxyService};
 use super::tls::Tls;
 use super::values::{Metrics, Values};
@@ -18,7 +18,7 @@ use crate::fields::defaults::{hook, image, resources, storage};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::{FIRST_NODE_PORT, NetworkPolicy, ServiceType};
 use crate::fields::self_healing::SelfHealing;
-use crate::fields::{AntiAffinity, Pod};
+use crate::fields::{AntiAffinity, PodSettings};
 use crate::monitoring::rocketmq::RocketmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
 use crate::zones::Zones;
@@ -56,16 +56,16 @@ impl Default for Values {
                 image: image("apache/rocketmq", APP_VERSION),
                 resources: resources("100m", "512Mi", "1Gi"),
                 heap_megabytes: 0,
-                pod: Pod::default(),
+                pod: PodSettings::default(),
             },
             console: Console::default(),
-            outside: Outside {
+            outside: ExternalAccess {
                 load_balancers: false,
                 load_balancer_class: String::new(),
                 source_ranges: Vec::new(),
                 node_ports: false,
                 first_node_port: FIRST_NODE_PORT,
-                advertise: Advertise::ClusterDNS,
+                advertise: AdvertisedHostSource::ClusterDNS,
                 host: String::new(),
                 external_dns: false,
                 annotations: BTreeMap::new(),
@@ -97,15 +97,15 @@ impl Default for Controllers {
         Self {
             enabled: false,
             count: 3,
-            consensus: Consensus::DLedger,
+            consensus: ConsensusImplementation::DLedger,
             image: image("apache/rocketmq", APP_VERSION),
             resources: resources("50m", "256Mi", "512Mi"),
             heap_megabytes: 0,
             jvm_options: Vec::new(),
             storage: storage("2Gi"),
-            pod: Pod {
+            pod: PodSettings {
                 anti_affinity: AntiAffinity::Soft,
-                ..Pod::default()
+                ..PodSettings::default()
             },
         }
     }
@@ -115,7 +115,7 @@ fn default_name_servers() -> NameServers {
     NameServers {
         source: NameServerSource::Own,
         count: 2,
-        release: OtherRelease {
+        release: NameServerReleaseRef {
             name: String::new(),
             namespace: String::new(),
             count: 2,
@@ -128,7 +128,7 @@ fn default_name_servers() -> NameServers {
         resources: resources("100m", "256Mi", "512Mi"),
         heap_megabytes: 0,
         storage: storage("1Gi"),
-        pod: Pod::default(),
+        pod: PodSettings::default(),
     }
 }
 
@@ -139,12 +139,12 @@ fn default_brokers() -> Brokers {
         name_prefix: String::new(),
         groups: 2,
         replicas_per_group: 1,
-        replication: Timing::Asynchronous,
-        flush: Timing::Asynchronous,
+        replication: SyncMode::Asynchronous,
+        flush: SyncMode::Asynchronous,
         allow_restart: true,
         new_groups_from: 0,
-        ordered_topics: OrderedTopics::Leave,
-        kept_volumes: KeptVolumes::Refuse,
+        ordered_topics: OrderedTopicPolicy::Leave,
+        kept_volumes: RetainedPvcPolicy::Refuse,
         drain_minutes: 30,
         discard_dead_letters: false,
         discard_unread_messages: false,
@@ -157,9 +157,9 @@ fn default_brokers() -> Brokers {
         direct_memory_megabytes: 0,
         jvm_options: Vec::new(),
         storage: storage("20Gi"),
-        pod: Pod {
+        pod: PodSettings {
             anti_affinity: AntiAffinity::Soft,
-            ..Pod::default()
+            ..PodSettings::default()
         },
     }
 }

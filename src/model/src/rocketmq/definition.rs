@@ -3,8 +3,8 @@
 
 use serde_json::Value;
 
-use super::access_control::{ConnectionAccount, DeclaredUsers};
-use super::backup::MessageBackup;
+use super::access_control::{ConnectionSecretUserField, DeclaredUsers};
+use super::backup::MessageBackupFields;
 use super::brokers::BrokerFields;
 use super::constants::CHART;
 use super::name_servers::ExtraNameServers;
@@ -12,12 +12,12 @@ use super::{conversion, recording, user_rules};
 use crate::backup::rules::schedules_ascend;
 use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
 use crate::fields::StorageMode;
-use crate::fields::claims::Claims;
-use crate::fields::pod::{EnvironmentSources, Liveness, Readiness};
-use crate::fields::servers::ServerRoot;
-use crate::monitoring::forecast::Forecast;
+use crate::fields::claims::PvcFields;
+use crate::fields::pod::{EnvironmentSources, LivenessProbeFields, ReadinessProbeFields};
+use crate::fields::servers::ServerChartTopLevelFields;
+use crate::monitoring::forecast::VolumeForecastWindows;
 use crate::redis::backup::DRILL_CAN_DECRYPT;
-use crate::risk::{Assessment, RiskKind};
+use crate::risk::{RiskKind, UpgradeAssessment};
 use crate::rules::prelude::*;
 use crate::rules::servers::{
     ENV_FROM_HAS_ONE_SOURCE, ISSUER_KIND_EXISTS, ROLE, SERVICE_ACCOUNT_IS_FREE, is_owned,
@@ -25,7 +25,7 @@ use crate::rules::servers::{
 };
 use crate::tls_change;
 use crate::view::ReleaseValues;
-use crate::zones::Quorum;
+use crate::zones::QuorumMembers;
 
 const COMPONENTS: &[&str] = &["nameServers", "brokers", "controllers", "proxy", "console"];
 const PODS: &[&str] = &[
@@ -41,21 +41,21 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
     extensions: || {
         // This chart has no `logFiles` field, because RocketMQ always writes log files.
         server_extensions()
-            .add::<ServerRoot>(&[""])
+            .add::<ServerChartTopLevelFields>(&[""])
             .add::<DeclaredUsers>(&["accessControl"])
-            .add::<MessageBackup>(&["backup"])
+            .add::<MessageBackupFields>(&["backup"])
             .add::<BrokerFields>(&["brokers"])
-            .add::<ConnectionAccount>(&["connectionSecret"])
+            .add::<ConnectionSecretUserField>(&["connectionSecret"])
             .add::<ExtraNameServers>(&["nameServers"])
-            .add::<Claims>(&[
+            .add::<PvcFields>(&[
                 "nameServers.storage",
                 "brokers.storage",
                 "controllers.storage",
             ])
             .pods(PODS)
             .add::<EnvironmentSources>(PODS)
-            .add::<Readiness>(PODS)
-            .add::<Liveness>(PODS)
+            .add::<ReadinessProbeFields>(PODS)
+            .add::<LivenessProbeFields>(PODS)
             .resources(COMPONENTS)
     },
     rules: || {
@@ -84,7 +84,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             ["Proxy", "The proxies.", "各 Proxy"],
         ],
         catalog: &crate::monitoring::rocketmq::CATALOG,
-        quorum: Some(Quorum {
+        quorum: Some(QuorumMembers {
             field: "controllers.count",
             component: Some("controller"),
         }),
@@ -96,7 +96,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
 
 const PRODUCT: ProductFacts = ProductFacts {
     test_command: "check",
-    forecast: Forecast {
+    forecast: VolumeForecastWindows {
         window_hours: 25,
         horizon_hours: 96,
     },
@@ -120,7 +120,7 @@ fn restart_refusal(values: ReleaseValues<'_>) -> Option<&'static str> {
     )
 }
 
-fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut Assessment) {
+fn assess(old: ReleaseValues<'_>, new: ReleaseValues<'_>, assessment: &mut UpgradeAssessment) {
     conversion::assess(old, new, assessment);
     let splits_servers = old.has_tls() && !new.has_tls() && old.controllers().enabled();
     tls_change::assess(old, new, splits_servers, assessment);
@@ -148,7 +148,7 @@ const IS_OWN_SERVICE: Bool = is_owned!(
     ]
 );
 
-const SERVICE_ROLE_IS_DEPLOYED: Spec = Spec {
+const SERVICE_ROLE_IS_DEPLOYED: RuleSpec = RuleSpec {
     id: "service-role-is-deployed",
     allowed: "Proxy while proxy.enabled is true, and NameServer while nameServers.source is Own",
     hint: "enable the component, or move the entry to the release that runs it",

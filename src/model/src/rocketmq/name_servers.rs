@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::address::Address;
+use super::address::NameServerAddress;
 use super::configuration::configuration_schema;
 use super::jvm;
 use crate::fields::configuration::ConfigurationValue;
-use crate::fields::{Image, Pod, Resources, Storage};
+use crate::fields::{Image, PodSettings, Resources, Storage};
 
 /// The source of the name servers that the brokers register with.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -28,7 +28,7 @@ pub enum NameServerSource {
 /// Another release of this chart whose name servers are used.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct OtherRelease {
+pub struct NameServerReleaseRef {
     /// Name of the release that runs the name servers, as `RELEASE/FULLNAME` if its names are overridden.
     #[schemars(
         title = "Release name",
@@ -65,11 +65,11 @@ pub struct NameServers {
     pub count: u32,
     /// Release that provides the name servers when `source` is `Release`.
     #[schemars(title = "Name server release", extend("x-visible-if" = ".source == Release", "x-title-zh" = "NameServer 所在 Release", "x-help-zh" = "来源为 Release 时使用。"))]
-    pub release: OtherRelease,
+    pub release: NameServerReleaseRef,
     /// Name server addresses as `host:port` (`namesrvAddr`).
     #[schemars(title = "Addresses", length(max = 32), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".source == Addresses", "x-required" = true, "x-title-zh" = "地址", "x-help-zh" = "来源为 Addresses 时的 host:port 列表（namesrvAddr）。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
-    pub addresses: Vec<Address>,
+    pub addresses: Vec<NameServerAddress>,
     /// KV config namespaces to copy to new name servers, in addition to `ORDER_TOPIC_CONFIG`. RocketMQ has no API to discover them.
     #[schemars(title = "KV config namespaces", inner(regex(pattern = r"^[%a-zA-Z0-9_-]+$"), length(max = 127)), length(max = 32), extend("uniqueItems" = true))]
     #[schemars(extend("x-title-zh" = "KV 配置命名空间", "x-help-zh" = "除主题顺序配置外，还要复制到新 NameServer 的 KV 配置命名空间；协议无法列出它们。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -99,7 +99,7 @@ pub struct NameServers {
     pub storage: Storage,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".source == Own", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }
 
 /// Fields of `nameServers` in the RocketMQ chart.
@@ -110,5 +110,5 @@ pub struct ExtraNameServers {
     /// Other name servers, as `host:port`, with which the brokers also register, such as those of a cluster that you are moving from.
     #[schemars(title = "Extra addresses", length(max = 32), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "附加地址", "x-help-zh" = "Broker 同时注册到的其他 NameServer（host:port），例如迁移源集群的 NameServer。", "x-level" = "advanced", "x-mutability" = "change_name_servers", "x-since" = "0.3.0"))]
-    pub extra_addresses: Vec<Address>,
+    pub extra_addresses: Vec<NameServerAddress>,
 }

@@ -5,7 +5,7 @@ use super::{CHART, NAME_SERVER_PORT, NameServerSource, Values};
 
 /// A broker's role within its group, which determines the name of its StatefulSet.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Role {
+pub enum BrokerRole {
     /// The master, broker id 0.
     Master,
     /// A replica. Its number starts at 1 and is its broker id.
@@ -14,7 +14,10 @@ pub enum Role {
     Elected(u32),
 }
 
-impl Role {
+/// The former name of [`BrokerRole`].
+pub use self::BrokerRole as Role;
+
+impl BrokerRole {
     /// The role of the broker with this zero-based number in its group.
     #[must_use]
     pub fn of(number: u32, is_elected: bool) -> Self {
@@ -37,7 +40,7 @@ impl Role {
 
 /// Builds the object names and DNS addresses of one release.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Names {
+pub struct ReleaseObjectNames {
     /// The prefix of all object names.
     pub full_name: String,
     /// The release's namespace.
@@ -46,13 +49,16 @@ pub struct Names {
     pub cluster_domain: String,
 }
 
+/// The former name of [`ReleaseObjectNames`].
+pub use self::ReleaseObjectNames as Names;
+
 /// The prefix of a release's object names: the release name if it contains `rocketmq`, otherwise `RELEASE-rocketmq`.
 #[must_use]
 pub fn full_name(release: &str) -> String {
     crate::names::full_name(CHART, release)
 }
 
-impl Names {
+impl ReleaseObjectNames {
     /// The names of a release.
     #[must_use]
     pub fn new(release: &str, namespace: &str, cluster_domain: &str) -> Self {
@@ -83,17 +89,17 @@ impl Names {
 
     /// The `StatefulSet` of a broker.
     #[must_use]
-    pub fn broker(&self, group: u32, role: Role) -> String {
+    pub fn broker(&self, group: u32, role: BrokerRole) -> String {
         match role {
-            Role::Master => format!("{}-{group}-master", self.brokers()),
-            Role::Replica(number) => format!("{}-{group}-replica-{number}", self.brokers()),
-            Role::Elected(number) => format!("{}-{group}-{number}", self.brokers()),
+            BrokerRole::Master => format!("{}-{group}-master", self.brokers()),
+            BrokerRole::Replica(number) => format!("{}-{group}-replica-{number}", self.brokers()),
+            BrokerRole::Elected(number) => format!("{}-{group}-{number}", self.brokers()),
         }
     }
 
     /// The pod of a broker.
     #[must_use]
-    pub fn broker_pod(&self, group: u32, role: Role) -> String {
+    pub fn broker_pod(&self, group: u32, role: BrokerRole) -> String {
         format!("{}-0", self.broker(group, role))
     }
 
@@ -139,7 +145,7 @@ impl Names {
 
     /// The DNS name that a broker registers. It names the broker's own Service, whose IP stays the same when the pod is recreated.
     #[must_use]
-    pub fn broker_host(&self, group: u32, role: Role) -> String {
+    pub fn broker_host(&self, group: u32, role: BrokerRole) -> String {
         format!(
             "{}.{}.svc.{}",
             self.broker(group, role),
@@ -152,9 +158,9 @@ impl Names {
 impl Values {
     /// The addresses of the name servers that the brokers of a release use, in order.
     #[must_use]
-    pub fn name_server_addresses(&self, release: &Names) -> Vec<String> {
+    pub fn name_server_addresses(&self, release: &ReleaseObjectNames) -> Vec<String> {
         let name_servers = &self.name_servers;
-        let of = |names: &Names, count: u32| {
+        let of = |names: &ReleaseObjectNames, count: u32| {
             (0..count)
                 .map(|number| names.name_server_address(number))
                 .collect()
@@ -169,7 +175,7 @@ impl Values {
                     &other.namespace
                 };
                 of(
-                    &Names::new(&other.name, namespace, &release.cluster_domain),
+                    &ReleaseObjectNames::new(&other.name, namespace, &release.cluster_domain),
                     other.count,
                 )
             }
@@ -183,7 +189,7 @@ impl Values {
 
     /// The name of the cluster that the brokers register.
     #[must_use]
-    pub fn cluster_name<'a>(&'a self, release: &'a Names) -> &'a str {
+    pub fn cluster_name<'a>(&'a self, release: &'a ReleaseObjectNames) -> &'a str {
         match self.brokers.cluster_name.as_str() {
             "" => &release.full_name,
             set => set,
@@ -192,7 +198,7 @@ impl Values {
 
     /// The `brokerName` of a group.
     #[must_use]
-    pub fn broker_name(&self, release: &Names, group: u32) -> String {
+    pub fn broker_name(&self, release: &ReleaseObjectNames, group: u32) -> String {
         match self.brokers.name_prefix.as_str() {
             "" => release.group_name(group),
             prefix => format!("{prefix}-{group}"),
@@ -201,7 +207,7 @@ impl Values {
 
     /// The addresses of the release's controllers, in order.
     #[must_use]
-    pub fn controller_addresses(&self, release: &Names) -> Vec<String> {
+    pub fn controller_addresses(&self, release: &ReleaseObjectNames) -> Vec<String> {
         let count = if self.controllers.enabled {
             self.controllers.count
         } else {
@@ -214,7 +220,7 @@ impl Values {
 
     /// The group and role of every broker. Without controllers, each group's master comes first.
     #[must_use]
-    pub fn broker_roles(&self) -> Vec<(u32, Role)> {
+    pub fn broker_roles(&self) -> Vec<(u32, BrokerRole)> {
         if !self.brokers.enabled {
             return Vec::new();
         }
@@ -222,7 +228,7 @@ impl Values {
         (0..self.brokers.groups)
             .flat_map(|group| {
                 let is_elected = self.controllers.enabled;
-                (0..=replicas).map(move |number| (group, Role::of(number, is_elected)))
+                (0..=replicas).map(move |number| (group, BrokerRole::of(number, is_elected)))
             })
             .collect()
     }
@@ -236,13 +242,13 @@ mod tests {
     fn names_follow_the_release() {
         assert_eq!(full_name("orders"), "orders-rocketmq");
         assert_eq!(full_name("rocketmq"), "rocketmq");
-        let names = Names::new("orders", "shop", "cluster.local");
+        let names = ReleaseObjectNames::new("orders", "shop", "cluster.local");
         assert_eq!(
             names.name_server_address(1),
             "orders-rocketmq-name-server-1.orders-rocketmq-name-server.shop.svc.cluster.local:9876"
         );
         assert_eq!(
-            names.broker_host(0, Role::Replica(1)),
+            names.broker_host(0, BrokerRole::Replica(1)),
             "orders-rocketmq-broker-0-replica-1.shop.svc.cluster.local"
         );
         let values = Values::default();

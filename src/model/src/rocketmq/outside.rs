@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::advertising::Advertise;
+use super::advertising::AdvertisedHostSource;
 use super::brokers::Brokers;
 use super::constants::{BROKER_PORT, MOST_REPLICAS, NODE_PORTS_OF_BROKER};
 use crate::fields::annotations_schema;
@@ -14,7 +14,7 @@ use crate::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, RANGE_
 /// How clients outside the cluster reach name servers and brokers.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Outside {
+pub struct ExternalAccess {
     /// Create one `LoadBalancer` Service for the name servers and one per broker.
     #[schemars(title = "Enable load balancers")]
     #[schemars(extend("x-title-zh" = "启用负载均衡器", "x-help-zh" = "NameServer（共用）和每个 Broker 是否拥有负载均衡器的地址。", "x-level" = "basic", "x-mutability" = "online"))]
@@ -43,7 +43,7 @@ pub struct Outside {
     #[serde(default)]
     #[schemars(title = "Advertised broker address")]
     #[schemars(extend("x-visible-if" = "brokers.enabled == true", "x-title-zh" = "Broker 公布地址", "x-help-zh" = "Broker 告知所有客户端（包括集群内）的地址（brokerIP1）。集群外客户端无法解析集群内域名时请更改此项。", "x-level" = "basic", "x-mutability" = "restart"))]
-    pub advertise: Advertise,
+    pub advertise: AdvertisedHostSource,
     /// IP or host name that forwards the node ports unchanged, such as a virtual IP or a NAT address.
     #[serde(default)]
     #[schemars(title = "Advertised host", regex(pattern = HOST_OR_EMPTY_PATTERN), length(max = 253))]
@@ -59,7 +59,7 @@ pub struct Outside {
     pub annotations: BTreeMap<String, String>,
 }
 
-impl Outside {
+impl ExternalAccess {
     /// The highest node port reserved for name servers and brokers. It assumes the maximum number of replicas per group.
     #[must_use]
     pub fn last_node_port(&self, brokers: &Brokers) -> u32 {

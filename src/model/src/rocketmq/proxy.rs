@@ -11,7 +11,7 @@ use super::heap::two_fifths_unless_set;
 use super::jvm;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, ServiceType};
-use crate::fields::{Image, Pod, Resources, annotations_schema};
+use crate::fields::{Image, PodSettings, Resources, annotations_schema};
 
 /// The Service of the proxies.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -77,7 +77,7 @@ pub struct Proxy {
     pub jvm_options: Vec<String>,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
-    pub pod: Pod,
+    pub pod: PodSettings,
 }
 
 impl Proxy {

@@ -1,17 +1,18 @@
 //! Downtime, data loss and forbidden changes in an upgrade of RocketMQ. The pre-upgrade Job rejects
 //! the same changes.
 
-use super::advertising::Advertise;
-use super::{Brokers, NameServerSource, Timing, Values};
+use super::advertising::AdvertisedHostSource;
+use super::{Brokers, NameServerSource, SyncMode, Values};
 use crate::description::is_within;
 use crate::fields::StorageMode;
-use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+use crate::risk::UpgradeAssessment;
 
-pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+pub(super) fn assess(old: &Values, new: &Values, assessment: &mut UpgradeAssessment) {
     // Server pods use the hook image (in an init container) only with TLS or load balancer
     // addresses. Otherwise, changing the hook settings restarts nothing.
-    if new.tls.secret_name.is_empty() && new.outside.advertise != Advertise::LoadBalancer {
+    if new.tls.secret_name.is_empty() && new.outside.advertise != AdvertisedHostSource::LoadBalancer
+    {
         assessment.mark_online(&["hook"]);
     } else if !new.proxy.enabled {
         assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
@@ -74,7 +75,7 @@ fn version(tag: &str) -> Option<[u32; 3]> {
     numbers?.try_into().ok()
 }
 
-fn assess_image(path: &str, old: &str, new: &str, assessment: &mut Assessment) {
+fn assess_image(path: &str, old: &str, new: &str, assessment: &mut UpgradeAssessment) {
     let reason = match (version(old), version(new)) {
         (_, None) => (
             "The tag must start with a RocketMQ version, such as 5.4.0-custom, so that a \
@@ -95,7 +96,7 @@ fn assess_image(path: &str, old: &str, new: &str, assessment: &mut Assessment) {
     assessment.refuse(&[path], reason);
 }
 
-fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
+fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut UpgradeAssessment) {
     let mut restarts = assessment.restarts_outside("nameServers");
     let host = new.image.repository.split_once('/');
     if host.is_some_and(|(host, _)| host.contains(['.', ':']) || host == "localhost") {
@@ -153,7 +154,7 @@ fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
     }
 }
 
-fn assess_messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
+fn assess_messages(old: &Brokers, new: &Brokers, assessment: &mut UpgradeAssessment) {
     if new.groups < old.groups {
         if new.discard_unread_messages || new.discard_dead_letters {
             assessment.warn(
@@ -192,7 +193,7 @@ fn assess_messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
         ("brokers.replication", new.replication),
         ("brokers.flush", new.flush),
     ] {
-        if timing == Timing::Asynchronous {
+        if timing == SyncMode::Asynchronous {
             assessment.warn(
                 DataLoss,
                 &[path],

@@ -18,7 +18,7 @@ pub use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
 use super::{CHART, Values, properties, risks};
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
-use crate::risk::Assessment;
+use crate::risk::UpgradeAssessment;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, schedule, shared};
@@ -94,7 +94,7 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(versions::ACCESS_CONTROL_IS_OF_VERSION_4_OR_5_3_3),
     rule!(versions::ACCESS_CONTROL_OF_VERSION_4_HAS_NO_REPLICAS),
     rule!(configuration::ACCESS_CONTROL_IS_SET_ONCE),
-    rule!(Spec {
+    rule!(RuleSpec {
         examples: &[
             accepted(r#"{"tls":{"secretName":"certificates","enforced":true}}"#),
             accepted(r#"{"tls":{"secretName":"certificates"}}"#),
@@ -108,7 +108,7 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(pods::VOLUMES_ARE_DISTINCT),
     rule!(pods::MOUNTED_VOLUMES_EXIST),
     rule!(pods::MOUNTS_ARE_NOT_OWNED),
-    rule!(Spec {
+    rule!(RuleSpec {
         examples: &[
             accepted(
                 r#"{"networkPolicy":{"clients":[{"namespaces":{"team":"orders"}},{"pods":{"app":"shop"}}]}}"#,
@@ -162,7 +162,7 @@ impl ChartValues for Values {
         properties::managed_keys()
     }
 
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+    fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
         risks::assess(self, new, assessment);
     }
 

@@ -13,13 +13,13 @@ use super::constants::{
 };
 use super::controllers::Controllers;
 use super::name_servers::NameServers;
-use super::outside::Outside;
+use super::outside::ExternalAccess;
 use super::proxy::Proxy;
 use super::tls::Tls;
 use super::topics::{ConsumerGroup, Topic};
 use crate::backup::{Backup, Restore};
-use crate::description::{Description, DescriptionError};
-use crate::fields::hook::Hook;
+use crate::description::{ChartDescription, DescriptionError};
+use crate::fields::hook::HookJobSettings;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
 use crate::fields::self_healing::SelfHealing;
@@ -109,7 +109,7 @@ pub struct Values {
     pub console: Console,
     /// Access from outside the Kubernetes cluster.
     #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问 NameServer 和 Broker。"))]
-    pub outside: Outside,
+    pub outside: ExternalAccess,
     /// Client authentication and authorization (ACL). Requires RocketMQ 4, or 5.3.3 or later.
     #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "客户端认证与授权（ACL）。需要 RocketMQ 4，或 5.3.3 及更高版本。"))]
     pub access_control: AccessControl,
@@ -145,19 +145,19 @@ pub struct Values {
     pub restore: Restore,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
-    pub hook: Hook,
+    pub hook: HookJobSettings,
 }
 
 /// Builds the schema, defaults and field conditions of the `rocketmq` chart.
 ///
 /// # Errors
 /// When a field's condition is invalid, which indicates a bug in this crate.
-pub fn description() -> Result<Description, DescriptionError> {
-    Description::of::<Values>(CHART)
+pub fn description() -> Result<ChartDescription, DescriptionError> {
+    ChartDescription::of::<Values>(CHART)
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 impl Values {
     /// The estimated maximum duration of an operation in seconds, assuming a rolling restart of all brokers.

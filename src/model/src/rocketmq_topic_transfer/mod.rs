@@ -9,12 +9,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::definition::ChartDefinition;
-use crate::fields::hook::Hook;
+use crate::fields::hook::HookJobSettings;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
-use crate::rocketmq::Address;
-use crate::rocketmq::names::{Names, full_name};
+use crate::rocketmq::NameServerAddress;
+use crate::rocketmq::names::{ReleaseObjectNames, full_name};
 
 /// The chart's name.
 pub const CHART: &str = "rocketmq-topic-transfer";
@@ -39,7 +39,7 @@ pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 /// The source or the target of a transfer: broker groups of a release or of a RocketMQ cluster.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Side {
+pub struct TransferEndpoint {
     /// Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`.
     #[schemars(title = "Release name", regex(pattern = RELEASE_PATTERN), length(max = 117))]
     #[schemars(extend("x-title-zh" = "Release 名称", "x-help-zh" = "chart rocketmq 的一个 Release；名称被覆盖时写作 RELEASE/FULLNAME。留空表示由 cluster 指定。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
@@ -58,6 +58,9 @@ pub struct Side {
     pub groups: Vec<String>,
 }
 
+/// The former name of [`TransferEndpoint`].
+pub use self::TransferEndpoint as Side;
+
 /// The name servers that list the brokers of both the source and the target.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -66,12 +69,12 @@ pub struct NameServers {
     /// source release.
     #[schemars(title = "Addresses", length(max = 32), extend("uniqueItems" = true))]
     #[schemars(extend("x-title-zh" = "地址", "x-help-zh" = "host:port 列表，一个即可，其余由 Broker 告知。留空表示源 Release 的第一个 NameServer。", "x-level" = "advanced", "x-mutability" = "online"))]
-    pub addresses: Vec<Address>,
+    pub addresses: Vec<NameServerAddress>,
 }
 
 /// The action that the transfer chart performs.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Action {
+pub enum TransferAction {
     /// Transfer the topic to the target.
     #[schemars(extend("x-help-zh" = "将主题迁移到目标"))]
     Transfer,
@@ -80,9 +83,12 @@ pub enum Action {
     TakeBack,
 }
 
+/// The former name of [`TransferAction`].
+pub use self::TransferAction as Action;
+
 /// How the topic on the source is treated after the transfer.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Afterwards {
+pub enum SourceTopicPolicy {
     /// Delete the source topic and the consumer groups that nothing else uses.
     #[schemars(extend("x-help-zh" = "在源端删除主题及不再使用的消费组"))]
     Delete,
@@ -91,9 +97,12 @@ pub enum Afterwards {
     KeepReadOnly,
 }
 
+/// The former name of [`SourceTopicPolicy`].
+pub use self::SourceTopicPolicy as Afterwards;
+
 /// How a transfer treats an ordered topic.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Ordered {
+pub enum OrderedTopicPolicy {
     /// Refuse to transfer an ordered topic.
     #[schemars(extend("x-help-zh" = "拒绝迁移"))]
     Refuse,
@@ -102,9 +111,12 @@ pub enum Ordered {
     Move,
 }
 
+/// The former name of [`OrderedTopicPolicy`].
+pub use self::OrderedTopicPolicy as Ordered;
+
 /// How a transfer treats delayed or transactional messages that have not been delivered.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Pending {
+pub enum PendingMessagePolicy {
     /// Wait until they are delivered.
     #[schemars(extend("x-help-zh" = "等待"))]
     Wait,
@@ -116,9 +128,12 @@ pub enum Pending {
     Discard,
 }
 
+/// The former name of [`PendingMessagePolicy`].
+pub use self::PendingMessagePolicy as Pending;
+
 /// How a transfer treats the retry messages of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Retried {
+pub enum RetryMessagePolicy {
     /// Wait until they are delivered.
     #[schemars(extend("x-help-zh" = "等待"))]
     Wait,
@@ -127,9 +142,12 @@ pub enum Retried {
     Discard,
 }
 
+/// The former name of [`RetryMessagePolicy`].
+pub use self::RetryMessagePolicy as Retried;
+
 /// How a transfer treats the dead letters of a consumer group that leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum DeadLetters {
+pub enum DeadLetterPolicy {
     /// Keep the dead-letter topic on the source.
     #[schemars(extend("x-help-zh" = "死信主题保留在源端"))]
     Keep,
@@ -141,9 +159,12 @@ pub enum DeadLetters {
     Discard,
 }
 
+/// The former name of [`DeadLetterPolicy`].
+pub use self::DeadLetterPolicy as DeadLetters;
+
 /// How a transfer treats broadcasting consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Broadcasting {
+pub enum BroadcastConsumerPolicy {
     /// Refuse to start while such a consumer is connected.
     #[schemars(extend("x-help-zh" = "有成员在线时不开始迁移"))]
     Refuse,
@@ -152,9 +173,12 @@ pub enum Broadcasting {
     Ignore,
 }
 
+/// The former name of [`BroadcastConsumerPolicy`].
+pub use self::BroadcastConsumerPolicy as Broadcasting;
+
 /// How a transfer treats consumer groups that use POP consumption.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Popping {
+pub enum PopConsumerPolicy {
     /// Wait for in-flight messages that may be redelivered.
     #[schemars(extend("x-help-zh" = "等待已取出、可能需重新投递的消息"))]
     Wait,
@@ -163,42 +187,51 @@ pub enum Popping {
     Refuse,
 }
 
+/// The former name of [`PopConsumerPolicy`].
+pub use self::PopConsumerPolicy as Popping;
+
 /// The policies for messages that brokers store outside the topic, such as delayed messages and
 /// dead letters.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Messages {
+pub struct MessagePolicies {
     /// How to handle delayed and scheduled messages. Brokers do not report delayed messages per topic.
     #[schemars(title = "Delayed messages")]
     #[schemars(extend("x-title-zh" = "延迟消息", "x-help-zh" = "延迟或定时消息。Broker 不会说明延迟消息属于哪个主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub delayed: Pending,
+    pub delayed: PendingMessagePolicy,
     /// How to handle half messages of open transactions. Brokers do not report them per topic.
     #[schemars(title = "Half messages")]
     #[schemars(extend("x-title-zh" = "半消息", "x-help-zh" = "未结束事务的半消息。Broker 不会说明其所属主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub half: Pending,
+    pub half: PendingMessagePolicy,
     /// How to handle retry messages (`%RETRY%`) of consumer groups that are removed from the source.
     #[schemars(title = "Retry messages")]
     #[schemars(extend("x-title-zh" = "重试消息", "x-help-zh" = "如何处理将从源端移除的消费组的重试消息（%RETRY%）。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub retry: Retried,
+    pub retry: RetryMessagePolicy,
     /// How to handle dead-letter messages (`%DLQ%`) of consumer groups that are removed from the source.
     #[schemars(title = "Dead letters")]
     #[schemars(extend("x-title-zh" = "死信", "x-help-zh" = "如何处理将从源端移除的消费组的死信（%DLQ%）。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub dead_letters: DeadLetters,
+    pub dead_letters: DeadLetterPolicy,
 }
+
+/// The former name of [`MessagePolicies`].
+pub use self::MessagePolicies as Messages;
 
 /// The policies for broadcasting and POP consumer groups.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Consumers {
+pub struct ConsumerPolicies {
     /// How to handle consumer groups in `BROADCASTING` mode.
     #[schemars(title = "Broadcasting consumers")]
     #[schemars(extend("x-title-zh" = "广播消费组", "x-help-zh" = "如何处理广播模式的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub broadcasting: Broadcasting,
+    pub broadcasting: BroadcastConsumerPolicy,
     /// How to handle consumer groups in POP mode.
     #[schemars(title = "POP consumers")]
     #[schemars(extend("x-title-zh" = "POP 消费组", "x-help-zh" = "如何处理 POP 模式的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub pop: Popping,
+    pub pop: PopConsumerPolicy,
 }
+
+/// The former name of [`ConsumerPolicies`].
+pub use self::ConsumerPolicies as Consumers;
 
 /// The credentials with which the transfer authenticates to the brokers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -227,7 +260,7 @@ pub struct Values {
     /// Run the transfer, or roll back an unfinished one.
     #[schemars(title = "Action")]
     #[schemars(extend("x-title-zh" = "动作", "x-help-zh" = "执行迁移，或回滚尚未完成的迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub action: Action,
+    pub action: TransferAction,
     /// Name of the topic to transfer. Required unless `topics` is set.
     #[schemars(title = "Topic", regex(pattern = TOPIC_PATTERN), length(max = 127))]
     #[schemars(extend("x-title-zh" = "主题", "x-help-zh" = "要迁移的主题。未设置 topics 时必填。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
@@ -239,10 +272,10 @@ pub struct Values {
     pub topics: Vec<String>,
     /// Broker groups that currently host the topic.
     #[schemars(title = "Source", extend("x-title-zh" = "源", "x-help-zh" = "当前承载该主题的 Broker 组。"))]
-    pub source: Side,
+    pub source: TransferEndpoint,
     /// Broker groups that receive the topic. They must use the same name servers as the source.
     #[schemars(title = "Target", extend("x-title-zh" = "目标", "x-help-zh" = "主题迁移到的 Broker 组，须与源共用 NameServer。"))]
-    pub target: Side,
+    pub target: TransferEndpoint,
     /// Name servers shared by source and target.
     #[schemars(title = "Name servers", extend("x-title-zh" = "NameServer", "x-help-zh" = "用于找到两端的 NameServer。"))]
     pub name_servers: NameServers,
@@ -255,7 +288,7 @@ pub struct Values {
     /// Whether to delete the source topic after the transfer or keep it read-only.
     #[schemars(title = "Source topic cleanup")]
     #[schemars(extend("x-title-zh" = "源主题清理", "x-help-zh" = "迁移完成后删除源主题，还是保留为只读。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
-    pub afterwards: Afterwards,
+    pub afterwards: SourceTopicPolicy,
     /// Allow the transfer to delete messages that no connected consumer group is reading. When false, such messages block the
     /// transfer.
     #[serde(default)]
@@ -265,13 +298,13 @@ pub struct Values {
     /// Whether an ordered topic may be transferred.
     #[schemars(title = "Ordered topics")]
     #[schemars(extend("x-title-zh" = "顺序主题", "x-help-zh" = "如何处理顺序主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
-    pub ordered_topics: Ordered,
+    pub ordered_topics: OrderedTopicPolicy,
     /// Handling of delayed, transactional, retry and dead-letter messages.
     #[schemars(title = "Pending messages", extend("x-title-zh" = "待处理消息", "x-help-zh" = "延迟、事务、重试和死信消息的处理方式。"))]
-    pub messages: Messages,
+    pub messages: MessagePolicies,
     /// Handling of broadcasting and POP consumer groups.
     #[schemars(title = "Consumers", extend("x-title-zh" = "消费者", "x-help-zh" = "广播和 POP 消费组的处理方式。"))]
-    pub consumers: Consumers,
+    pub consumers: ConsumerPolicies,
     /// How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
     #[schemars(title = "Client route refresh interval", range(min = LEAST_ROUTE_REFRESH_SECONDS, max = 600))]
     #[schemars(extend("x-title-zh" = "客户端路由刷新间隔", "x-help-zh" = "客户端刷新主题路由的间隔（pollNameServerInterval）。排空的等待时间由它得出。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -311,36 +344,36 @@ pub struct Values {
     /// Helm hook Job that runs the transfer.
     #[schemars(title = "Hook Job", extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行迁移的 Helm Hook Job。"))]
     #[schemars(transform = crate::fields::restarts::nothing)]
-    pub hook: Hook,
+    pub hook: HookJobSettings,
 }
 
 /// The content of `desired.json`, which the hook reads at startup: the release's names and values.
-pub type Desired = crate::desired::Desired<Values>;
+pub type Desired = crate::desired::DesiredRelease<Values>;
 
 impl Default for Values {
     /// The single source of the chart's defaults, from which `values.yaml` is generated.
     fn default() -> Self {
         Self {
-            action: Action::Transfer,
+            action: TransferAction::Transfer,
             topic: String::new(),
             topics: Vec::new(),
-            source: Side::default(),
-            target: Side::default(),
+            source: TransferEndpoint::default(),
+            target: TransferEndpoint::default(),
             name_servers: NameServers::default(),
             access_control: AccessControl::default(),
             tls: Tls::default(),
-            afterwards: Afterwards::Delete,
+            afterwards: SourceTopicPolicy::Delete,
             discard_unread_messages: false,
-            ordered_topics: Ordered::Refuse,
-            messages: Messages {
-                delayed: Pending::Wait,
-                half: Pending::Wait,
-                retry: Retried::Wait,
-                dead_letters: DeadLetters::Keep,
+            ordered_topics: OrderedTopicPolicy::Refuse,
+            messages: MessagePolicies {
+                delayed: PendingMessagePolicy::Wait,
+                half: PendingMessagePolicy::Wait,
+                retry: RetryMessagePolicy::Wait,
+                dead_letters: DeadLetterPolicy::Keep,
             },
-            consumers: Consumers {
-                broadcasting: Broadcasting::Refuse,
-                pop: Popping::Wait,
+            consumers: ConsumerPolicies {
+                broadcasting: BroadcastConsumerPolicy::Refuse,
+                pop: PopConsumerPolicy::Wait,
             },
             client_route_refresh_seconds: 30,
             drain_minutes: 60,
@@ -354,7 +387,7 @@ impl Default for Values {
     }
 }
 
-impl Side {
+impl TransferEndpoint {
     /// Whether neither a release nor a cluster is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -363,12 +396,12 @@ impl Side {
 
     /// The object names of the release, or `None` if no release is set.
     #[must_use]
-    pub fn names(&self, own_namespace: &str, cluster_domain: &str) -> Option<Names> {
+    pub fn names(&self, own_namespace: &str, cluster_domain: &str) -> Option<ReleaseObjectNames> {
         let namespace = match self.namespace.as_str() {
             "" => own_namespace,
             set => set,
         };
-        (!self.release.is_empty()).then(|| Names {
+        (!self.release.is_empty()).then(|| ReleaseObjectNames {
             full_name: full_name(&self.release),
             namespace: namespace.to_owned(),
             cluster_domain: cluster_domain.to_owned(),
@@ -434,7 +467,7 @@ mod tests {
         );
         values.source.namespace = "store".to_owned();
         assert!(first(&values)[0].contains(".store.svc."));
-        values.name_servers.addresses = vec![Address("a:1".to_owned())];
+        values.name_servers.addresses = vec![NameServerAddress("a:1".to_owned())];
         assert_eq!(first(&values), ["a:1"]);
     }
 }

@@ -31,7 +31,7 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 
 /// The chart's cross-field validation rules, which run both in Rust and in its Helm templates.
 pub const RULES: &[Rule<Values>] = &[
-    rule!(Spec {
+    rule!(RuleSpec {
         // Use the ID of the generic required-field rule, so that reports and offerings treat an
         // empty `topic` as a missing field.
         id: crate::rules::REQUIRED,
@@ -52,7 +52,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "sides-are-named",
         allowed: "a release name or a cluster name",
         hint: "set release to a release of the rocketmq chart, or set cluster to a brokerClusterName",
@@ -71,7 +71,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "name-servers-are-found",
         allowed: "at least one address while source.release is empty",
         hint: "add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876",
@@ -87,7 +87,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ],
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "sides-differ",
         allowed: "a target that differs from the source",
         hint: "change target.release, target.cluster or target.groups",
@@ -143,7 +143,7 @@ pub const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonLabels", "hook.labels"],
         examples: &[
             accepted(with_sides!(r#""commonLabels":{"team":"orders"}"#)),
@@ -156,7 +156,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["commonAnnotations", "hook.annotations"],
         examples: &[
             accepted(with_sides!(
@@ -169,7 +169,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer",

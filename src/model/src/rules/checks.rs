@@ -1,11 +1,11 @@
 //! The statements of a rule: conditions, loops and the violations that they report.
 
-use super::expression::{Bool, Expression, Node, Text};
+use super::expression::{Bool, Expression, Text, UntypedExpression};
 
 /// One statement of a validation rule: an action, such as reporting a field, and the conditions
 /// under which it runs.
 #[derive(Clone, Copy)]
-pub(crate) struct Check {
+pub(crate) struct RuleStatement {
     pub(super) action: CheckAction,
     pub(super) conditions: &'static [Bool],
     pub(super) related: &'static [&'static str],
@@ -13,14 +13,14 @@ pub(crate) struct Check {
 
 #[derive(Clone, Copy)]
 pub(super) enum CheckAction {
-    Report(&'static str, Node),
-    Group(&'static [Check]),
-    FirstOf(&'static [Check]),
-    Each(&'static str, Option<Text>, &'static Check),
-    EachEntry(&'static str, &'static Check),
+    Report(&'static str, UntypedExpression),
+    Group(&'static [RuleStatement]),
+    FirstOf(&'static [RuleStatement]),
+    Each(&'static str, Option<Text>, &'static RuleStatement),
+    EachEntry(&'static str, &'static RuleStatement),
 }
 
-impl Check {
+impl RuleStatement {
     const fn new(action: CheckAction) -> Self {
         Self {
             action,
@@ -43,45 +43,49 @@ impl Check {
 }
 
 /// Reports a field with its value.
-pub(crate) const fn reject<T>(field: Expression<T>) -> Check {
+pub(crate) const fn reject<T>(field: Expression<T>) -> RuleStatement {
     let path = match field.0 {
-        Node::Field(_, path) => path,
-        Node::Key => "{entry}",
-        Node::ReleaseName => "Release.Name",
+        UntypedExpression::Field(_, path) => path,
+        UntypedExpression::Key => "{entry}",
+        UntypedExpression::ReleaseName => "Release.Name",
         _ => "",
     };
     assert!(!path.is_empty(), "use report for a computed value");
-    Check::new(CheckAction::Report(path, field.0))
+    RuleStatement::new(CheckAction::Report(path, field.0))
 }
 
 /// Reports a path with a description of what was found.
-pub(crate) const fn report(path: &'static str, found: Text) -> Check {
-    Check::new(CheckAction::Report(path, found.0))
+pub(crate) const fn report(path: &'static str, found: Text) -> RuleStatement {
+    RuleStatement::new(CheckAction::Report(path, found.0))
 }
 
 /// Runs all checks.
-pub(crate) const fn group(checks: &'static [Check]) -> Check {
-    Check::new(CheckAction::Group(checks))
+pub(crate) const fn group(checks: &'static [RuleStatement]) -> RuleStatement {
+    RuleStatement::new(CheckAction::Group(checks))
 }
 
 /// Runs only the first check whose conditions hold.
-pub(crate) const fn first_of(checks: &'static [Check]) -> Check {
-    Check::new(CheckAction::FirstOf(checks))
+pub(crate) const fn first_of(checks: &'static [RuleStatement]) -> RuleStatement {
+    RuleStatement::new(CheckAction::FirstOf(checks))
 }
 
 /// Runs a check for each `{item}` of a list.
-pub(crate) const fn each(list: &'static str, check: &'static Check) -> Check {
-    Check::new(CheckAction::Each(list, None, check))
+pub(crate) const fn each(list: &'static str, check: &'static RuleStatement) -> RuleStatement {
+    RuleStatement::new(CheckAction::Each(list, None, check))
 }
 
 /// Like [`each`], but also detects duplicates: `IS_REPEATED` is true if an earlier item has the
 /// same key, and the path `{first}` refers to that item.
-pub(crate) const fn each_keyed(list: &'static str, key: Text, check: &'static Check) -> Check {
-    Check::new(CheckAction::Each(list, Some(key), check))
+pub(crate) const fn each_keyed(
+    list: &'static str,
+    key: Text,
+    check: &'static RuleStatement,
+) -> RuleStatement {
+    RuleStatement::new(CheckAction::Each(list, Some(key), check))
 }
 
 /// Runs a check for each entry of a map. In the check, `KEY` and `ENTRY_VALUE` refer to the current
 /// entry, and `{entry}` is its path.
-pub(crate) const fn each_entry(map: &'static str, check: &'static Check) -> Check {
-    Check::new(CheckAction::EachEntry(map, check))
+pub(crate) const fn each_entry(map: &'static str, check: &'static RuleStatement) -> RuleStatement {
+    RuleStatement::new(CheckAction::EachEntry(map, check))
 }

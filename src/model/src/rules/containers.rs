@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::Finding;
 use crate::condition::at;
-use crate::description::Description;
+use crate::description::ChartDescription;
 
 /// The rule ID that findings report for a duplicate container name.
 pub const RULE: &str = "container-names-are-distinct";
@@ -15,7 +15,7 @@ pub const HINT: &str = "rename the container";
 
 /// Each `pod` group, with the names of the containers that a chart can put in such a pod.
 #[must_use]
-pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
+pub fn reserved_names(description: &ChartDescription) -> Vec<(&str, Vec<&str>)> {
     let fields = description.fields().into_iter();
     let pods = fields.filter_map(|field| field.path.strip_suffix(".sidecars"));
     pods.map(|pod| {
@@ -33,7 +33,7 @@ pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
     .collect()
 }
 
-pub(crate) fn check(values: &Value, description: &Description) -> Vec<Finding> {
+pub(crate) fn check(values: &Value, description: &ChartDescription) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (pod, mut taken) in reserved_names(description) {
         let Some(group) = at(values, pod).filter(|_| description.condition(pod).holds(values))

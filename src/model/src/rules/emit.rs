@@ -1,8 +1,8 @@
 //! Translates a check into a Go template at compile time. A failed assertion here is a compile error.
 
 use super::buffer::ConstStringBuilder;
-use super::checks::{Check, CheckAction};
-use super::expression::{Bool, FieldType, ListKeyIndex, Node, Operator};
+use super::checks::{CheckAction, RuleStatement};
+use super::expression::{Bool, FieldType, ListKeyIndex, Operator, UntypedExpression};
 
 /// Loops over a slice in a `const fn`, where `for` loops are not allowed.
 macro_rules! for_each {
@@ -16,7 +16,7 @@ macro_rules! for_each {
 }
 
 /// The template that writes a line `path|found` for each violation.
-pub(crate) const fn template(check: &Check) -> ConstStringBuilder {
+pub(crate) const fn template(check: &RuleStatement) -> ConstStringBuilder {
     let mut writer = TemplateWriter::EMPTY;
     writer.check(check);
     writer.indexes.push(writer.body.as_bytes());
@@ -47,7 +47,7 @@ impl TemplateWriter {
         self
     }
 
-    const fn check(&mut self, check: &Check) -> &mut Self {
+    const fn check(&mut self, check: &RuleStatement) -> &mut Self {
         if check.conditions.is_empty() {
             self.action(&check.action)
         } else {
@@ -55,7 +55,7 @@ impl TemplateWriter {
         }
     }
 
-    const fn branches(&mut self, checks: &[Check]) -> &mut Self {
+    const fn branches(&mut self, checks: &[RuleStatement]) -> &mut Self {
         let mut keyword = "\n{{- if ";
         for_each!(check in checks => {
             self.raw(keyword).junction("(and", check.conditions, "true");
@@ -106,46 +106,52 @@ impl TemplateWriter {
         self.raw("\n{{- end }}")
     }
 
-    const fn node(&mut self, node: &Node) -> &mut Self {
+    const fn node(&mut self, node: &UntypedExpression) -> &mut Self {
         match *node {
-            Node::Number(number) => self.number(number),
-            Node::Literal(text) => self.quoted(text),
-            Node::Field(FieldType::Int, path) => self.raw("(int ").field(path).raw(")"),
+            UntypedExpression::Number(number) => self.number(number),
+            UntypedExpression::Literal(text) => self.quoted(text),
+            UntypedExpression::Field(FieldType::Int, path) => {
+                self.raw("(int ").field(path).raw(")")
+            }
             // Helm fills in no defaults inside list items, so treat a missing field as the empty
             // string.
-            Node::Field(FieldType::Text, path) if strip(path.as_bytes(), b"{item}").is_some() => {
+            UntypedExpression::Field(FieldType::Text, path)
+                if strip(path.as_bytes(), b"{item}").is_some() =>
+            {
                 self.raw("(default \"\" ").field(path).raw(" | toString)")
             }
-            Node::Field(_, path) => self.field(path),
-            Node::Helper(name) => {
+            UntypedExpression::Field(_, path) => self.field(path),
+            UntypedExpression::Helper(name) => {
                 self.raw("(include \"<< chart >>.");
                 self.path(name.as_bytes()).raw("\" $ | int)")
             }
-            Node::FullName(_) => self.raw("(include \"<< chart >>.fullName\" $)"),
-            Node::ReleaseName => self.raw("$.Release.Name"),
-            Node::ReleaseNamespace => self.raw("$.Release.Namespace"),
-            Node::Section => self.raw("\"<< section >>\""),
-            Node::Key => self.raw("$key"),
-            Node::EntryValue => self.raw("(toString $value)"),
-            Node::IsRepeated => self.raw("(hasKey $seen $identity)"),
-            Node::All(conditions) => self.junction("(and", conditions, "true"),
-            Node::Any(conditions) => self.junction("(or", conditions, "false"),
-            Node::Format(pattern, arguments) => self.format(pattern, arguments),
-            Node::Call(operator, operands) => self.call(operator, &operands),
-            Node::Is(text, value) => self.raw("(eq ").node(text).raw(" ").quoted(value).raw(")"),
-            Node::IsIn(text, values) => {
+            UntypedExpression::FullName(_) => self.raw("(include \"<< chart >>.fullName\" $)"),
+            UntypedExpression::ReleaseName => self.raw("$.Release.Name"),
+            UntypedExpression::ReleaseNamespace => self.raw("$.Release.Namespace"),
+            UntypedExpression::Section => self.raw("\"<< section >>\""),
+            UntypedExpression::Key => self.raw("$key"),
+            UntypedExpression::EntryValue => self.raw("(toString $value)"),
+            UntypedExpression::IsRepeated => self.raw("(hasKey $seen $identity)"),
+            UntypedExpression::All(conditions) => self.junction("(and", conditions, "true"),
+            UntypedExpression::Any(conditions) => self.junction("(or", conditions, "false"),
+            UntypedExpression::Format(pattern, arguments) => self.format(pattern, arguments),
+            UntypedExpression::Call(operator, operands) => self.call(operator, &operands),
+            UntypedExpression::Is(text, value) => {
+                self.raw("(eq ").node(text).raw(" ").quoted(value).raw(")")
+            }
+            UntypedExpression::IsIn(text, values) => {
                 self.raw("(eq ").node(text);
                 for_each!(value in values => self.raw(" ").quoted(value));
                 self.raw(")")
             }
-            Node::MatchesAny(operator, text, values) => {
+            UntypedExpression::MatchesAny(operator, text, values) => {
                 self.raw("(or");
                 for_each!(value in values => {
-                    self.raw(" ").call(operator, &[Some(text), Some(&Node::Literal(value))])
+                    self.raw(" ").call(operator, &[Some(text), Some(&UntypedExpression::Literal(value))])
                 });
                 self.raw(")")
             }
-            Node::Lookup(index, key) => {
+            UntypedExpression::Lookup(index, key) => {
                 self.declare(index);
                 self.raw("(hasKey $").raw(index.name);
                 self.raw(" ").node(key).raw(")")
@@ -174,7 +180,11 @@ impl TemplateWriter {
         }
     }
 
-    const fn call(&mut self, operator: &Operator, operands: &[Option<&Node>]) -> &mut Self {
+    const fn call(
+        &mut self,
+        operator: &Operator,
+        operands: &[Option<&UntypedExpression>],
+    ) -> &mut Self {
         let mut template = operator.template.as_bytes();
         while let [byte, rest @ ..] = template {
             if let [b'%', digit, rest @ ..] = template
@@ -190,7 +200,7 @@ impl TemplateWriter {
         self
     }
 
-    const fn format(&mut self, pattern: &str, arguments: &[Node]) -> &mut Self {
+    const fn format(&mut self, pattern: &str, arguments: &[UntypedExpression]) -> &mut Self {
         let (mut pattern, mut placeholders) = (pattern.as_bytes(), 0);
         self.raw("(printf \"");
         while let [byte, rest @ ..] = pattern {

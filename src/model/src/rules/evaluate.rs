@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::checks::{Check, CheckAction};
-use super::expression::{Bool, FieldType, ListKeyIndex, Node};
-use super::{Release, Violation};
+use super::checks::{CheckAction, RuleStatement};
+use super::expression::{Bool, FieldType, ListKeyIndex, UntypedExpression};
+use super::{HelmRelease, Violation};
 use crate::condition::at;
 use crate::names::full_name;
 
 /// The data that a check reads.
 pub(crate) struct EvaluationInput<'a> {
-    pub release: Option<&'a Release>,
+    pub release: Option<&'a HelmRelease>,
     /// The value at a path; null if absent.
     pub field: &'a dyn Fn(&str) -> Value,
     /// Computes a number by its name, in place of the Helm named template that computes it in the
@@ -23,7 +23,7 @@ pub(crate) struct EvaluationInput<'a> {
 
 impl EvaluationInput<'_> {
     /// The violations of a check in all sections.
-    pub(crate) fn violations(&self, check: &Check, sections: &[&str]) -> Vec<Violation> {
+    pub(crate) fn violations(&self, check: &RuleStatement, sections: &[&str]) -> Vec<Violation> {
         let in_section = |section| {
             let scope = EvaluationContext {
                 input: self,
@@ -56,7 +56,7 @@ struct EvaluationContext<'a> {
 
 impl EvaluationContext<'_> {
     /// Returns `None` if the check's conditions do not hold.
-    fn run(&self, check: &Check) -> Option<Vec<Violation>> {
+    fn run(&self, check: &RuleStatement) -> Option<Vec<Violation>> {
         if self.has_result(check.conditions, false)? {
             return None;
         }
@@ -112,27 +112,29 @@ impl EvaluationContext<'_> {
     }
 
     /// Returns `None` if the value is undefined, as for an unknown release or a malformed quantity.
-    fn value(&self, node: &Node) -> Option<Value> {
+    fn value(&self, node: &UntypedExpression) -> Option<Value> {
         Some(match *node {
-            Node::Number(number) => number.into(),
-            Node::Literal(text) => text.into(),
-            Node::Field(FieldType::Bool, path) => is_truthy(&self.field(path)).into(),
-            Node::Field(FieldType::Int, path) => {
+            UntypedExpression::Number(number) => number.into(),
+            UntypedExpression::Literal(text) => text.into(),
+            UntypedExpression::Field(FieldType::Bool, path) => is_truthy(&self.field(path)).into(),
+            UntypedExpression::Field(FieldType::Int, path) => {
                 self.field(path).as_i64().unwrap_or_default().into()
             }
-            Node::Field(FieldType::Text, path) => display(&self.field(path)).into(),
-            Node::Field(FieldType::Json, path) => self.field(path),
-            Node::Helper(name) => (self.input.helper)(&self.path(name))?.into(),
-            Node::FullName(chart) => full_name(chart, &self.input.release?.name).into(),
-            Node::ReleaseName => self.input.release?.name.as_str().into(),
-            Node::ReleaseNamespace => self.input.release?.namespace.as_str().into(),
-            Node::Section => self.section.into(),
-            Node::Key => self.entry.0.into(),
-            Node::EntryValue => display(self.entry.1).into(),
-            Node::IsRepeated => (self.first_path != self.item_path).into(),
-            Node::All(conditions) => (!self.has_result(conditions, false)?).into(),
-            Node::Any(conditions) => self.has_result(conditions, true)?.into(),
-            Node::Format(pattern, arguments) => {
+            UntypedExpression::Field(FieldType::Text, path) => display(&self.field(path)).into(),
+            UntypedExpression::Field(FieldType::Json, path) => self.field(path),
+            UntypedExpression::Helper(name) => (self.input.helper)(&self.path(name))?.into(),
+            UntypedExpression::FullName(chart) => {
+                full_name(chart, &self.input.release?.name).into()
+            }
+            UntypedExpression::ReleaseName => self.input.release?.name.as_str().into(),
+            UntypedExpression::ReleaseNamespace => self.input.release?.namespace.as_str().into(),
+            UntypedExpression::Section => self.section.into(),
+            UntypedExpression::Key => self.entry.0.into(),
+            UntypedExpression::EntryValue => display(self.entry.1).into(),
+            UntypedExpression::IsRepeated => (self.first_path != self.item_path).into(),
+            UntypedExpression::All(conditions) => (!self.has_result(conditions, false)?).into(),
+            UntypedExpression::Any(conditions) => self.has_result(conditions, true)?.into(),
+            UntypedExpression::Format(pattern, arguments) => {
                 let mut parts = pattern.split("{}");
                 let mut text = parts.next()?.to_owned();
                 for (argument, part) in arguments.iter().zip(parts) {
@@ -140,19 +142,21 @@ impl EvaluationContext<'_> {
                 }
                 text.into()
             }
-            Node::Call(operator, operands) => {
+            UntypedExpression::Call(operator, operands) => {
                 let operands = operands.iter().flatten().map(|one| self.value(one));
                 (operator.evaluate)(&operands.collect::<Option<Vec<_>>>()?)?
             }
-            Node::Is(text, value) => (self.text(text)? == value).into(),
-            Node::IsIn(text, values) => values.contains(&self.text(text)?.as_str()).into(),
-            Node::MatchesAny(operator, text, values) => {
+            UntypedExpression::Is(text, value) => (self.text(text)? == value).into(),
+            UntypedExpression::IsIn(text, values) => {
+                values.contains(&self.text(text)?.as_str()).into()
+            }
+            UntypedExpression::MatchesAny(operator, text, values) => {
                 let text = self.value(text)?;
                 let apply = |value: &&str| (operator.evaluate)(&[text.clone(), (*value).into()]);
                 let mut results = values.iter().filter_map(apply);
                 results.any(|result| result == true).into()
             }
-            Node::Lookup(index, key) => {
+            UntypedExpression::Lookup(index, key) => {
                 let key = self.text(key)?;
                 let mut indexes = self.indexes.borrow_mut();
                 let keys = indexes.entry(index.name);
@@ -180,7 +184,7 @@ impl EvaluationContext<'_> {
         Some(false)
     }
 
-    fn text(&self, node: &Node) -> Option<String> {
+    fn text(&self, node: &UntypedExpression) -> Option<String> {
         self.value(node).as_ref().map(display)
     }
 

@@ -1,19 +1,19 @@
 //! Constructors for the examples of a rule.
 
-use super::Example;
+use super::RuleTestCase;
 
 /// The default release name of an example.
 pub const RELEASE: &str = "orders";
 
 /// An example that every rule accepts.
 #[must_use]
-pub const fn accepted(values: &'static str) -> Example {
+pub const fn accepted(values: &'static str) -> RuleTestCase {
     named(RELEASE, values, &[])
 }
 
 /// An example that a rule refuses, at these paths.
 #[must_use]
-pub const fn refused(values: &'static str, paths: &'static [&'static str]) -> Example {
+pub const fn refused(values: &'static str, paths: &'static [&'static str]) -> RuleTestCase {
     named(RELEASE, values, paths)
 }
 
@@ -23,8 +23,8 @@ pub const fn named(
     release: &'static str,
     values: &'static str,
     paths: &'static [&'static str],
-) -> Example {
-    Example {
+) -> RuleTestCase {
+    RuleTestCase {
         release,
         values,
         paths,

@@ -9,11 +9,11 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::description::is_within;
-use crate::fields::Bytes;
+use crate::fields::ByteQuantity;
 
 /// An expression without its type.
 #[derive(Clone, Copy)]
-pub(crate) enum Node {
+pub(crate) enum UntypedExpression {
     Number(u64),
     Literal(&'static str),
     Field(FieldType, &'static str),
@@ -27,13 +27,17 @@ pub(crate) enum Node {
     IsRepeated,
     All(&'static [Bool]),
     Any(&'static [Bool]),
-    Format(&'static str, &'static [Node]),
-    Call(&'static Operator, [Option<&'static Node>; 3]),
-    Is(&'static Node, &'static str),
-    IsIn(&'static Node, &'static [&'static str]),
+    Format(&'static str, &'static [UntypedExpression]),
+    Call(&'static Operator, [Option<&'static UntypedExpression>; 3]),
+    Is(&'static UntypedExpression, &'static str),
+    IsIn(&'static UntypedExpression, &'static [&'static str]),
     /// Whether the operator holds between the operand and any of the strings.
-    MatchesAny(&'static Operator, &'static Node, &'static [&'static str]),
-    Lookup(&'static ListKeyIndex, &'static Node),
+    MatchesAny(
+        &'static Operator,
+        &'static UntypedExpression,
+        &'static [&'static str],
+    ),
+    Lookup(&'static ListKeyIndex, &'static UntypedExpression),
 }
 
 /// The type that a field is converted to.
@@ -54,7 +58,7 @@ pub(crate) struct Operator {
 }
 
 /// An expression that evaluates to a `T`.
-pub(crate) struct Expression<T>(pub Node, PhantomData<T>);
+pub(crate) struct Expression<T>(pub UntypedExpression, PhantomData<T>);
 
 pub(crate) type Bool = Expression<bool>;
 pub(crate) type Int = Expression<i64>;
@@ -69,68 +73,68 @@ impl<T> Clone for Expression<T> {
     }
 }
 
-const fn typed<T>(node: Node) -> Expression<T> {
+const fn typed<T>(node: UntypedExpression) -> Expression<T> {
     Expression(node, PhantomData)
 }
 
 /// The release name. A condition that reads it does not hold while the release is unknown.
-pub(crate) const RELEASE_NAME: Text = typed(Node::ReleaseName);
-pub(crate) const RELEASE_NAMESPACE: Text = typed(Node::ReleaseNamespace);
-pub(crate) const SECTION: Text = typed(Node::Section);
+pub(crate) const RELEASE_NAME: Text = typed(UntypedExpression::ReleaseName);
+pub(crate) const RELEASE_NAMESPACE: Text = typed(UntypedExpression::ReleaseNamespace);
+pub(crate) const SECTION: Text = typed(UntypedExpression::Section);
 /// The current item of a list of strings.
 pub(crate) const ITEM: Text = text("{item}");
 pub(crate) const ITEM_NAME: Text = text("{item}.name");
 /// The key of the current map entry.
-pub(crate) const KEY: Text = typed(Node::Key);
-pub(crate) const ENTRY_VALUE: Text = typed(Node::EntryValue);
+pub(crate) const KEY: Text = typed(UntypedExpression::Key);
+pub(crate) const ENTRY_VALUE: Text = typed(UntypedExpression::EntryValue);
 /// In `each_keyed`, whether an earlier item has the same key.
-pub(crate) const IS_REPEATED: Bool = typed(Node::IsRepeated);
+pub(crate) const IS_REPEATED: Bool = typed(UntypedExpression::IsRepeated);
 
 /// Whether a field is present and is not false, zero or empty.
 pub(crate) const fn is_set(path: &'static str) -> Bool {
-    typed(Node::Field(FieldType::Bool, path))
+    typed(UntypedExpression::Field(FieldType::Bool, path))
 }
 
 /// An integer field; 0 if absent.
 pub(crate) const fn int(path: &'static str) -> Int {
-    typed(Node::Field(FieldType::Int, path))
+    typed(UntypedExpression::Field(FieldType::Int, path))
 }
 
 /// A string, enum or quantity field; empty if absent.
 pub(crate) const fn text(path: &'static str) -> Text {
-    typed(Node::Field(FieldType::Text, path))
+    typed(UntypedExpression::Field(FieldType::Text, path))
 }
 
 /// A field of any type.
 pub(crate) const fn json(path: &'static str) -> Json {
-    typed(Node::Field(FieldType::Json, path))
+    typed(UntypedExpression::Field(FieldType::Json, path))
 }
 
 pub(crate) const fn number(value: u64) -> Int {
-    typed(Node::Number(value))
+    typed(UntypedExpression::Number(value))
 }
 
 pub(crate) const fn literal(value: &'static str) -> Text {
-    typed(Node::Literal(value))
+    typed(UntypedExpression::Literal(value))
 }
 
 /// A number that the chart's manifests also compute. Helm gets it from the named template
 /// `CHART.NAME`, and Rust from the function passed as the second argument of `rule!`.
 pub(crate) const fn helper(name: &'static str) -> Int {
-    typed(Node::Helper(name))
+    typed(UntypedExpression::Helper(name))
 }
 
 /// The prefix of the release's object names.
 pub(crate) const fn full_name(chart: &'static str) -> Text {
-    typed(Node::FullName(chart))
+    typed(UntypedExpression::FullName(chart))
 }
 
 pub(crate) const fn all(conditions: &'static [Bool]) -> Bool {
-    typed(Node::All(conditions))
+    typed(UntypedExpression::All(conditions))
 }
 
 pub(crate) const fn any(conditions: &'static [Bool]) -> Bool {
-    typed(Node::Any(conditions))
+    typed(UntypedExpression::Any(conditions))
 }
 
 /// Text in which each `{}` is replaced with the next expression.
@@ -144,14 +148,14 @@ pub(crate) use message;
 /// Applies an operator to at most three operands.
 pub(crate) const fn call<T>(
     operator: &'static Operator,
-    operands: &[&'static Node],
+    operands: &[&'static UntypedExpression],
 ) -> Expression<T> {
     let (mut padded, mut index) = ([None; 3], 0);
     while index < operands.len() {
         padded[index] = Some(operands[index]);
         index += 1;
     }
-    typed(Node::Call(operator, padded))
+    typed(UntypedExpression::Call(operator, padded))
 }
 
 macro_rules! operator {
@@ -213,7 +217,7 @@ methods! {
     trim_prefix(a: String, b: String) -> String, "(trimPrefix %1 %0)", a.strip_prefix(&b).unwrap_or(&a).to_owned();
     trim_trailing_slashes(a: String) -> String, r#"(regexReplaceAll "/+$" %0 "")"#, a.trim_end_matches('/').to_owned();
     length(a: String) -> i64, "(len %0)", a.len().try_into().ok()?;
-    mebibytes(a: String) -> i64, r#"(include "<< chart >>.mebibytes" %0 | int)"#, Bytes(a).mebibytes()?.try_into().ok()?;
+    mebibytes(a: String) -> i64, r#"(include "<< chart >>.mebibytes" %0 | int)"#, ByteQuantity(a).mebibytes()?.try_into().ok()?;
 
     has_key(map: Value, key: String) -> bool, "(hasKey (default (dict) %0) %1)", map.get(key).is_some();
     get(map: Value, key: String) -> Value, "(get %0 %1)", map.get(key)?.clone();
@@ -237,16 +241,19 @@ impl Bool {
 
 impl Text {
     /// Replaces each `{}` in the pattern with the next argument. Call it through [`message!`].
-    pub(crate) const fn format(pattern: &'static str, arguments: &'static [Node]) -> Self {
-        typed(Node::Format(pattern, arguments))
+    pub(crate) const fn format(
+        pattern: &'static str,
+        arguments: &'static [UntypedExpression],
+    ) -> Self {
+        typed(UntypedExpression::Format(pattern, arguments))
     }
 
     pub(crate) const fn is(&'static self, value: &'static str) -> Bool {
-        typed(Node::Is(&self.0, value))
+        typed(UntypedExpression::Is(&self.0, value))
     }
 
     pub(crate) const fn is_in(&'static self, values: &'static [&'static str]) -> Bool {
-        typed(Node::IsIn(&self.0, values))
+        typed(UntypedExpression::IsIn(&self.0, values))
     }
 
     /// Whether the text starts with any of the prefixes.
@@ -254,7 +261,7 @@ impl Text {
         let operator = operator!("(hasPrefix %1 %0)", |a: &str, b: &str| -> bool {
             a.starts_with(b)
         });
-        typed(Node::MatchesAny(operator, &self.0, prefixes))
+        typed(UntypedExpression::MatchesAny(operator, &self.0, prefixes))
     }
 
     /// Whether the text contains any of the substrings.
@@ -262,7 +269,7 @@ impl Text {
         let operator = operator!("(contains %1 %0)", |a: &str, b: &str| -> bool {
             a.contains(b)
         });
-        typed(Node::MatchesAny(operator, &self.0, parts))
+        typed(UntypedExpression::MatchesAny(operator, &self.0, parts))
     }
 }
 
@@ -277,6 +284,6 @@ pub(crate) struct ListKeyIndex {
 
 impl ListKeyIndex {
     pub(crate) const fn contains(&'static self, key: &'static Text) -> Bool {
-        typed(Node::Lookup(self, &key.0))
+        typed(UntypedExpression::Lookup(self, &key.0))
     }
 }

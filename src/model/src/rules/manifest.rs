@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{Finding, RuleText, Violation, text};
 use crate::condition::at;
-use crate::description::Description;
+use crate::description::ChartDescription;
 use crate::fields::quantity::thousandths;
 
 const NAMES_FIT: &str = "names-fit";
@@ -30,7 +30,11 @@ pub(crate) fn attribute_to_override(
 }
 
 /// Applies the rules that charts share to the fields that are not part of a chart's values struct.
-pub(crate) fn check(rules: &[RuleText], values: &Value, description: &Description) -> Vec<Finding> {
+pub(crate) fn check(
+    rules: &[RuleText],
+    values: &Value,
+    description: &ChartDescription,
+) -> Vec<Finding> {
     let mut findings = super::containers::check(values, description);
     for field in description.fields() {
         let Some(value) = at(values, field.path) else {

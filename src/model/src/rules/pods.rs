@@ -5,7 +5,7 @@ use super::prelude::*;
 /// Refuses duplicate and reserved environment variables. `$is_reserved` is a condition on `ITEM_NAME`.
 macro_rules! environment_is_distinct {
     ($allowed:literal, $sections:expr, $examples:expr $(, $is_reserved:expr)? $(,)?) => {
-        Spec {
+        RuleSpec {
             id: "environment-is-distinct",
             allowed: $allowed,
             hint: "remove or rename the variable",
@@ -30,7 +30,7 @@ macro_rules! environment_is_distinct {
 
 macro_rules! volumes_are_distinct {
     ($reserved:expr, $sections:expr, $examples:expr $(,)?) => {
-        Spec {
+        RuleSpec {
             id: "volumes-are-distinct",
             allowed: static_str!(ConstStringBuilder::listing(
                 "each name once, and none of the reserved names ",
@@ -53,7 +53,7 @@ macro_rules! volumes_are_distinct {
 macro_rules! mounts_are_not_owned {
     ($reserved:expr, $sections:expr, $examples:expr $(,)?) => {{
         const PATH: Text = text("{item}.mountPath");
-        Spec {
+        RuleSpec {
             id: "mounts-are-not-owned",
             allowed: static_str!(ConstStringBuilder::listing(
                 "directories other than ",
@@ -79,7 +79,7 @@ const VOLUMES: ListKeyIndex = ListKeyIndex {
     key: ITEM_NAME,
 };
 
-pub(crate) const MOUNTED_VOLUMES_EXIST: Spec = Spec {
+pub(crate) const MOUNTED_VOLUMES_EXIST: RuleSpec = RuleSpec {
     id: "mounted-volumes-exist",
     allowed: "the name of a volume in pod.volumes",
     hint: "add the volume to pod.volumes",

@@ -4,7 +4,7 @@
 pub(crate) use super::Rule;
 pub(crate) use super::buffer::{ConstStringBuilder, static_str};
 pub(crate) use super::checks::{
-    Check, each, each_entry, each_keyed, first_of, group, reject, report,
+    RuleStatement, each, each_entry, each_keyed, first_of, group, reject, report,
 };
 pub(crate) use super::examples::{accepted, named, refused};
 pub(crate) use super::expression::{
@@ -12,4 +12,4 @@ pub(crate) use super::expression::{
     RELEASE_NAMESPACE, SECTION, Text, all, any, full_name, helper, int, is_set, json, literal,
     message, number, text,
 };
-pub(crate) use super::spec::{Spec, json_rule, rule};
+pub(crate) use super::spec::{RuleSpec, json_rule, rule};

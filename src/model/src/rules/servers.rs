@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::prelude::*;
 
-/// The prefix of the release's object names. The chart name is empty, because `Model::check` passes the release as `RELEASE/FULLNAME`,
+/// The prefix of the release's object names. The chart name is empty, because `ChartModel::check` passes the release as `RELEASE/FULLNAME`,
 /// which already contains the prefix.
 const FULL_NAME: Text = full_name("");
 pub(crate) const PREFIX: Text = message!("{}-", FULL_NAME);
@@ -26,7 +26,7 @@ macro_rules! is_owned {
 /// is one of the chart's own Services.
 macro_rules! service_names_are_free {
     ($role:literal, $owned:expr) => {
-        json_rule!(Spec {
+        json_rule!(RuleSpec {
             id: "service-names-are-free",
             allowed: "each name once, and none that the chart uses for its own Services",
             hint: "remove the entry or choose another name; to free the name in a new release, set fullnameOverride",
@@ -65,7 +65,7 @@ const IS_JOB_ACCOUNT: Bool = is_owned!(
         "transfer"
     ]
 );
-pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(Spec {
+pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(RuleSpec {
     id: "service-account-is-free",
     allowed: "a name that the chart does not use for its Jobs",
     hint: "choose another name, or leave it empty",
@@ -80,7 +80,7 @@ pub(crate) const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(Spec {
     ],
 });
 
-pub(crate) const ENV_FROM_HAS_ONE_SOURCE: Spec = Spec {
+pub(crate) const ENV_FROM_HAS_ONE_SOURCE: RuleSpec = RuleSpec {
     id: "env-from-has-one-source",
     allowed: "either configMapRef or secretRef in each entry",
     hint: "write one entry for each ConfigMap or Secret",
@@ -107,7 +107,7 @@ pub(crate) const SERVER_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOUR
 /// it reads, and `$example` has example values that meet it.
 macro_rules! stop_keeps_data {
     ($volatile:expr, $related:expr, $example:literal) => {
-        json_rule!(Spec {
+        json_rule!(RuleSpec {
             id: "stop-keeps-data",
             allowed: "true only if the data is on volumes that outlive the pods",
             hint: "keep the release running, or set allowDataLossOnStop to true to start empty later",
@@ -132,7 +132,7 @@ pub(crate) const CONNECTION_USER: Text = text("connectionSecret.user");
 /// declare the user `a`.
 macro_rules! connection_user_is_declared {
     ($allowed:literal, $is_usable:expr, $example:literal) => {
-        json_rule!(Spec {
+        json_rule!(RuleSpec {
             id: "connection-user-is-declared",
             allowed: $allowed,
             hint: "correct the name or declare the user; leave it empty for the administrator",
@@ -159,7 +159,7 @@ macro_rules! connection_user_is_declared {
 }
 
 const ISSUER_KIND: Text = text("tls.issuerRef.kind");
-pub(crate) const ISSUER_KIND_EXISTS: Rule<Value> = json_rule!(Spec {
+pub(crate) const ISSUER_KIND_EXISTS: Rule<Value> = json_rule!(RuleSpec {
     id: "issuer-kind-exists",
     allowed: "Issuer or ClusterIssuer in the group cert-manager.io",
     hint: "correct the kind, or set tls.issuerRef.group to that of the external issuer",

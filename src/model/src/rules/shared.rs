@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::evaluate::EvaluationInput;
 pub use super::examples::{RELEASE, accepted, named, refused};
 use super::select::select;
-use super::spec::{Spec, rule, template};
-use super::{Example, Rule, RuleInput, Violation, common};
+use super::spec::{RuleSpec, rule, template};
+use super::{Rule, RuleInput, RuleTestCase, Violation, common};
 use crate::fields::Resources;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::network::NetworkPolicy;
@@ -46,7 +46,7 @@ pub fn because(mut violations: Vec<Violation>, paths: &[&str]) -> Vec<Violation>
 pub const fn requests_are_within_limits<V>(
     check: CheckFn<V>,
     sections: &'static [&'static str],
-    examples: &'static [Example],
+    examples: &'static [RuleTestCase],
 ) -> Rule<V> {
     Rule {
         id: "requests-are-within-limits",
@@ -127,7 +127,7 @@ pub fn above_limits(section: &str, resources: &Resources) -> Vec<Violation> {
 pub const fn labels_are_not_owned<V>(
     check: CheckFn<V>,
     sections: &'static [&'static str],
-    examples: &'static [Example],
+    examples: &'static [RuleTestCase],
 ) -> Rule<V> {
     let spec = common::LABELS_ARE_NOT_OWNED.with(sections, examples);
     spec.into_rule(template!(common::LABELS_ARE_NOT_OWNED), check)
@@ -145,7 +145,7 @@ pub fn owned_labels(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violati
 pub const fn annotations_are_not_hooks<V>(
     check: CheckFn<V>,
     sections: &'static [&'static str],
-    examples: &'static [Example],
+    examples: &'static [RuleTestCase],
 ) -> Rule<V> {
     let spec = common::ANNOTATIONS_ARE_NOT_HOOKS.with(sections, examples);
     spec.into_rule(template!(common::ANNOTATIONS_ARE_NOT_HOOKS), check)
@@ -159,14 +159,20 @@ pub fn hook_annotations(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Vio
 
 /// Requires a certificate Secret when TLS is enforced. Build `check` from [`enforced_without`].
 #[must_use]
-pub const fn tls_has_certificates<V>(check: CheckFn<V>, examples: &'static [Example]) -> Rule<V> {
+pub const fn tls_has_certificates<V>(
+    check: CheckFn<V>,
+    examples: &'static [RuleTestCase],
+) -> Rule<V> {
     let spec = common::TLS_HAS_CERTIFICATES.with_examples(examples);
     spec.into_rule(template!(common::TLS_HAS_CERTIFICATES), check)
 }
 
 /// Requires a label selector or a CIDR in each NetworkPolicy client. Build `check` from [`clients_without_labels`].
 #[must_use]
-pub const fn network_clients_select<V>(check: CheckFn<V>, examples: &'static [Example]) -> Rule<V> {
+pub const fn network_clients_select<V>(
+    check: CheckFn<V>,
+    examples: &'static [RuleTestCase],
+) -> Rule<V> {
     let spec = common::NETWORK_CLIENTS_SELECT.with_examples(examples);
     spec.into_rule(template!(common::NETWORK_CLIENTS_SELECT), check)
 }
@@ -179,7 +185,7 @@ pub fn clients_without_labels(policy: &NetworkPolicy) -> Vec<Violation> {
 
 /// Requires a release name that is valid as the prefix of Service names.
 #[must_use]
-pub const fn release_name_makes_services<V>(examples: &'static [Example]) -> Rule<V> {
+pub const fn release_name_makes_services<V>(examples: &'static [RuleTestCase]) -> Rule<V> {
     Rule {
         examples,
         ..rule!(common::RELEASE_NAME_MAKES_SERVICES, |_, _| None, |_, _| {
@@ -207,14 +213,14 @@ pub fn enforced_without(secret: &str, section: &str, is_enforced: bool) -> Vec<V
     in_group(&common::TLS_HAS_CERTIFICATES, section, &group)
 }
 
-fn in_maps(spec: &Spec, maps: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violation> {
+fn in_maps(spec: &RuleSpec, maps: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violation> {
     maps.iter()
         .flat_map(|(path, map)| in_group(spec, path, map))
         .collect()
 }
 
 /// Runs a rule that reads only one group of the values, located at `section`.
-fn in_group(spec: &Spec, section: &str, group: &impl Serialize) -> Vec<Violation> {
+fn in_group(spec: &RuleSpec, section: &str, group: &impl Serialize) -> Vec<Violation> {
     let input = EvaluationInput {
         release: None,
         field: &|path| {

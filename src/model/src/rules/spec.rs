@@ -1,32 +1,32 @@
 //! A validation rule in declarative form, from which both the Rust check and the Helm template of a
 //! [`Rule`] are derived.
 
-use super::checks::Check;
-use super::{Example, Rule, RuleInput, Violation};
+use super::checks::RuleStatement;
+use super::{Rule, RuleInput, RuleTestCase, Violation};
 
 /// A declarative validation rule. It has the fields of a [`Rule`], but a single `check` replaces
 /// the Rust function and the Helm template. Any chart with the fields that it reads can use it.
 #[derive(Clone, Copy)]
-pub(crate) struct Spec {
+pub(crate) struct RuleSpec {
     pub id: &'static str,
     pub allowed: &'static str,
     pub hint: &'static str,
-    pub check: Check,
+    pub check: RuleStatement,
     pub sections: &'static [&'static str],
-    pub examples: &'static [Example],
+    pub examples: &'static [RuleTestCase],
 }
 
-impl Spec {
+impl RuleSpec {
     pub(crate) const fn with(
         mut self,
         sections: &'static [&'static str],
-        examples: &'static [Example],
+        examples: &'static [RuleTestCase],
     ) -> Self {
         self.sections = sections;
         self.with_examples(examples)
     }
 
-    pub(super) const fn with_examples(self, examples: &'static [Example]) -> Self {
+    pub(super) const fn with_examples(self, examples: &'static [RuleTestCase]) -> Self {
         Self { examples, ..self }
     }
 
@@ -47,7 +47,7 @@ impl Spec {
     }
 }
 
-/// The Go template of a constant [`Spec`].
+/// The Go template of a constant [`RuleSpec`].
 macro_rules! template {
     ($spec:expr) => {
         $crate::rules::buffer::static_str!($crate::rules::emit::template(&$spec.check))
@@ -55,7 +55,7 @@ macro_rules! template {
     };
 }
 
-/// Converts a constant [`Spec`] to a [`Rule`]. The optional arguments are a `fn(&V, &str) -> Option<u64>` that resolves `helper`
+/// Converts a constant [`RuleSpec`] to a [`Rule`]. The optional arguments are a `fn(&V, &str) -> Option<u64>` that resolves `helper`
 /// expressions, and a `fn(&V, &str) -> Value` that reads fields if `V` is not `Serialize`.
 macro_rules! rule {
     ($spec:expr) => {
@@ -65,7 +65,7 @@ macro_rules! rule {
         $crate::rules::spec::rule!($spec, $helper, $crate::rules::select::select)
     };
     ($spec:expr, $helper:expr, $field:expr) => {{
-        const SPEC: $crate::rules::spec::Spec = $spec;
+        const SPEC: $crate::rules::spec::RuleSpec = $spec;
         SPEC.into_rule($crate::rules::spec::template!(SPEC), |subject| {
             let input = $crate::rules::evaluate::EvaluationInput {
                 release: subject.release,

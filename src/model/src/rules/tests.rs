@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::select::select;
 use super::*;
 use crate::condition::at;
-use crate::model::{ChartValues, Model};
+use crate::model::{ChartModel, ChartValues};
 use crate::redis_cluster;
 
 /// Lays values over others.
@@ -21,7 +21,7 @@ pub(crate) fn lay_over(base: &mut Value, over: Value) {
 }
 
 /// Checks name fields and enum values as strings, which the compiler cannot verify.
-fn operands_match_the_schema(rule: &RuleText, description: &Description) {
+fn operands_match_the_schema(rule: &RuleText, description: &ChartDescription) {
     for section in rule.sections {
         let template = rule.template.replace("<< section >>", section);
         let calls = |start| {
@@ -60,17 +60,19 @@ fn the_rules_about_manifest_fields_match_the_schema_too() {
 fn a_misspelled_enum_value_is_detected() {
     use super::prelude::*;
     const MODE: Text = text("persistence.storage.mode");
-    let rule: Rule<crate::redis::Values> = rule!(Spec {
+    let rule: Rule<crate::redis::Values> = rule!(RuleSpec {
         check: reject(MODE).when(&[MODE.is("Emptydir")]),
         ..common::TLS_HAS_CERTIFICATES
     });
-    let description = Model::of::<crate::redis::Values>().description().unwrap();
+    let description = ChartModel::of::<crate::redis::Values>()
+        .description()
+        .unwrap();
     operands_match_the_schema(&rule.text(), &description);
 }
 
 /// Each rule of a chart names the paths of its examples, and no other rule does.
 pub(crate) fn examples_hold<V: ChartValues>() {
-    let description = Model::of::<V>().description().unwrap();
+    let description = ChartModel::of::<V>().description().unwrap();
     for rule in V::RULES.iter().chain(V::ADVISORIES) {
         operands_match_the_schema(&rule.text(), &description);
         assert!(
@@ -89,7 +91,7 @@ pub(crate) fn examples_hold<V: ChartValues>() {
             let mut values = serde_json::to_value(V::default()).unwrap();
             lay_over(&mut values, serde_json::from_str(example.values).unwrap());
             let values: V = serde_json::from_value(crate::manifest::strip(&values)).unwrap();
-            let release = Release {
+            let release = HelmRelease {
                 name: example.release.to_owned(),
                 namespace: "shop".to_owned(),
             };
@@ -122,7 +124,7 @@ pub(crate) fn examples_hold<V: ChartValues>() {
 fn every_field_has_the_same_value_as_in_the_whole_document() {
     let values = redis_cluster::Values::default();
     let whole = serde_json::to_value(&values).unwrap();
-    for field in Model::of::<redis_cluster::Values>()
+    for field in ChartModel::of::<redis_cluster::Values>()
         .description()
         .unwrap()
         .fields()

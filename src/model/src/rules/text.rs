@@ -6,7 +6,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{Example, Rule, Violation};
+use super::{Rule, RuleTestCase, Violation};
 
 /// Whether YAML reads the character as a line break or rejects it, although JSON may leave it unescaped.
 #[must_use]
@@ -18,7 +18,7 @@ pub const fn breaks_yaml(character: char) -> bool {
 }
 
 /// Refuses any string or key in the values with a character that could break the structure of a manifest or configuration file.
-pub(crate) const fn text_is_printable<V: Serialize>(examples: &'static [Example]) -> Rule<V> {
+pub(crate) const fn text_is_printable<V: Serialize>(examples: &'static [RuleTestCase]) -> Rule<V> {
     Rule {
         id: "text-is-printable",
         allowed: "text without control characters or Unicode line separators",

@@ -6,7 +6,7 @@ use crate::deny::Violation;
 
 /// The reason why a stream was rejected. No output is produced in that case.
 #[derive(Debug, Snafu)]
-pub enum Refusal {
+pub enum StreamRejection {
     /// A document cannot be parsed or edited.
     #[snafu(display("{fault}"))]
     Document {

@@ -1,20 +1,20 @@
 //! Identifies the last recorded message of a group. A broker that has the same message at the same offset continues the same log.
 
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 use midships_client_rocketmq::{CallError, Client, MessageReply, MessageRequest};
 
 /// Identifies a message by its commit log offset, timestamps and queue position. It is stored as
 /// the ID of the broker group's position in the recording (its cursor), and is empty until the
 /// first message is recorded.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) struct MessageAnchor(pub String);
+pub(super) struct MessageFingerprint(pub String);
 
-impl MessageAnchor {
+impl MessageFingerprint {
     fn new(position: u64, (stored, born): (i64, i64), queue: u32, offset: u64) -> Self {
         Self(format!("{position}:{stored}:{born}:{queue}:{offset}"))
     }
 
-    pub fn of(record: &Record) -> Self {
+    pub fn of(record: &CommitLogRecord) -> Self {
         Self::new(
             record.log_offset,
             (record.stored, record.born),

@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{RetentionSchedule, microseconds};
 use midships_backup::continuous::{BaseBackup, now};
-use midships_backup::metadata::{self, Document, Export};
+use midships_backup::metadata::{self, MetadataExport, MetadataFile};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{Control, TaskOptions};
 
 use super::format::{
     BaseBackupDocument, BaseBackupGroupState, FORMAT, MasterSample, PRODUCT, QueueEndsByTopic,
 };
 use super::session::RecorderSession;
-use super::survey::{BrokerStatus, Brokers};
+use super::survey::{BrokerEndpoints, BrokerStatus};
 use super::topic_table::TopicTable;
 use crate::block_on;
 
@@ -30,7 +30,7 @@ const ACCOUNTS_INTERVAL: Duration = Duration::from_mins(1);
 /// Creates a base backup whenever one is due, until the current recording ends or is closed.
 pub(super) fn run(session: &RecorderSession) {
     let (writer, settings) = (session.writer, session.writer.reporter.settings());
-    let task = Task {
+    let task = TaskOptions {
         name: "take_base",
         yields: false,
         log: settings.log,
@@ -119,10 +119,10 @@ fn create_base(
     let version = origin.groups.iter().map(|group| group.sample.version).max();
     let content = serde_json::to_vec(&origin)
         .map_err(|error| Problem::new("base", error, "report this midships bug"))?;
-    let export = Export {
+    let export = MetadataExport {
         product: PRODUCT.to_owned(),
         version: version.unwrap_or_default().to_string(),
-        documents: vec![Document {
+        documents: vec![MetadataFile {
             name: "base.json".to_owned(),
             content,
             items: origin.groups.len() as u64,
@@ -210,7 +210,7 @@ fn list_groups(session: &RecorderSession) -> Option<(BaseBackupDocument, u64)> {
 /// Reads the end offset of every queue from the group's master. Queues come from both the topic
 /// table and the consumer offsets, because some system queues have offsets but no topic.
 async fn queue_ends(
-    brokers: &Brokers,
+    brokers: &BrokerEndpoints,
     number: usize,
     sample: &MasterSample,
 ) -> Result<QueueEndsByTopic> {

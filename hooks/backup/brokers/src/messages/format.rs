@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_backup::continuous::Frame;
+use midships_backup::continuous::ReplicationFrame;
 use midships_backup::continuous::recorder::State;
 use midships_client_rocketmq::ProductVersion;
 use serde::{Deserialize, Serialize};
@@ -128,7 +128,7 @@ impl MasterSample {
         } else {
             State::push
         };
-        for piece in bytes.chunks(Frame::MAX_BYTES) {
+        for piece in bytes.chunks(ReplicationFrame::MAX_BYTES) {
             left -= piece.len();
             time = Some(push(
                 state,

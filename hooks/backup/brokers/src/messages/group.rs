@@ -42,7 +42,7 @@ type RestoredQueues = BTreeMap<String, BTreeMap<u32, RestoredQueue>>;
 /// The planned contents of one broker group's store after a restore.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct GroupPlan {
+pub struct BrokerGroupRestorePlan {
     /// The range of commit log offsets to restore.
     pub log: Range<u64>,
     /// The size of each commit log file, in bytes.
@@ -68,7 +68,7 @@ pub struct GroupPlan {
     tables: BrokerStateTables,
 }
 
-impl GroupPlan {
+impl BrokerGroupRestorePlan {
     pub(super) fn of(mut scan: BrokerGroupScan) -> Result<Self> {
         scan.review_base()?;
         let mut sample = std::mem::take(&mut scan.origin.sample);

@@ -5,11 +5,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::Frame;
-use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_backup::continuous::ReplicationFrame;
+use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
 
-use super::group::GroupPlan;
+use super::group::BrokerGroupRestorePlan;
 use super::scan::{damaged, extend};
 use super::timers;
 
@@ -83,7 +83,7 @@ fn duration_between(from: i64, to: i64) -> Duration {
 
 /// Rewrites one broker group's recorded commit log for the restored store.
 pub(super) struct CommitLogRewriter<'a> {
-    group: &'a GroupPlan,
+    group: &'a BrokerGroupRestorePlan,
     log: Splitter,
     pending_timers: u64,
     ledger: MessageCounts,
@@ -91,7 +91,7 @@ pub(super) struct CommitLogRewriter<'a> {
 
 impl<'a> CommitLogRewriter<'a> {
     /// `time` is the time of the restore point, in Unix milliseconds.
-    pub fn new(group: &'a GroupPlan, time: i64) -> Self {
+    pub fn new(group: &'a BrokerGroupRestorePlan, time: i64) -> Self {
         Self {
             group,
             log: Splitter::new(group.log.start),
@@ -106,7 +106,7 @@ impl<'a> CommitLogRewriter<'a> {
     }
 
     /// Appends the restored form of a frame's records to `output`.
-    pub fn add(&mut self, frame: &Frame, output: &mut Vec<u8>) -> Result<()> {
+    pub fn add(&mut self, frame: &ReplicationFrame, output: &mut Vec<u8>) -> Result<()> {
         let (group, ledger) = (self.group, &mut self.ledger);
         if frame.time <= group.since || self.log.position() >= group.log.end {
             return Ok(());
@@ -124,12 +124,12 @@ impl<'a> CommitLogRewriter<'a> {
             } else if record.topic != timers::TOPIC {
                 needed = restore_message(group, ledger, &record, bytes);
             } else if group.timers.0.is_pending(&record, group.timers.1) {
-                Record::renumber(bytes, self.pending_timers);
+                CommitLogRecord::renumber(bytes, self.pending_timers);
                 self.pending_timers += 1;
                 needed = TIME_TO_READ
                     + duration_between(ledger.time, timers::due(&record)).min(TIMER_ROLL);
             } else {
-                Record::hide(bytes);
+                CommitLogRecord::hide(bytes);
             }
             let start = record.log_offset - record.log_offset % group.file_size;
             let file = ledger.files.entry(start).or_default();
@@ -172,9 +172,9 @@ impl<'a> CommitLogRewriter<'a> {
 /// Rewrites a message in `bytes`: hides it if its topic was deleted, and otherwise sets its new
 /// queue offset. Returns how long the message must be kept after the restore.
 fn restore_message(
-    group: &GroupPlan,
+    group: &BrokerGroupRestorePlan,
     ledger: &mut MessageCounts,
-    record: &Record,
+    record: &CommitLogRecord,
     bytes: &mut [u8],
 ) -> Duration {
     let (topic, is_system) = (&*record.topic, is_system_topic(&record.topic, |_| false));
@@ -183,14 +183,14 @@ fn restore_message(
     let Some((queue, offset)) = queue.zip(offset) else {
         // The message's topic was deleted. Unless it is hidden, crash recovery would queue it
         // again.
-        Record::hide(bytes);
+        CommitLogRecord::hide(bytes);
         if !is_system {
             *ledger.deleted.entry(topic.to_owned()).or_default() += 1;
         }
         return Duration::ZERO;
     };
     if !is_system {
-        Record::renumber(bytes, offset);
+        CommitLogRecord::renumber(bytes, offset);
         ledger.restored += 1;
         if !ledger.queues.contains_key(topic) {
             ledger.queues.insert(topic.to_owned(), BTreeMap::new());

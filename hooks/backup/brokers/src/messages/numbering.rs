@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use super::runs::MessageRun;
+use super::runs::ConsecutiveMessages;
 
 /// Maps a run of consecutive messages from its recorded queue offsets to its restored ones.
 #[derive(Clone, Debug, Hash)]
@@ -33,9 +33,9 @@ impl QueueRenumbering {
     /// Assigns consecutive offsets to `runs`, which must be neither deleted nor expired. If
     /// `has_history` is false, the commit log starts at offset 0, so every queue must start at 0
     /// too.
-    pub fn of<'a>(runs: impl Iterator<Item = &'a MessageRun>, has_history: bool) -> Self {
+    pub fn of<'a>(runs: impl Iterator<Item = &'a ConsecutiveMessages>, has_history: bool) -> Self {
         let mut next = (!has_history).then_some(0);
-        let place = |run: &MessageRun| {
+        let place = |run: &ConsecutiveMessages| {
             let placement = RunOffsetMapping {
                 position: run.first.position,
                 recorded: run.offsets.clone(),

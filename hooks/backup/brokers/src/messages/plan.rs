@@ -4,19 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
-use midships_backup::continuous::{BaseBackup, Chain, Frame, RecordingDirectory, Timeline, shown};
+use midships_backup::continuous::{
+    BaseBackup, LogChain, RecordingDirectory, RecordingTimeline, ReplicationFrame, shown,
+};
 use midships_backup::metadata;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use super::format::{BaseBackupDocument, FORMAT, MasterSample, PRODUCT, SAMPLE, SKEW};
-use super::group::GroupPlan;
+use super::group::BrokerGroupRestorePlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::scan::{BrokerGroupScan, damaged};
-use super::survey::Brokers;
+use super::survey::BrokerEndpoints;
 use super::tables::is_compacted;
 use crate::document;
 
@@ -54,17 +56,17 @@ impl RestoreTime {
 }
 
 /// The continuous backup of a release, with the keys that decrypt it.
-pub struct Recording {
-    timeline: Timeline,
+pub struct ContinuousBackup {
+    timeline: RecordingTimeline,
     identities: DecryptionKeys,
     release: Store,
 }
 
 /// A restore plan: a recording that has been verified up to a restore point.
-pub struct Plan<'a> {
+pub struct MessageRestorePlan<'a> {
     /// The plan of each broker group, indexed by group number.
-    pub groups: Vec<GroupPlan>,
-    chain: &'a Chain,
+    pub groups: Vec<BrokerGroupRestorePlan>,
+    chain: &'a LogChain,
     base: &'a BaseBackup,
     identities: &'a DecryptionKeys,
     /// The time of the last frame that the restore has to read.
@@ -75,7 +77,7 @@ pub struct Plan<'a> {
 /// If a restore point is unavailable, these methods fail with an error that names the nearest
 /// restorable times.
 #[allow(clippy::missing_errors_doc, reason = "the comment above")]
-impl Recording {
+impl ContinuousBackup {
     /// Reads the recording in a release's backup directory, after waiting for a running recorder to
     /// upload the messages up to `time`. Omits the empty restore windows of the installation
     /// `target`, because they only show the new release waiting for this restore.
@@ -106,7 +108,7 @@ impl Recording {
 
     /// Omits the recovery windows (restorable periods) that hold only the messages that `helm test`
     /// sent to `target`, the brokers that are about to be restored.
-    pub async fn omit_tests_of(&mut self, target: &Brokers) {
+    pub async fn omit_tests_of(&mut self, target: &BrokerEndpoints) {
         let mut tests = BTreeSet::new();
         for group in 0..target.groups.len() {
             // Ignore a broker that does not respond: the restore reports it later.
@@ -166,9 +168,9 @@ impl Recording {
         &self,
         control: &Control,
         point: RestoreTime,
-    ) -> Result<(&Chain, &BaseBackup, BaseBackupDocument)> {
+    ) -> Result<(&LogChain, &BaseBackup, BaseBackupDocument)> {
         let (chain, base) = self.timeline.origin(&self.release, point.time)?;
-        let source = Source::backup(
+        let source = RestoreSource::backup(
             &chain.base_store(),
             &base.manifest.id,
             self.identities.clone(),
@@ -196,7 +198,7 @@ impl Recording {
     }
 
     /// Reads and verifies the recording up to `point`, and plans the restore.
-    pub fn verify(&self, control: &Control, point: RestoreTime) -> Result<Plan<'_>> {
+    pub fn verify(&self, control: &Control, point: RestoreTime) -> Result<MessageRestorePlan<'_>> {
         let (chain, base, origin) = self.origin(control, point)?;
         let late = chain.late_period(point.time);
         if let Some((from, _)) = late {
@@ -231,7 +233,7 @@ impl Recording {
                 control.log(&format!("WARNING: group {number}: {warning}"));
             }
         }
-        Ok(Plan {
+        Ok(MessageRestorePlan {
             groups,
             chain,
             base,
@@ -266,7 +268,7 @@ impl FrameDispatcher {
         }
     }
 
-    pub fn add(&mut self, frame: &Frame) -> Result<()> {
+    pub fn add(&mut self, frame: &ReplicationFrame) -> Result<()> {
         let (group, time, is_end) = (
             frame.shard % SAMPLE,
             self.point.time,
@@ -306,7 +308,7 @@ impl FrameDispatcher {
         Ok(())
     }
 
-    pub fn finish(mut self) -> Result<Vec<GroupPlan>> {
+    pub fn finish(mut self) -> Result<Vec<BrokerGroupRestorePlan>> {
         // Drop the broker groups that were added after the restore point. They have neither a
         // message nor a sample before it.
         while let Some(last) = self.scans.last_entry().filter(|entry| {
@@ -325,11 +327,14 @@ impl FrameDispatcher {
         {
             return Err(damaged("a broker group is missing"));
         }
-        self.scans.into_values().map(GroupPlan::of).collect()
+        self.scans
+            .into_values()
+            .map(BrokerGroupRestorePlan::of)
+            .collect()
     }
 }
 
-impl Plan<'_> {
+impl MessageRestorePlan<'_> {
     /// Reads the recording again, and passes each group's commit log to `write`, in order. Returns
     /// the number of restored messages. Do not trust the written bytes until this call succeeds.
     ///

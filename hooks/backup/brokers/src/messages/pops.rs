@@ -6,7 +6,7 @@
 
 use std::collections::HashMap;
 
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 use serde::Deserialize;
 
 use super::tables::ConsumerOffsets;
@@ -74,7 +74,7 @@ impl OpenPopCheckpoints {
 
     /// Updates the open checkpoints from a record of a system topic. Checkpoints and
     /// acknowledgements pass through the timer topic, and then the revive topic.
-    pub fn note(&mut self, record: &Record) {
+    pub fn note(&mut self, record: &CommitLogRecord) {
         let has_expired = record.topic.starts_with(REVIVE_PREFIX);
         if !has_expired && !record.property("REAL_TOPIC").starts_with(REVIVE_PREFIX) {
             return;

@@ -6,7 +6,9 @@ use std::thread;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{FullCopyBackoff, Host, Reporter, Writer};
+use midships_backup::continuous::recorder::{
+    FullCopyBackoff, Host, LogChainWriter, StatusReporter,
+};
 use midships_backup::continuous::{RecordingMetadata, now};
 use midships_engine::task::Control;
 
@@ -19,7 +21,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Records until `host` requests a stop. Every failure is reported in the recorder's status and
 /// retried.
 pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
-    let reporter = Reporter::new(host);
+    let reporter = StatusReporter::new(host);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(reporter.settings().tick));
     while !reporter.is_stopping() {
         // Each new recording copies all retained messages again, so back off after repeated
@@ -57,13 +59,16 @@ pub fn record(control: &Control, host: impl Host, site: &dyn BrokerDiscovery) {
     }
 }
 
-fn start<'a>(reporter: &'a Reporter, resumed: Option<&mut FullCopyBackoff>) -> Result<Writer<'a>> {
+fn start<'a>(
+    reporter: &'a StatusReporter,
+    resumed: Option<&mut FullCopyBackoff>,
+) -> Result<LogChainWriter<'a>> {
     if let Some(pacing) = resumed
-        && let Some(writer) = Writer::resume(reporter, pacing)?
+        && let Some(writer) = LogChainWriter::resume(reporter, pacing)?
     {
         return Ok(writer);
     }
     let mut head = RecordingMetadata::default();
     head.installation = reporter.destination()?.installation;
-    Writer::begin(reporter, head)
+    LogChainWriter::begin(reporter, head)
 }

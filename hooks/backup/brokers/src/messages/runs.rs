@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 
 use super::history::{ObservedQueueEnds, TopicDeletion, TopicTableChange};
 
@@ -21,7 +21,7 @@ pub(super) struct MessageLocation {
 
 /// Messages of one queue with consecutive offsets.
 #[derive(Clone, Debug)]
-pub(super) struct MessageRun {
+pub(super) struct ConsecutiveMessages {
     pub first: MessageLocation,
     pub last: MessageLocation,
     pub offsets: Range<u64>,
@@ -30,12 +30,12 @@ pub(super) struct MessageRun {
 /// The recorded messages of one topic, as runs of consecutive offsets by queue ID.
 #[derive(Debug, Default)]
 pub(super) struct TopicMessageRuns {
-    pub queues: BTreeMap<u32, Vec<MessageRun>>,
+    pub queues: BTreeMap<u32, Vec<ConsecutiveMessages>>,
 }
 
 /// Evidence that a queue was emptied after `run`, either by a deletion or by a loss.
 struct QueueReset<'a> {
-    run: &'a MessageRun,
+    run: &'a ConsecutiveMessages,
     /// The commit log offset of the message with which the queue restarts at offset 0.
     restart: Option<u64>,
     /// The first reading of queue end offsets that found the queue empty.
@@ -45,7 +45,7 @@ struct QueueReset<'a> {
 impl TopicMessageRuns {
     /// Adds a message to its queue's last run, or starts a new run. A gap in a system topic starts
     /// no run, because the broker's own delivery progress refers to the recorded offsets.
-    pub fn note(&mut self, record: &Record, is_system: bool, deleted_by: Option<u64>) {
+    pub fn note(&mut self, record: &CommitLogRecord, is_system: bool, deleted_by: Option<u64>) {
         let stored = MessageLocation {
             position: record.log_offset,
             time: record.stored,
@@ -57,14 +57,14 @@ impl TopicMessageRuns {
         // A replica misses a topic deletion, so after a failover it continues the deleted queue's
         // offsets. Start a new run of messages anyway, to separate the recreated topic's messages
         // from the deleted ones.
-        let is_recreated = |run: &MessageRun| {
+        let is_recreated = |run: &ConsecutiveMessages| {
             deleted_by.is_some_and(|it| run.first.position < it && it <= stored.position)
         };
         match runs.last_mut() {
             Some(run) if (is_system || run.offsets.end == record.offset) && !is_recreated(run) => {
                 (run.last, run.offsets.end) = (stored, end);
             }
-            _ => runs.push(MessageRun {
+            _ => runs.push(ConsecutiveMessages {
                 first: stored,
                 last: stored,
                 offsets: record.offset..end,
@@ -72,7 +72,7 @@ impl TopicMessageRuns {
         }
     }
 
-    pub fn runs(&self) -> impl Iterator<Item = &MessageRun> {
+    pub fn runs(&self) -> impl Iterator<Item = &ConsecutiveMessages> {
         self.queues.values().flatten()
     }
 

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use midships_backup::Result;
-use midships_backup::continuous::Frame;
-use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_backup::continuous::ReplicationFrame;
+use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_engine::step::Problem;
 
@@ -33,7 +33,7 @@ pub(super) fn damaged(why: impl std::fmt::Display) -> Problem {
 
 /// Appends a frame's bytes to `log`, skipping those that `log` already has. Frames overlap when the
 /// recorder has copied a commit log again.
-pub(super) fn extend(log: &mut Splitter, frame: &Frame) -> Result<()> {
+pub(super) fn extend(log: &mut Splitter, frame: &ReplicationFrame) -> Result<()> {
     let known = log.end().checked_sub(frame.offset).ok_or_else(|| {
         damaged(format!(
             "a commit log lacks the bytes at offset {}",
@@ -100,7 +100,7 @@ impl BrokerGroupScan {
     }
 
     /// Scans the messages in a frame, up to the store time `limit` in Unix milliseconds.
-    pub fn add_bytes(&mut self, frame: &Frame, limit: i64) -> Result<()> {
+    pub fn add_bytes(&mut self, frame: &ReplicationFrame, limit: i64) -> Result<()> {
         if self.is_cut || frame.time <= self.origin.since {
             return Ok(());
         }
@@ -127,7 +127,7 @@ impl BrokerGroupScan {
         self.apply_samples()
     }
 
-    fn note(&mut self, record: &Record) {
+    fn note(&mut self, record: &CommitLogRecord) {
         if !record.is_queued() {
             return;
         }

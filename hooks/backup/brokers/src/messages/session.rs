@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{MAX_TEST_BYTES, RESTORED, State, Writer};
+use midships_backup::continuous::recorder::{LogChainWriter, MAX_TEST_BYTES, RESTORED, State};
 use midships_backup::continuous::{LogIndex, StreamPosition, now};
 use midships_backup::waiting::{locked, poll};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::anchor::MessageAnchor;
+use super::anchor::MessageFingerprint;
 use super::format::{MasterSample, QueueEndsByTopic, SKEW, TopicDeletionCheck};
-use super::survey::{BrokerDiscovery, BrokerStatus, Brokers, unavailable};
+use super::survey::{BrokerDiscovery, BrokerEndpoints, BrokerStatus, unavailable};
 use super::tables::{BrokerStateTables, TOPICS, is_compacted};
 use super::tap::{CommitLogRecorder, ReplicationSource};
 use super::watch::{DeletionWatcher, StateSinceLastSample};
@@ -36,8 +36,8 @@ pub(super) struct GroupRecordingState {
     pub sample: Mutex<Option<(i64, MasterSample)>>,
     /// For each earlier poll of the brokers, the last message that had been recorded by then. An
     /// entry stays until a master confirms that it has the message.
-    unverified: Mutex<Vec<MessageAnchor>>,
-    verified: Mutex<Option<MessageAnchor>>,
+    unverified: Mutex<Vec<MessageFingerprint>>,
+    verified: Mutex<Option<MessageFingerprint>>,
     /// The brokers that responded to the recorder's last poll.
     members: Mutex<Vec<BrokerStatus>>,
     /// The master from which the last sample was read.
@@ -55,7 +55,7 @@ struct SampledMaster {
 
 /// The state that the recorder's threads share while they write one uninterrupted recording.
 pub(super) struct RecorderSession<'a> {
-    pub writer: &'a Writer<'a>,
+    pub writer: &'a LogChainWriter<'a>,
     pub site: &'a dyn BrokerDiscovery,
     /// The broker groups, indexed by number. A removed group stays, because a scale-out can reuse
     /// its number.
@@ -175,12 +175,12 @@ impl RecorderSession<'_> {
     /// `None` if no sample was recorded.
     async fn verify_and_sample(
         &self,
-        brokers: &Brokers,
+        brokers: &BrokerEndpoints,
         number: usize,
         group: &GroupRecordingState,
     ) -> Result<Option<u64>> {
         let cursor = self.writer.queue.state().head.cursors[number].clone();
-        let anchor = MessageAnchor(cursor.id.clone());
+        let anchor = MessageFingerprint(cursor.id.clone());
         if locked(&group.verified).as_ref() != Some(&anchor)
             && locked(&group.unverified).last() != Some(&anchor)
         {
@@ -243,7 +243,7 @@ impl RecorderSession<'_> {
     /// `cursor` is the end of the recording before the master was queried.
     async fn discontinuity(
         &self,
-        brokers: &Brokers,
+        brokers: &BrokerEndpoints,
         number: usize,
         group: &GroupRecordingState,
         cursor: &StreamPosition,
@@ -335,7 +335,9 @@ impl RecorderSession<'_> {
             !state.head.logs()[number].marks.is_empty(),
         );
         drop(state);
-        let from = MessageAnchor(cursor.id).position().unwrap_or(cursor.offset);
+        let from = MessageFingerprint(cursor.id)
+            .position()
+            .unwrap_or(cursor.offset);
         let earlier_end = locked(&group.sample)
             .as_ref()
             .map_or(0, |(_, sample)| sample.end);
@@ -385,7 +387,7 @@ impl RecorderSession<'_> {
     /// meanwhile, or the sample could not be appended.
     async fn sample(
         &self,
-        brokers: &Brokers,
+        brokers: &BrokerEndpoints,
         number: usize,
         group: &GroupRecordingState,
         master: &BrokerStatus,

@@ -30,9 +30,9 @@ pub trait BrokerDiscovery: Sync {
     ///
     /// # Errors
     /// When the credentials cannot be read.
-    fn brokers(&self) -> Result<Brokers>;
+    fn brokers(&self) -> Result<BrokerEndpoints>;
 
-    /// Returns the document of [`crate::rocketmq::Rocketmq::export_accounts`], or `None` for
+    /// Returns the document of [`crate::rocketmq::RocketmqMetadataClient::export_accounts`], or `None` for
     /// brokers that belong to no release.
     ///
     /// # Errors
@@ -43,7 +43,7 @@ pub trait BrokerDiscovery: Sync {
 /// The addresses of a release's brokers, and a client to query them.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct Brokers {
+pub struct BrokerEndpoints {
     /// A client with the brokers' credentials and TLS settings.
     pub client: Client,
     /// The broker addresses, indexed by group number.
@@ -79,7 +79,7 @@ pub(super) fn hours(text: &str) -> Option<Duration> {
     ))
 }
 
-impl Brokers {
+impl BrokerEndpoints {
     /// Combines a client with the broker addresses of each group.
     #[must_use]
     pub fn new(client: Client, groups: Vec<Vec<String>>) -> Self {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_backup::Result;
-use midships_client_rocketmq::fastjson::{self, Key};
+use midships_client_rocketmq::fastjson::{self, ObjectKey};
 use midships_client_rocketmq::{CallError, Client, ProductVersion};
 use midships_engine::step::Problem;
 use serde::{Deserialize, Serialize};
@@ -183,7 +183,7 @@ impl BrokerStateTables {
 pub(super) fn offsets_file(offsets: &ConsumerOffsets) -> String {
     let entry = |(id, offset): (&u32, &i64)| {
         (
-            Key::Integer((*id).into()),
+            ObjectKey::Integer((*id).into()),
             fastjson::Value::Integer(*offset),
         )
     };

@@ -6,13 +6,13 @@ use std::sync::Mutex;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use midships_backup::continuous::Frame;
-use midships_backup::continuous::recorder::{Queue, State, Writer};
+use midships_backup::continuous::ReplicationFrame;
+use midships_backup::continuous::recorder::{LogChainWriter, SegmentQueue, State};
 use midships_backup::waiting::locked;
-use midships_client_rocketmq::commit_log::{Record, Splitter};
+use midships_client_rocketmq::commit_log::{CommitLogRecord, Splitter};
 use midships_client_rocketmq::follower::Follower;
 
-use super::anchor::MessageAnchor;
+use super::anchor::MessageFingerprint;
 use super::watch::DeletionWatcher;
 
 const POLL: Duration = Duration::from_millis(50);
@@ -79,7 +79,7 @@ impl CommitLogRecorder {
     }
 
     /// Streams the commit log until the recording chain ends or is closed.
-    pub fn run(&self, writer: &Writer) {
+    pub fn run(&self, writer: &LogChainWriter) {
         let mut last = None;
         while writer.queue.state().is_recording() {
             let source = locked(&self.link).source.clone();
@@ -114,11 +114,11 @@ impl CommitLogRecorder {
         }
     }
 
-    fn read(&self, queue: &Queue, source: &ReplicationSource) -> io::Result<()> {
+    fn read(&self, queue: &SegmentQueue, source: &ReplicationSource) -> io::Result<()> {
         let state = queue.state();
         let (mut place, recorded) = (
             self.place(&state),
-            MessageAnchor(state.head.cursors[self.group].id.clone()),
+            MessageFingerprint(state.head.cursors[self.group].id.clone()),
         );
         drop(state);
         let mut log = Splitter::new(recorded.position().unwrap_or(place.offset));
@@ -137,10 +137,9 @@ impl CommitLogRecorder {
             while log.position() < place.offset
                 && let Some((_, record)) = log.take(u64::MAX)?
             {
-                if expected
-                    .take()
-                    .is_some_and(|anchor| record.as_ref().map(MessageAnchor::of) != Some(anchor))
-                {
+                if expected.take().is_some_and(|anchor| {
+                    record.as_ref().map(MessageFingerprint::of) != Some(anchor)
+                }) {
                     return Err(io::Error::other(
                         "its commit log differs from the recorded one",
                     ));
@@ -158,8 +157,11 @@ impl CommitLogRecorder {
                 batch.extend_from_slice(bytes);
             }
             drop(watch);
-            let anchor =
-                last.and_then(|range| Record::parse(&batch[range]).as_ref().map(MessageAnchor::of));
+            let anchor = last.and_then(|range| {
+                CommitLogRecord::parse(&batch[range])
+                    .as_ref()
+                    .map(MessageFingerprint::of)
+            });
             if !self.append(&mut queue.state(), &mut place, &batch, anchor) {
                 break;
             }
@@ -179,7 +181,7 @@ impl CommitLogRecorder {
         state: &mut State,
         place: &mut AppendPosition,
         records: &[u8],
-        anchor: Option<MessageAnchor>,
+        anchor: Option<MessageFingerprint>,
     ) -> bool {
         if self.place(state) != *place || !state.is_recording() {
             return false;
@@ -199,7 +201,7 @@ impl CommitLogRecorder {
                 (1..MAX_MARKS).min_by_key(|index| marks[index + 1].0 - marks[index - 1].0);
             marks.remove(densest.unwrap_or(1));
         }
-        for piece in records.chunks(Frame::MAX_BYTES) {
+        for piece in records.chunks(ReplicationFrame::MAX_BYTES) {
             if state
                 .push(
                     self.group.try_into().unwrap_or(u32::MAX),
@@ -214,14 +216,14 @@ impl CommitLogRecorder {
         }
         let cursor = &mut state.head.cursors[self.group];
         cursor.offset = place.offset;
-        if let Some(MessageAnchor(id)) = anchor {
+        if let Some(MessageFingerprint(id)) = anchor {
             cursor.id = id;
         }
         true
     }
 }
 
-fn await_buffer_space(queue: &Queue) -> bool {
+fn await_buffer_space(queue: &SegmentQueue) -> bool {
     let began = Instant::now();
     while !queue.has_room() {
         if began.elapsed() > PATIENCE {

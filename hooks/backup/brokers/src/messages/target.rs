@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::MAX_TEST_BYTES;
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 use midships_client_rocketmq::system::is_temporary;
 
-use super::anchor::MessageAnchor;
+use super::anchor::MessageFingerprint;
 use super::format::QueueEndsByTopic;
-use super::group::GroupPlan;
+use super::group::BrokerGroupRestorePlan;
 use super::log_copy::MessageCounts;
-use super::survey::{BrokerStatus, Brokers, unavailable};
+use super::survey::{BrokerEndpoints, BrokerStatus, unavailable};
 
-impl Brokers {
+impl BrokerEndpoints {
     /// Returns the identifiers of the broker's messages if all came from `helm test`, and otherwise
     /// `None`.
     pub(super) async fn test_messages(
@@ -28,9 +28,9 @@ impl Brokers {
         while position < member.log.end {
             let bytes = self.client.record_at(&member.address, position).await;
             let bytes = bytes.map_err(|error| unavailable(&member.address, &error))?;
-            match Record::parse(&bytes) {
+            match CommitLogRecord::parse(&bytes) {
                 Some(record) if record.log_offset == position && is_temporary(&record.topic) => {
-                    anchors.insert(MessageAnchor::of(&record).0)
+                    anchors.insert(MessageFingerprint::of(&record).0)
                 }
                 _ => return Ok(None),
             };
@@ -56,7 +56,7 @@ impl Brokers {
     pub async fn difference(
         &self,
         address: &str,
-        plan: &GroupPlan,
+        plan: &BrokerGroupRestorePlan,
         ledger: Option<&MessageCounts>,
     ) -> Result<Option<String>> {
         let mut ends = QueueEndsByTopic::new();

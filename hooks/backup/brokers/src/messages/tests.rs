@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use midships_backup::Result;
-use midships_backup::continuous::Frame;
+use midships_backup::continuous::ReplicationFrame;
 use midships_client_rocketmq::commit_log::Splitter;
 use serde_json::{Value, json};
 
 use super::format::{BaseBackupDocument, BaseBackupGroupState, MasterSample, SAMPLE};
-use super::group::GroupPlan;
+use super::group::BrokerGroupRestorePlan;
 use super::log_copy::{CommitLogRewriter, MessageCounts};
 use super::plan::{FrameDispatcher, RestoreTime};
 use super::survey::BrokerStatus;
@@ -161,7 +161,7 @@ fn restore(
     origin: BaseBackupDocument,
     frames: &Frames,
     second: i64,
-) -> Result<Vec<(GroupPlan, Queues)>> {
+) -> Result<Vec<(BrokerGroupRestorePlan, Queues)>> {
     let groups = restore_with_ledgers(origin, frames, second)?.into_iter();
     Ok(groups.map(|(plan, queues, _)| (plan, queues)).collect())
 }
@@ -170,14 +170,16 @@ fn restore_with_ledgers(
     origin: BaseBackupDocument,
     frames: &Frames,
     second: i64,
-) -> Result<Vec<(GroupPlan, Queues, MessageCounts)>> {
+) -> Result<Vec<(BrokerGroupRestorePlan, Queues, MessageCounts)>> {
     let frames = || {
-        frames.iter().map(|(shard, time, offset, bytes)| Frame {
-            shard: *shard,
-            time: *time,
-            offset: *offset,
-            bytes,
-        })
+        frames
+            .iter()
+            .map(|(shard, time, offset, bytes)| ReplicationFrame {
+                shard: *shard,
+                time: *time,
+                offset: *offset,
+                bytes,
+            })
     };
     let mut reader = FrameDispatcher::new(
         origin,
@@ -198,7 +200,7 @@ fn restore_with_ledgers(
         log.push(&bytes);
         while let Some((_, record)) = log.take(u64::MAX).unwrap() {
             if let Some(record) =
-                record.filter(midships_client_rocketmq::commit_log::Record::is_queued)
+                record.filter(midships_client_rocketmq::commit_log::CommitLogRecord::is_queued)
             {
                 queues
                     .entry((record.topic.into_owned(), record.queue))
@@ -424,7 +426,7 @@ fn a_topic_that_was_closed_to_sends_is_reported() {
     );
 }
 
-fn offsets(plan: &GroupPlan) -> String {
+fn offsets(plan: &BrokerGroupRestorePlan) -> String {
     let files = plan.files(&BrokerStateTables::default()).unwrap();
     String::from_utf8(
         files

@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 
 use super::pops::REVIVE_PREFIX;
 use super::tables::TimerProgress;
@@ -22,7 +22,7 @@ pub(super) struct ObsoleteTimers {
     obsolete_before: HashMap<u64, u64>,
 }
 
-fn key(record: &Record) -> Option<u64> {
+fn key(record: &CommitLogRecord) -> Option<u64> {
     let (topic, recalled) = (
         record.property("REAL_TOPIC"),
         record.property("TIMER_DEL_UNIQKEY"),
@@ -41,7 +41,7 @@ fn key(record: &Record) -> Option<u64> {
 }
 
 /// When a record of [`TOPIC`] is due, in Unix milliseconds.
-pub(super) fn due(record: &Record) -> i64 {
+pub(super) fn due(record: &CommitLogRecord) -> i64 {
     record.property("TIMER_OUT_MS").parse().unwrap_or(i64::MAX)
 }
 
@@ -49,7 +49,7 @@ impl ObsoleteTimers {
     /// Processes a record of the timer topic. A broker rewrites a distant timer every few days,
     /// which makes the earlier record obsolete. A recall makes both itself and the recalled message
     /// obsolete.
-    pub fn note(&mut self, record: &Record) {
+    pub fn note(&mut self, record: &CommitLogRecord) {
         let is_recall = !record.property("TIMER_DEL_UNIQKEY").is_empty();
         if is_recall || !record.property("TIMER_ROLL_TIMES").is_empty() {
             self.obsolete_before
@@ -59,7 +59,7 @@ impl ObsoleteTimers {
 
     /// Whether a record of the timer topic has yet to be delivered. Pop consumers' timers never
     /// count, because the restore rewinds their offsets instead.
-    pub fn is_pending(&self, record: &Record, progress: TimerProgress) -> bool {
+    pub fn is_pending(&self, record: &CommitLogRecord, progress: TimerProgress) -> bool {
         let is_delivered = record.offset < progress.offset && due(record) < progress.time;
         let is_obsolete = || {
             key(record)

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use midships_backup::Result;
 use midships_backup::waiting::locked;
-use midships_client_rocketmq::commit_log::Record;
+use midships_client_rocketmq::commit_log::CommitLogRecord;
 use midships_client_rocketmq::system::{is_system_topic, is_temporary};
 
 use super::format::{MasterSample, QueueEnds, QueueEndsByTopic, TopicDeletionCheck, has_messages};
@@ -73,7 +73,7 @@ pub(super) struct PolledTopicState {
 
 impl DeletionWatcher {
     /// Updates the expected end of a queue from a recorded message.
-    pub fn note(&mut self, record: &Record) {
+    pub fn note(&mut self, record: &CommitLogRecord) {
         if !record.is_queued() || is_system_topic(&record.topic, |_| false) {
             return;
         }

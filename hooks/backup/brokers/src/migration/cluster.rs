@@ -3,13 +3,13 @@
 use std::cell::Cell;
 
 use midships_backup::Result;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::export::without_uris;
 use midships_client_rabbitmq::{Client, Error, Node};
 use midships_engine::step::Problem;
 use serde_json::Value;
 
-use crate::rabbitmq::Rabbitmq;
+use crate::rabbitmq::RabbitmqDefinitionsClient;
 
 /// The query parameter that requests live values instead of statistics, which can be stale or
 /// disabled.
@@ -34,7 +34,7 @@ impl ManagementApi {
         }
     }
 
-    pub fn target(release: &Rabbitmq) -> Self {
+    pub fn target(release: &RabbitmqDefinitionsClient) -> Self {
         Self::new(release.client.clone(), release.addresses.clone(), |error| {
             let why = without_uris(&error.to_string());
             let remedy = if why.contains("deprecated") {
@@ -110,12 +110,12 @@ impl ManagementApi {
             .await
     }
 
-    pub async fn declare(&self, id: &Id, fields: &Value) -> Result<()> {
+    pub async fn declare(&self, id: &DefinitionId, fields: &Value) -> Result<()> {
         self.call(async |client, address| client.declare(address, id, fields).await)
             .await
     }
 
-    pub async fn delete(&self, id: &Id) -> Result<()> {
+    pub async fn delete(&self, id: &DefinitionId) -> Result<()> {
         self.call(async |client, address| client.delete(address, id).await)
             .await
     }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_backup::Result;
 use midships_client_rabbitmq::INTERNAL_USER;
-use midships_client_rabbitmq::definitions::Id;
-use midships_client_rabbitmq::export::{self, Export};
+use midships_client_rabbitmq::definitions::DefinitionId;
+use midships_client_rabbitmq::export::{self, DefinitionsExport};
 use midships_client_rabbitmq::portability::{self, default_queue_type};
 use midships_engine::step::Problem;
 use midships_model::rabbitmq::Values;
@@ -80,7 +80,7 @@ fn vhost(fields: &Value) -> Value {
 
 /// Removes all definitions except those of the virtual hosts in `migration.vhosts`, and their
 /// users.
-fn select(file: &mut Export<'_>, settings: &Migration) {
+fn select(file: &mut DefinitionsExport<'_>, settings: &Migration) {
     if settings.vhosts.is_empty() {
         return;
     }
@@ -103,7 +103,7 @@ fn select(file: &mut Export<'_>, settings: &Migration) {
 
 /// Removes the definitions that must not exist on both clusters at once, and returns descriptions
 /// for the report.
-fn remove_immovable(file: &mut Export<'_>, values: &Values) -> Vec<String> {
+fn remove_immovable(file: &mut DefinitionsExport<'_>, values: &Values) -> Vec<String> {
     for section in ["permissions", "topic_permissions"] {
         file.remove(section, |permission| permission["user"] == INTERNAL_USER);
     }
@@ -175,7 +175,7 @@ fn missing_protocols(overview: &Value, values: &Values) -> Vec<String> {
 }
 
 /// Describes the definitions that already exist on the target and differ from the source's.
-fn differences(file: &Export<'_>, existing: &Export<'_>) -> Vec<String> {
+fn differences(file: &DefinitionsExport<'_>, existing: &DefinitionsExport<'_>) -> Vec<String> {
     let mut found = Vec::new();
     for (section, fields) in [
         ("users", &["password_hash"][..]),
@@ -187,10 +187,11 @@ fn differences(file: &Export<'_>, existing: &Export<'_>) -> Vec<String> {
         let own: BTreeMap<_, _> = existing
             .entries(section)
             .iter()
-            .filter_map(|one| Some((Id::of(section, one)?, one)))
+            .filter_map(|one| Some((DefinitionId::of(section, one)?, one)))
             .collect();
         for entry in file.entries(section) {
-            if let Some((id, own)) = Id::of(section, entry).and_then(|id| own.get_key_value(&id))
+            if let Some((id, own)) =
+                DefinitionId::of(section, entry).and_then(|id| own.get_key_value(&id))
                 && let Some(field) = fields.iter().find(|field| own[**field] != entry[**field])
             {
                 found.push(format!(
@@ -204,7 +205,7 @@ fn differences(file: &Export<'_>, existing: &Export<'_>) -> Vec<String> {
 }
 
 /// Refuses new policies that could drop the messages that the target already holds.
-fn check_policies(file: &Export<'_>, target: &Queues) -> Result<()> {
+fn check_policies(file: &DefinitionsExport<'_>, target: &Queues) -> Result<()> {
     for policy in file
         .entries("policies")
         .iter()

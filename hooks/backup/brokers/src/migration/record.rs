@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use midships_backup::Result;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::journal::hash;
 use midships_model::rabbitmq::migration::Migration;
 use serde::{Deserialize, Serialize};
@@ -29,8 +29,8 @@ pub(super) struct MigrationState {
 }
 
 impl MigrationState {
-    pub fn id() -> Id {
-        Id::Parameter(NAME.to_owned())
+    pub fn id() -> DefinitionId {
+        DefinitionId::Parameter(NAME.to_owned())
     }
 
     pub async fn exists(target: &ManagementApi) -> Result<bool> {

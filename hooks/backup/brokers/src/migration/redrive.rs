@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_client_rabbitmq::Client;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::export::without_uris;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
@@ -25,7 +25,7 @@ use super::decision::{MoveDecision, decide, estimate};
 use super::queues::{self, Queue, QueueKey};
 use super::{preflight, shovels};
 use crate::block_on;
-use crate::rabbitmq::Rabbitmq;
+use crate::rabbitmq::RabbitmqDefinitionsClient;
 
 /// The name prefix of redrive shovels and exchanges. It starts with the migration's prefix, so that
 /// backups omit these objects.
@@ -42,7 +42,7 @@ const AGAIN: &str =
 /// A planned move of dead letters from one queue to another. It is passed to the Job as its input.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[non_exhaustive]
-pub struct Redrive {
+pub struct DeadLetterRedrive {
     /// The virtual host of both queues.
     pub vhost: String,
     /// The source queue, which holds the dead letters.
@@ -56,6 +56,9 @@ pub struct Redrive {
     /// A unique ID that distinguishes two moves of the same queue.
     id: String,
 }
+
+/// The former name of [`DeadLetterRedrive`].
+pub use self::DeadLetterRedrive as Redrive;
 
 /// The progress that the journal keeps, so that a restarted Job can resume.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -79,13 +82,13 @@ impl From<Problem> for MoveError {
     }
 }
 
-fn cluster(release: &Rabbitmq) -> ManagementApi {
+fn cluster(release: &RabbitmqDefinitionsClient) -> ManagementApi {
     ManagementApi::new(release.client.clone(), release.addresses.clone(), |error| {
         Problem::new("RabbitMQ", without_uris(&error.to_string()), AGAIN)
     })
 }
 
-fn has_shovels(release: &Rabbitmq) -> bool {
+fn has_shovels(release: &RabbitmqDefinitionsClient) -> bool {
     // Any shovel plugin suffices, because all others depend on `rabbitmq_shovel`.
     release
         .plugins
@@ -106,19 +109,24 @@ async fn remove(cluster: &ManagementApi) -> Result<usize> {
 ///
 /// # Errors
 /// When a request fails.
-pub fn clean_up(release: &Rabbitmq) -> Result<usize> {
+pub fn clean_up(release: &RabbitmqDefinitionsClient) -> Result<usize> {
     if !has_shovels(release) {
         return Ok(0);
     }
     block_on(remove(&cluster(release)))
 }
 
-impl Redrive {
+impl DeadLetterRedrive {
     /// Plans the move of the messages that `queue` holds now.
     ///
     /// # Errors
     /// When the messages cannot move, or the target queue could drop them.
-    pub async fn plan(release: &Rabbitmq, vhost: &str, queue: &str, to: &str) -> Result<Self> {
+    pub async fn plan(
+        release: &RabbitmqDefinitionsClient,
+        vhost: &str,
+        queue: &str,
+        to: &str,
+    ) -> Result<Self> {
         if queue == to {
             return Err(Problem::new(
                 "--to",
@@ -156,7 +164,12 @@ impl Redrive {
     ///
     /// # Errors
     /// When the Job is cancelled, or messages stop moving.
-    pub fn run(&self, control: &Control, release: &Rabbitmq, version: Version) -> Result<String> {
+    pub fn run(
+        &self,
+        control: &Control,
+        release: &RabbitmqDefinitionsClient,
+        version: Version,
+    ) -> Result<String> {
         let run = RedriveRun {
             plan: self,
             control,
@@ -297,7 +310,7 @@ impl Redrive {
 }
 
 struct RedriveRun<'a> {
-    plan: &'a Redrive,
+    plan: &'a DeadLetterRedrive,
     control: &'a Control,
     cluster: ManagementApi,
     version: Version,
@@ -311,7 +324,7 @@ impl RedriveRun<'_> {
         // A cancelled Job cleans up too, but deletes only its own shovel, because a later Job may
         // be using the exchange.
         if self.control.permit().is_err() {
-            created.retain(|id| matches!(id, Id::Shovel(..)));
+            created.retain(|id| matches!(id, DefinitionId::Shovel(..)));
         }
         for id in created.iter().rev() {
             if let Err(problem) = self.cluster.delete(id).await {
@@ -325,12 +338,12 @@ impl RedriveRun<'_> {
 
     /// Moves the messages in batches. Adds each shovel and exchange to `created` before declaring
     /// it, because a failed request may still take effect.
-    async fn move_all(&self, created: &mut Vec<Id>) -> Result<String> {
+    async fn move_all(&self, created: &mut Vec<DefinitionId>) -> Result<String> {
         let (
             Self {
                 control, cluster, ..
             },
-            Redrive {
+            DeadLetterRedrive {
                 vhost,
                 queue,
                 to,
@@ -377,7 +390,7 @@ impl RedriveRun<'_> {
             let shovel = shovels::new_id(PREFIX, &from);
             control.permit()?;
             *created = vec![
-                Id::Exchange(vhost.clone(), shovels::name(PREFIX, to)),
+                DefinitionId::Exchange(vhost.clone(), shovels::name(PREFIX, to)),
                 shovel.clone(),
             ];
             let exchange = shovels::destination(cluster, PREFIX, &target).await?;
@@ -468,7 +481,7 @@ impl RedriveRun<'_> {
     /// Waits for the shovel to finish its batch and delete itself, and returns `true`. Returns
     /// `false` if the source becomes empty first, because the shovel would wait for new dead
     /// letters.
-    async fn await_end(&self, shovel: &Id) -> Result<bool> {
+    async fn await_end(&self, shovel: &DefinitionId) -> Result<bool> {
         let (mut lowest, mut polls) = (u64::MAX, 0);
         loop {
             self.control.pause(self.poll)?;

@@ -8,7 +8,7 @@ use midships_backup::Result;
 const MOST_LINES: usize = 400;
 
 #[derive(Default)]
-pub(super) struct Report {
+pub(super) struct MigrationReport {
     /// Definitions that were not copied, or that differ.
     pub warnings: BTreeSet<String>,
     /// How queues and messages behave differently after the move.
@@ -29,7 +29,7 @@ pub(super) fn listed(items: &[String]) -> String {
     truncate_list(items, 5).join("; ")
 }
 
-impl Report {
+impl MigrationReport {
     pub fn render(&self, result: &Result<String>) -> String {
         let mut lines = vec![match result {
             Ok(summary) => format!("Done: {summary}"),

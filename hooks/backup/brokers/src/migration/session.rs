@@ -7,7 +7,7 @@ use midships_model::rabbitmq::Values;
 use super::cluster::ManagementApi;
 use super::queues::{self, Queues};
 use super::record::MigrationState;
-use super::report::Report;
+use super::report::MigrationReport;
 use super::source::SourceCluster;
 
 pub(super) struct MigrationSession<'a> {
@@ -16,7 +16,7 @@ pub(super) struct MigrationSession<'a> {
     pub source: SourceCluster,
     pub target: ManagementApi,
     pub record: MigrationState,
-    pub report: Report,
+    pub report: MigrationReport,
 }
 
 impl MigrationSession<'_> {

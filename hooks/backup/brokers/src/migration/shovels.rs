@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
 use midships_backup::Result;
-use midships_client_rabbitmq::definitions::{Binding, Id, MIGRATION_PREFIX};
+use midships_client_rabbitmq::definitions::{Binding, DefinitionId, MIGRATION_PREFIX};
 use midships_engine::journal::hash;
 use midships_model::rabbitmq::version::Version;
 use serde_json::{Value, json};
@@ -33,7 +33,7 @@ const QUORUM_BATCH_PREFETCH: u64 = 30;
 
 #[allow(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct Shovel {
-    id: Id,
+    id: DefinitionId,
     started: Instant,
     may_retry: bool,
     names_wildcard: bool,
@@ -52,10 +52,17 @@ pub(super) struct Shovels {
 }
 
 /// Lists the objects in a section of the management API whose names start with `prefix`.
-pub(super) async fn own(target: &ManagementApi, section: &str, prefix: &str) -> Result<Vec<Id>> {
+pub(super) async fn own(
+    target: &ManagementApi,
+    section: &str,
+    prefix: &str,
+) -> Result<Vec<DefinitionId>> {
     let mut ids = Vec::new();
     let mut visit = |fields: Value| {
-        ids.extend(Id::of(section, &fields).filter(|_| text(&fields, "name").starts_with(prefix)));
+        ids.extend(
+            DefinitionId::of(section, &fields)
+                .filter(|_| text(&fields, "name").starts_with(prefix)),
+        );
     };
     target.scan(section, &[CURRENT], &mut visit).await?;
     Ok(ids)
@@ -90,8 +97,8 @@ pub(super) fn name(prefix: &str, seed: &str) -> String {
 
 /// Returns a unique shovel ID. Names are never reused, because RabbitMQ 3.13 keeps the status of a
 /// deleted shovel.
-pub(super) fn new_id(prefix: &str, key: &QueueKey) -> Id {
-    Id::Shovel(
+pub(super) fn new_id(prefix: &str, key: &QueueKey) -> DefinitionId {
+    DefinitionId::Shovel(
         key.vhost.clone(),
         name(prefix, &format!("{key} {:?}", SystemTime::now())),
     )
@@ -153,7 +160,10 @@ pub(super) async fn destination(
     let exchange = name(prefix, &key.name);
     let fields = json!({"type": "fanout", "durable": true, "auto_delete": true});
     target
-        .declare(&Id::Exchange(key.vhost.clone(), exchange.clone()), &fields)
+        .declare(
+            &DefinitionId::Exchange(key.vhost.clone(), exchange.clone()),
+            &fields,
+        )
         .await?;
     let binding = Binding {
         vhost: key.vhost.clone(),
@@ -164,7 +174,7 @@ pub(super) async fn destination(
         arguments: "{}".to_owned(),
     };
     target
-        .declare(&Id::Binding(Box::new(binding)), &Value::Null)
+        .declare(&DefinitionId::Binding(Box::new(binding)), &Value::Null)
         .await?;
     Ok(exchange)
 }
@@ -262,7 +272,7 @@ impl Shovels {
         let declared = own(&session.target, "parameters", MIGRATION_PREFIX).await?;
         let mut ended = Vec::new();
         for (key, shovel) in &mut self.active {
-            let is_own = |status: &&Value| matches!(&shovel.id, Id::Shovel(_, name) if status["name"] == *name);
+            let is_own = |status: &&Value| matches!(&shovel.id, DefinitionId::Shovel(_, name) if status["name"] == *name);
             let status = statuses.iter().find(is_own).unwrap_or(&Value::Null);
             shovel.is_connected = matches!(text(status, "state"), "running" | "flow" | "blocked");
             let age = shovel.started.elapsed();

@@ -7,12 +7,12 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use midships_backup::metadata::{Document, MetadataBackupProvider};
+use midships_backup::metadata::{MetadataBackupProvider, MetadataFile};
 use midships_backup_brokers::migration::{self, SourceSecretMounts};
-use midships_backup_brokers::rabbitmq::Rabbitmq;
+use midships_backup_brokers::rabbitmq::RabbitmqDefinitionsClient;
 use midships_client_rabbitmq::INTERNAL_USER;
-use midships_client_rabbitmq::definitions::Id;
-use midships_engine::task::Task;
+use midships_client_rabbitmq::definitions::DefinitionId;
+use midships_engine::task::TaskOptions;
 use midships_model::rabbitmq::Values;
 use serde_json::{Value, json};
 
@@ -52,8 +52,8 @@ impl Pair {
         }
     }
 
-    fn release(&self) -> Rabbitmq {
-        Rabbitmq {
+    fn release(&self) -> RabbitmqDefinitionsClient {
+        RabbitmqDefinitionsClient {
             client: self.target.client.clone(),
             addresses: vec![self.target.address.clone()],
             plugins: Vec::new(),
@@ -70,7 +70,7 @@ impl Pair {
             report.lock().unwrap().push_str(text);
             Ok(())
         };
-        let task = Task {
+        let task = TaskOptions {
             name: "migrate",
             yields: false,
             log: |line| println!("{line}"),
@@ -151,11 +151,10 @@ fn everything_movable_moves_and_the_rest_is_named() {
             for name in numbers(40) {
                 source.publish("late", DEFAULT, &name, [&name]);
             }
-            wait(
-                source
-                    .client
-                    .delete(&source.address, &Id::Shovel("/".into(), "own".into())),
-            )
+            wait(source.client.delete(
+                &source.address,
+                &DefinitionId::Shovel("/".into(), "own".into()),
+            ))
             .unwrap();
         });
         pair.expect(
@@ -218,7 +217,7 @@ fn mistakes_are_refused_and_then_corrected() {
     source.define("closed", json!({"queues": [queue("jobs", json!({}))], "users": [{"name": "viewer", "password": PASSWORD, "tags": ["monitoring"]}]}));
     wait(source.client.delete(
         &source.address,
-        &Id::Permission("closed".into(), "user".into()),
+        &DefinitionId::Permission("closed".into(), "user".into()),
     ))
     .unwrap();
     source.publish("shop", DEFAULT, "jobs", 0..5);
@@ -271,7 +270,7 @@ fn mistakes_are_refused_and_then_corrected() {
     );
     let file = json!({"original_vhost_name": "shop", "queues": [queue("old", json!({}))],
         "policies": policy("ha", json!({"ha-mode": "all", "message-ttl": 5}))});
-    let documents = [Document {
+    let documents = [MetadataFile {
         name: "file".to_owned(),
         content: file.to_string().into_bytes(),
         items: 0,

@@ -2,7 +2,7 @@
 
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, damaged};
-use midships_backup::continuous::{BaseBackup, Chain};
+use midships_backup::continuous::{BaseBackup, LogChain};
 use midships_engine::task::Control;
 
 use super::parser::{Command, Parser};
@@ -28,7 +28,7 @@ pub(super) trait CommandVisitor {
 pub(super) fn read(
     control: &Control,
     identities: &DecryptionKeys,
-    (chain, base): (&Chain, &BaseBackup),
+    (chain, base): (&LogChain, &BaseBackup),
     until: i64,
     visitor: &mut dyn CommandVisitor,
 ) -> Result<()> {

@@ -7,7 +7,7 @@ use midships_backup::Result;
 use midships_backup::continuous::shown;
 use midships_engine::task::Control;
 
-use super::Recording;
+use super::ContinuousBackup;
 use super::commands::{self, CommandVisitor};
 pub use super::keys::KeyChangeKind;
 /// The former name of [`KeyChangeKind`].
@@ -79,7 +79,7 @@ impl<'a> SearchCriteria<'a> {
     }
 }
 
-impl Recording {
+impl ContinuousBackup {
     /// Returns the matching events, oldest first. The log is read backwards, from one base backup
     /// to the previous one, until the limit is reached.
     ///

@@ -15,15 +15,19 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::now;
-use midships_backup::continuous::recorder::{FullCopyBackoff, Writer};
-pub use midships_backup::continuous::recorder::{Settings, Status};
+/// The former name of [`RecorderLimits`].
+pub use midships_backup::continuous::recorder::RecorderLimits as Settings;
+/// The former name of [`RecordingStatus`].
+pub use midships_backup::continuous::recorder::RecordingStatus as Status;
+use midships_backup::continuous::recorder::{FullCopyBackoff, LogChainWriter};
+pub use midships_backup::continuous::recorder::{RecorderLimits, RecordingStatus};
 use midships_engine::task::Control;
 
 use self::session::ReplicationSession;
 pub use self::site::RecorderEnvironment;
 /// The former name of [`RecorderEnvironment`].
 pub use self::site::RecorderEnvironment as Site;
-use self::site::Reporter;
+use self::site::RecorderStatusReporter;
 use crate::threads;
 
 const RETRY: Duration = Duration::from_secs(1);
@@ -31,7 +35,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Records until [`RecorderEnvironment::is_stopping`] returns true. Every failure is reported in
 /// the status and retried.
 pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
-    let reporter = Reporter::new(site);
+    let reporter = RecorderStatusReporter::new(site);
     let (mut may_resume, mut pacing) = (true, FullCopyBackoff::new(site.settings().tick));
     while !site.is_stopping() {
         if handover::wait_while_standby(control, &reporter) {
@@ -57,12 +61,12 @@ pub fn run(control: &Control, site: &dyn RecorderEnvironment) {
 /// or a demotion interrupts the backoff.
 fn start<'a>(
     control: &Control,
-    reporter: &'a Reporter,
+    reporter: &'a RecorderStatusReporter,
     may_resume: bool,
     pacing: &mut FullCopyBackoff,
 ) -> Result<Option<ReplicationSession<'a>>> {
     let (site, destination) = (reporter.site, reporter.destination()?);
-    if may_resume && let Some(writer) = Writer::resume(reporter, pacing)? {
+    if may_resume && let Some(writer) = LogChainWriter::resume(reporter, pacing)? {
         return Ok(Some(ReplicationSession { reporter, writer }));
     }
     if let Some(wait) = pacing.wait(now()) {

@@ -15,9 +15,9 @@ use std::path::Path;
 
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding, damaged};
-use midships_backup::draft::{BackupWriter, Destination};
-use midships_backup::manifest::{Contents, Object};
-use midships_backup::source::Source;
+use midships_backup::draft::{BackupDestination, BackupWriter};
+use midships_backup::manifest::{BackupContents, BackupFile};
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -26,12 +26,12 @@ use tempfile::TempDir;
 use self::failures::FailedCommands;
 use self::replica::{BaseShardSnapshot, ReplayServer, with_exit_reason};
 use self::script::{ReplayScript, ScriptWriter};
-use super::Recording;
+use super::ContinuousBackup;
 use super::commands::{self, CommandVisitor};
 use super::parser::Command;
 use super::point::LogPosition;
 use crate::backup;
-use crate::drill::{self, Release};
+use crate::drill::{self, RestoreDrillTarget};
 use crate::snapshot::SnapshotRequest;
 use crate::temporary::{ServerLaunchMethod, TemporaryServer};
 use crate::usage::{self, detail};
@@ -44,7 +44,7 @@ pub struct ReplayEnvironment<'a> {
     /// A directory with room for the log after the base, and for the compressed result.
     pub scratch: &'a Path,
     /// The release whose modules and renamed commands the log may use.
-    pub release: Option<Release<'a>>,
+    pub release: Option<RestoreDrillTarget<'a>>,
 }
 
 // The former name of [`ReplayEnvironment`].
@@ -66,7 +66,7 @@ pub use self::ReplayOptions as Choices;
 /// The rebuilt data of a recovery point, as a temporary backup. Dropping it deletes the files.
 pub struct ReplayedBackup {
     /// The backup to restore from.
-    pub source: Source,
+    pub source: RestoreSource,
     failures: FailedCommands,
     _directory: TempDir,
 }
@@ -110,7 +110,7 @@ impl CommandVisitor for ScriptWriters {
     }
 }
 
-impl Recording {
+impl ContinuousBackup {
     /// Rebuilds the data of a recovery point from a base backup and the recorded log.
     ///
     /// # Errors
@@ -124,10 +124,10 @@ impl Recording {
         self.replay_with(control, point, workshop, ReplayOptions::default())
     }
 
-    /// Like [`Recording::replay`], with optional settings.
+    /// Like [`ContinuousBackup::replay`], with optional settings.
     ///
     /// # Errors
-    /// As [`Recording::replay`].
+    /// As [`ContinuousBackup::replay`].
     pub fn replay_with(
         &self,
         control: &Control,
@@ -136,7 +136,7 @@ impl Recording {
         choices: ReplayOptions,
     ) -> Result<ReplayedBackup> {
         let (chain, base) = self.origin(point)?;
-        let source = Source::backup(
+        let source = RestoreSource::backup(
             &chain.base_store(),
             &base.manifest.id,
             self.identities.clone(),
@@ -150,7 +150,7 @@ impl Recording {
                 Some(directory.path()),
             ),
         };
-        let destination = Destination {
+        let destination = BackupDestination {
             store: Store::directory(directory.path())?.child("result"),
             encoding: Encoding::default(),
             installation: String::new(),
@@ -177,14 +177,18 @@ impl Recording {
             }
             match failures.refusal() {
                 Some(refusal) if !choices.skip_failed_commands => Err(refusal),
-                _ => Ok(Contents {
+                _ => Ok(BackupContents {
                     objects,
                     ..base.manifest.contents.clone()
                 }),
             }
         })?;
         Ok(ReplayedBackup {
-            source: Source::backup(&destination.store, &manifest.id, DecryptionKeys::default())?,
+            source: RestoreSource::backup(
+                &destination.store,
+                &manifest.id,
+                DecryptionKeys::default(),
+            )?,
             failures: failures.into_inner(),
             _directory: directory,
         })
@@ -234,8 +238,8 @@ fn save(
     server: &TemporaryServer,
     draft: &BackupWriter,
     index: usize,
-    base: &Object,
-) -> Result<Object> {
+    base: &BackupFile,
+) -> Result<BackupFile> {
     control.begin(&format!("saving {}", base.name), 0);
     let mut shard = server.servers.shards(control)?.swap_remove(0);
     let slots = base
@@ -251,10 +255,15 @@ fn save(
 }
 
 /// The temporary server's configuration. It lifts the release's current limits, which may be stricter than during the recording.
-fn settings(workshop: ReplayEnvironment, directory: Option<&Path>, base: &Object) -> Vec<String> {
-    let mut lines = workshop
-        .release
-        .map_or_else(|| drill::bundled_modules().collect(), Release::settings);
+fn settings(
+    workshop: ReplayEnvironment,
+    directory: Option<&Path>,
+    base: &BackupFile,
+) -> Vec<String> {
+    let mut lines = workshop.release.map_or_else(
+        || drill::bundled_modules().collect(),
+        RestoreDrillTarget::settings,
+    );
     lines.retain(|line| !(line.starts_with("rename-command ") && line.ends_with("\"\"")));
     lines.extend(drill::recorded_limits(base));
     lines.push("maxmemory 0\nmaxmemory-clients 0".to_owned());

@@ -1,15 +1,15 @@
 //! Resolves a requested recovery target to a position in a chain.
 
 use midships_backup::Result;
-use midships_backup::continuous::{BaseBackup, Chain, shown};
+use midships_backup::continuous::{BaseBackup, LogChain, shown};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::Recording;
+use super::ContinuousBackup;
 use super::history::{KeyChangeKind, SearchCriteria};
 use super::point::{LogPosition, RecoveryTarget};
 
-impl Recording {
+impl ContinuousBackup {
     /// Finds the log position that corresponds to `moment`.
     ///
     /// # Errors
@@ -46,7 +46,7 @@ impl Recording {
     }
 
     /// The recording and its newest base backup from which a recovery point can be rebuilt.
-    pub(super) fn origin(&self, point: LogPosition) -> Result<(&Chain, &BaseBackup)> {
+    pub(super) fn origin(&self, point: LogPosition) -> Result<(&LogChain, &BaseBackup)> {
         self.timeline.origin(&self.release, point.time)
     }
 }

@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use midships_backup::continuous::{now, shown};
 use midships_engine::task::Control;
-use midships_model::redis::cluster_standby::{Record, Status};
+use midships_model::redis::cluster_standby::{Record, StandbyStatus};
 
 use self::observation::{ObservedServer, StandbyObservation};
 use self::shared::{ReplicationInstructions, SharedState};
@@ -32,7 +32,9 @@ pub use self::site::ReplicaConnection as Link;
 pub use self::site::StandbyEnvironment as Site;
 /// The former name of [`StandbyServer`].
 pub use self::site::StandbyServer as Member;
-pub use self::site::{ReplicaConnection, Settings, StandbyEnvironment, StandbyServer};
+/// The former name of [`StandbySettings`].
+pub use self::site::StandbySettings as Settings;
+pub use self::site::{ReplicaConnection, StandbyEnvironment, StandbyServer, StandbySettings};
 use crate::threads::locked;
 
 const POLL: Duration = Duration::from_millis(50);
@@ -78,7 +80,7 @@ pub fn run(control: &Control, site: &dyn StandbyEnvironment, listener: &TcpListe
 
 struct StandbyCoordinator<'a> {
     shared: &'a SharedState<'a>,
-    status: Status,
+    status: StandbyStatus,
     /// The ID of the current stop request, and when it was first seen.
     requested: Option<(u64, Instant)>,
 }

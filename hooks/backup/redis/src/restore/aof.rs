@@ -4,8 +4,8 @@ use std::io::{BufRead, BufReader, Read};
 use std::time::{Duration, SystemTime};
 
 use midships_backup::Result;
-use midships_backup::manifest::Object;
-use midships_backup::source::Source;
+use midships_backup::manifest::BackupFile;
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::{Origin, Reader};
@@ -15,7 +15,7 @@ use crate::backup::unreadable;
 const COMPLETE_FILE: &str = "create a complete file with `redis-cli -h HOST --rdb complete.rdb`, and restore it from a directory without an AOF. \
      If the server is gone, first start one on a copy of its data: `redis-server --dir COPY --appendonly yes`";
 
-fn incomplete(object: &Object, why: &str) -> Problem {
+fn incomplete(object: &BackupFile, why: &str) -> Problem {
     Problem::new(
         &object.file,
         format!("not a complete snapshot: {why}"),
@@ -24,7 +24,11 @@ fn incomplete(object: &Object, why: &str) -> Problem {
 }
 
 /// Verifies the file's checksum, and that no later writes exist after its RDB content or in an AOF next to it.
-pub(super) fn require_complete(control: &Control, source: &Source, object: &Object) -> Result<()> {
+pub(super) fn require_complete(
+    control: &Control,
+    source: &RestoreSource,
+    object: &BackupFile,
+) -> Result<()> {
     let origin = source.read(control, object, |content| read(object, content))?;
     let (directory, name) = object.file.rsplit_once('/').unwrap_or(("", &object.file));
     let mut entries = source.list(directory).unwrap_or_else(|problem| {
@@ -96,7 +100,7 @@ pub(super) fn require_complete(control: &Control, source: &Source, object: &Obje
     })
 }
 
-fn read(object: &Object, content: &mut dyn Read) -> Result<Origin> {
+fn read(object: &BackupFile, content: &mut dyn Read) -> Result<Origin> {
     let failed = |error| unreadable(object, &error);
     let mut content = BufReader::new(content);
     // Detect an AOF without an RDB preamble. It starts with a command (`*`) or a timestamp (`#`).

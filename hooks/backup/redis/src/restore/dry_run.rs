@@ -9,7 +9,7 @@ use midships_engine::task::Control;
 use midships_rdb::{DumpPayloadWriter, RdbVersion};
 
 use super::tally::now;
-use super::target::Target;
+use super::target::RestoreTarget;
 use crate::connection::{Connection, put_command};
 
 const BATCH: usize = 128 << 10;
@@ -19,7 +19,7 @@ const END_OF_FILE: u8 = 0xff;
 
 /// Compiles function libraries without storing them. `FUNCTION RESTORE` compiles each entry, and discards all of them when it
 /// reaches one that is not a function.
-pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
+pub(super) fn functions(target: &RestoreTarget, libraries: &[Vec<u8>]) -> Result<()> {
     const OBJECT: &str = "function libraries";
     if libraries.is_empty() {
         return Ok(());
@@ -50,7 +50,7 @@ pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
 }
 
 /// The RDB version to convert values to. Hash templates are kept only if the target accepts a sample; otherwise they become hashes.
-pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<RdbVersion> {
+pub(super) fn conversion_format(control: &Control, target: &RestoreTarget) -> Result<RdbVersion> {
     const WITHOUT_TEMPLATES: RdbVersion = RdbVersion(14);
     if !target.format.has_templates() {
         return Ok(target.format);
@@ -79,7 +79,7 @@ pub(super) fn frame(format: RdbVersion, kind: u8, value: &[u8]) -> io::Result<Ve
 
 pub(super) struct DryRun<'a> {
     control: &'a Control,
-    target: &'a Target<'a>,
+    target: &'a RestoreTarget<'a>,
     file: &'a str,
     /// A key name that maps to the first master. `RESTORE` is sent without `REPLACE`, so an existing key of this name is safe.
     name: String,
@@ -89,7 +89,7 @@ pub(super) struct DryRun<'a> {
 }
 
 impl<'a> DryRun<'a> {
-    pub fn new(control: &'a Control, target: &'a Target, file: &'a str) -> Self {
+    pub fn new(control: &'a Control, target: &'a RestoreTarget, file: &'a str) -> Self {
         let mut names = (now()..i64::MAX).map(|number| format!("midships:dry-run:{number}"));
         let name = names.find(|name| matches!(target.place(name.as_bytes(), None), Some((0, _))));
         Self {

@@ -8,21 +8,22 @@ use std::sync::Mutex;
 use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::manifest::{Object, taken};
-use midships_backup::source::Source;
+use midships_backup::manifest::{BackupFile, taken};
+use midships_backup::source::RestoreSource;
 use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::{
-    DecodableType, DumpPayloadWriter, Item, Key, MAX_STRING, RdbVersion, Reader, ValueSummary,
+    DecodableType, DumpPayloadWriter, Item, KeyAttributes, MAX_STRING, RdbVersion, Reader,
+    ValueSummary,
 };
 
 use super::aof;
 use super::dry_run::{DryRun, conversion_format};
 use super::large::{self, DROPS_PRODUCERS, LARGE, LargeValue, LargeValues, unconvertible};
 use super::tally::{MemoryOverhead, RestoreTotals};
-use super::target::{Target, library_name};
+use super::target::{RestoreTarget, library_name};
 use crate::backup::{check_count, unreadable};
 use crate::pattern::{matches_any, quoted_key_name};
 use crate::threads::{self, STREAMS, locked};
@@ -39,7 +40,7 @@ const COMPRESSED_STRING: u8 = 0xc3;
 
 /// The results of the first pass that the second pass needs for one file.
 pub(super) struct InspectedFile {
-    pub object: Object,
+    pub object: BackupFile,
     pub slots: Option<Slots>,
     pub keys: u64,
     pub large: LargeValues,
@@ -53,7 +54,7 @@ pub(super) struct InspectedFile {
 }
 
 impl InspectedFile {
-    pub fn has_expired(&self, key: &Key) -> bool {
+    pub fn has_expired(&self, key: &KeyAttributes) -> bool {
         key.expiry.is_some_and(|expiry| expiry <= self.began)
     }
 
@@ -61,7 +62,7 @@ impl InspectedFile {
     pub fn has_no_fields_left(
         &self,
         reader: &Reader,
-        key: &Key,
+        key: &KeyAttributes,
         value: &ValueSummary,
         bytes: &[u8],
     ) -> bool {
@@ -97,7 +98,7 @@ struct CombinedFileFindings {
 }
 
 impl SourceInspection {
-    pub fn of(control: &Control, source: &Source, target: &Target) -> Result<Self> {
+    pub fn of(control: &Control, source: &RestoreSource, target: &RestoreTarget) -> Result<Self> {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
         // Data rebuilt for point-in-time recovery has the ID and time of the rebuild, not of the
@@ -215,8 +216,8 @@ impl SourceInspection {
 
 fn plan_large_values(
     control: &Control,
-    source: &Source,
-    target: &Target,
+    source: &RestoreSource,
+    target: &RestoreTarget,
     files: &mut [InspectedFile],
     tally: &mut RestoreTotals,
 ) -> Result<()> {
@@ -271,7 +272,7 @@ impl Write for BoundedBuffer {
 
 struct RdbFileInspector<'a> {
     control: &'a Control,
-    target: &'a Target<'a>,
+    target: &'a RestoreTarget<'a>,
     shared: &'a Mutex<CombinedFileFindings>,
     file: InspectedFile,
     tally: RestoreTotals,
@@ -349,7 +350,7 @@ impl RdbFileInspector<'_> {
         Ok(())
     }
 
-    fn key(&mut self, reader: &mut Reader, key: &Key) -> Result<()> {
+    fn key(&mut self, reader: &mut Reader, key: &KeyAttributes) -> Result<()> {
         let is_plain = self.dry_run.is_some();
         self.file.keys += 1;
         self.value.0.clear();
@@ -453,7 +454,7 @@ impl RdbFileInspector<'_> {
     }
 
     /// Tries the conversion of a small value, and returns its new length.
-    fn convert(&mut self, reader: &Reader, key: &Key) -> Result<u64> {
+    fn convert(&mut self, reader: &Reader, key: &KeyAttributes) -> Result<u64> {
         let converted = reader.convert(
             key.kind,
             &self.value.0,

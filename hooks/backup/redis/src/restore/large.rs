@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 
 use midships_backup::Result;
-use midships_backup::manifest::Object;
-use midships_backup::source::Source;
+use midships_backup::manifest::BackupFile;
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::{
@@ -13,7 +13,7 @@ use midships_rdb::{
 };
 
 use super::dry_run::DryRun;
-use super::target::Target;
+use super::target::RestoreTarget;
 use crate::backup::unreadable;
 use crate::pattern::quoted_key_name;
 
@@ -42,9 +42,9 @@ pub(super) type LargeValues = BTreeMap<u64, LargeValue>;
 /// The error that refuses the restore because of a value that cannot be decoded or converted for
 /// the target.
 pub(super) fn unconvertible(
-    object: &Object,
+    object: &BackupFile,
     name: &[u8],
-    target: &Target,
+    target: &RestoreTarget,
     error: &Error,
 ) -> Problem {
     let Error::Unsupported { what, .. } = error else {
@@ -64,9 +64,9 @@ pub(super) fn unconvertible(
 /// Reads a verified file again, and decodes its unchecked large values without writing them.
 pub(super) fn check_large_values(
     control: &Control,
-    source: &Source,
-    target: &Target,
-    object: &Object,
+    source: &RestoreSource,
+    target: &RestoreTarget,
+    object: &BackupFile,
     values: &mut LargeValues,
 ) -> Result<()> {
     let mut unchecked = values.values().filter(|large| !large.is_checked).count();
@@ -104,8 +104,8 @@ pub(super) fn check_large_values(
 }
 
 struct LargeValueChecker<'a> {
-    target: &'a Target<'a>,
-    object: &'a Object,
+    target: &'a RestoreTarget<'a>,
+    object: &'a BackupFile,
     /// The remaining memory budget for stream metadata, in bytes.
     room: usize,
 }

@@ -9,7 +9,7 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use super::inspection::SourceInspection;
-use super::target::{MORE_MEMORY, Target};
+use super::target::{MORE_MEMORY, RestoreTarget};
 use crate::connection::Connection;
 use crate::usage::MemoryUsage;
 use crate::{ServerEndpoints, backlog, threads};
@@ -54,7 +54,7 @@ impl MemoryBudget {
     /// will hold only the source's data. If the target keeps other data, it is the number of keys
     /// that the restore has already written.
     pub fn of(
-        target: &Target,
+        target: &RestoreTarget,
         inspection: &SourceInspection,
         merged: Option<u64>,
         raised: &[MaxmemoryOverride],
@@ -112,7 +112,12 @@ impl MemoryBudget {
     }
 
     /// Refuses a source that does not fit. A borderline case is attempted if the target is empty, because no data can be evicted.
-    pub fn require_room(&self, control: &Control, target: &Target, is_skipped: bool) -> Result<()> {
+    pub fn require_room(
+        &self,
+        control: &Control,
+        target: &RestoreTarget,
+        is_skipped: bool,
+    ) -> Result<()> {
         for (room, shard) in self.rooms.iter().zip(&target.shards) {
             let (limit, peak) = (room.limit.from, room.needed + room.buffered + SLACK);
             let data_fits = room.is_proven || room.needed <= limit;
@@ -151,7 +156,7 @@ impl MemoryBudget {
     }
 
     /// Raises `maxmemory` where needed. Also resets a limit that an interrupted run raised and this run does not need.
-    pub fn raise(&self, control: &Control, target: &Target) -> Result<()> {
+    pub fn raise(&self, control: &Control, target: &RestoreTarget) -> Result<()> {
         for (master, (room, shard)) in self.rooms.iter().zip(&target.shards).enumerate() {
             let MaxmemoryOverride { from, to } = room.limit;
             if to != shard.head.number("maxmemory") {
@@ -180,7 +185,7 @@ impl MemoryBudget {
     }
 
     /// Checks that the written keys fit under the original limits, unless the source held them under the same or a lower limit.
-    pub fn confirm(&self, control: &Control, target: &Target) -> Result<()> {
+    pub fn confirm(&self, control: &Control, target: &RestoreTarget) -> Result<()> {
         for (master, room) in self.raised_rooms().filter(|(_, room)| !room.is_proven) {
             let (mut connection, from) = (target.connect(master)?, room.limit.from);
             let info = wait_for_memory(control, &mut connection, from - SLACK.min(from))?;
@@ -201,7 +206,7 @@ impl MemoryBudget {
     }
 
     /// Resets the limits of all masters, even if one fails. Returns the number of keys that they evict as a result.
-    pub fn reset(&self, control: &Control, target: &Target) -> Result<u64> {
+    pub fn reset(&self, control: &Control, target: &RestoreTarget) -> Result<u64> {
         let reset = |(master, room): (usize, &MasterCapacity)| {
             room.limit
                 .reset(control, target.servers, &target.shards[master].head.address)

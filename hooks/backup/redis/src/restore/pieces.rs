@@ -9,12 +9,12 @@ use std::sync::LazyLock;
 use midships_backup::Result;
 use midships_backup::codec::damaged;
 use midships_client_redis::{SLOTS, slot_of};
-use midships_rdb::{DecodableType, Element, Key, Reader, StreamSkeleton};
+use midships_rdb::{DecodableType, Element, KeyAttributes, Reader, StreamSkeleton};
 
 use super::dry_run::frame;
 use super::inspection::InspectedFile;
 use super::pipeline::Pipeline;
-use super::target::Target;
+use super::target::RestoreTarget;
 use crate::backup::unreadable;
 use crate::connection::{put_bulk, put_header};
 
@@ -86,9 +86,9 @@ impl<'p, 'a> LargeValueWriter<'p, 'a> {
     /// Writes the reader's current value.
     pub fn write(
         mut self,
-        target: &Target,
+        target: &RestoreTarget,
         reader: &mut Reader,
-        key: &Key,
+        key: &KeyAttributes,
         skeleton: Option<&StreamSkeleton>,
     ) -> Result<()> {
         let object = &self.file.object;

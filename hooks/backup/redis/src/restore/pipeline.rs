@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use midships_backup::Result;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::Key;
+use midships_rdb::KeyAttributes;
 
-use super::target::{MORE_MEMORY, Target, await_free};
+use super::target::{MORE_MEMORY, RestoreTarget, await_free};
 use crate::connection::{Connection, put_bulk, put_command, put_header};
 
 /// The write buffer of one file in bytes, which is divided among all masters.
@@ -35,7 +35,7 @@ pub(super) struct Pipeline<'a> {
 }
 
 impl<'a> Pipeline<'a> {
-    pub fn open(control: &'a Control, target: &Target, master: usize) -> Result<Self> {
+    pub fn open(control: &'a Control, target: &RestoreTarget, master: usize) -> Result<Self> {
         let mut connection = target.connect(master)?;
         Ok(Self {
             control,
@@ -96,7 +96,7 @@ impl<'a> Pipeline<'a> {
     pub fn restore(
         &mut self,
         name: &[u8],
-        key: &Key,
+        key: &KeyAttributes,
         length: u64,
         payload: impl FnOnce(&mut Self) -> Result<()>,
     ) -> Result<()> {

@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::manifest::Object;
-use midships_backup::source::Source;
+use midships_backup::manifest::BackupFile;
+use midships_backup::source::RestoreSource;
 use midships_engine::task::Control;
-use midships_rdb::{DumpPayloadWriter, Error, Item, Key, RdbVersion, Reader, ValueSummary};
+use midships_rdb::{
+    DumpPayloadWriter, Error, Item, KeyAttributes, RdbVersion, Reader, ValueSummary,
+};
 
 use super::dry_run::frame;
 use super::inspection::InspectedFile;
@@ -16,7 +18,7 @@ use super::large::{LARGE, LargeValue};
 use super::pieces::{LargeValueWriter, temporary_name};
 use super::pipeline::Pipeline;
 use super::tally::now;
-use super::target::Target;
+use super::target::RestoreTarget;
 use crate::backup::unreadable;
 
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(2);
@@ -25,8 +27,8 @@ const CHANGED: &str = "the file changed during the restore";
 /// Writes all keys after the first `skipped`. `checkpoint` receives the number of keys that the target has acknowledged.
 pub(super) fn file(
     control: &Control,
-    source: &Source,
-    target: &Target,
+    source: &RestoreSource,
+    target: &RestoreTarget,
     file: &InspectedFile,
     skipped: u64,
     checkpoint: &dyn Fn(u64) -> Result<()>,
@@ -43,7 +45,7 @@ pub(super) fn file(
     };
     // Skip the SHA-256 check, which the first pass has done. The RDB file's cheaper CRC shows that
     // these are the same bytes.
-    let object = Object {
+    let object = BackupFile {
         sha256: String::new(),
         ..file.object.clone()
     };
@@ -78,7 +80,7 @@ pub(super) fn file(
 /// Deletes the partial values of an interrupted run. Their keys may have expired since, so the next run might never replace them.
 pub(super) fn discard_pieces(
     control: &Control,
-    target: &Target,
+    target: &RestoreTarget,
     file: &InspectedFile,
     checksum: u64,
 ) -> Result<()> {
@@ -95,7 +97,7 @@ pub(super) fn discard_pieces(
 
 /// Writes the keys of one RDB file to the target's masters.
 struct RdbFileRestorer<'a> {
-    target: &'a Target<'a>,
+    target: &'a RestoreTarget<'a>,
     file: &'a InspectedFile,
     pipelines: Vec<Pipeline<'a>>,
     value: Vec<u8>,
@@ -106,7 +108,12 @@ impl RdbFileRestorer<'_> {
         self.pipelines.iter_mut().try_for_each(Pipeline::settle)
     }
 
-    fn key(&mut self, reader: &mut Reader, key: &Key, large: Option<&LargeValue>) -> Result<()> {
+    fn key(
+        &mut self,
+        reader: &mut Reader,
+        key: &KeyAttributes,
+        large: Option<&LargeValue>,
+    ) -> Result<()> {
         let file = self.file;
         let route = self.target.route(reader.name(), file.slots.as_ref());
         let Some((master, slot)) = route.filter(|_| !file.has_expired(key)) else {
@@ -182,7 +189,7 @@ impl RdbFileRestorer<'_> {
 
 fn payload(
     reader: &mut Reader,
-    key: &Key,
+    key: &KeyAttributes,
     footer: RdbVersion,
     output: &mut dyn Write,
 ) -> std::result::Result<ValueSummary, Error> {

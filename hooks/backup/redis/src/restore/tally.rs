@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_rdb::{Key, ValueSummary, allocation};
+use midships_rdb::{KeyAttributes, ValueSummary, allocation};
 
 /// Allowance for the difference between this clock and the servers'.
 const CLOCK_SKEW_MILLISECONDS: i64 = 60_000;
@@ -36,7 +36,7 @@ impl MemoryOverhead {
         }
     }
 
-    pub fn memory(self, name: &[u8], key: &Key, value: &ValueSummary) -> u64 {
+    pub fn memory(self, name: &[u8], key: &KeyAttributes, value: &ValueSummary) -> u64 {
         let expiry = u64::from(key.expiry.is_some()) * self.entry.max(32);
         self.key
             + allocation(name.len() as u64)
@@ -88,7 +88,7 @@ impl RestoreTotals {
     }
 
     /// Counts a key that has not expired.
-    pub fn add(&mut self, master: usize, key: &Key, value: &ValueSummary, memory: u64) {
+    pub fn add(&mut self, master: usize, key: &KeyAttributes, value: &ValueSummary, memory: u64) {
         let until = match key.expiry.into_iter().chain(value.field_expiry).min() {
             // Round the TTL down to a power of two, which bounds the number of entries in `counts`.
             Some(expiry) => self.began + (1 << expiry.saturating_sub(self.began).max(1).ilog2()),

@@ -19,7 +19,7 @@ pub const KEEP_DATA: &str = "its data may be newer than the source, so restore i
 pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or memory.percent of the target, or add shards, then retry";
 
 /// The masters that a restore writes to, with their limits and capabilities.
-pub(super) struct Target<'a> {
+pub(super) struct RestoreTarget<'a> {
     control: &'a Control,
     pub servers: &'a ServerEndpoints,
     pub shards: Vec<Shard>,
@@ -43,7 +43,7 @@ pub(super) struct Target<'a> {
     modules: Vec<Vec<u8>>,
 }
 
-impl<'a> Target<'a> {
+impl<'a> RestoreTarget<'a> {
     pub fn observe(control: &'a Control, servers: &'a ServerEndpoints) -> Result<Self> {
         let shards = servers.shards(control)?;
         let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
@@ -155,7 +155,7 @@ impl<'a> Target<'a> {
         self.place(name, within)
     }
 
-    /// Like [`Target::route`], but ignores the key patterns.
+    /// Like [`RestoreTarget::route`], but ignores the key patterns.
     pub fn place(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
         if self.owners.is_empty() && within.is_none() {
             return Some((0, 0));

@@ -97,7 +97,7 @@ fn the_drill_has_the_limits_of_the_release() {
                 control,
                 &source,
                 Path::new(&program()),
-                Some(drill::Release::new(settings, 1)),
+                Some(drill::RestoreDrillTarget::new(settings, 1)),
             )
         })
     };

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use midships_backup::source::Source;
-use midships_backup_redis::key_report::Report;
+use midships_backup::source::RestoreSource;
+use midships_backup_redis::key_report::KeyMemoryReport;
 
 use crate::support::{Server, back_up, cluster, in_task, plain};
 
@@ -32,8 +32,8 @@ for number = 1, 60 do
   end
 end";
 
-fn report(source: &Source, limit: usize, depth: usize) -> Report {
-    in_task(|control| Report::read(control, source, limit, b":", depth)).unwrap()
+fn report(source: &RestoreSource, limit: usize, depth: usize) -> KeyMemoryReport {
+    in_task(|control| KeyMemoryReport::read(control, source, limit, b":", depth)).unwrap()
 }
 
 #[allow(clippy::cast_precision_loss, reason = "a ratio")]
@@ -96,7 +96,7 @@ fn lengths_are_exact_and_memory_is_close_to_memory_usage() {
             (Some(format!("{}:", of_type.kind)), of_type.sum)
         );
     }
-    let sizes = |report: &Report| {
+    let sizes = |report: &KeyMemoryReport| {
         report
             .largest
             .iter()
@@ -169,8 +169,8 @@ fn a_plain_file_with_odd_names_and_an_overfull_header_is_read_unless_damaged() {
         (&[&file[..], b"*1\r\n$4\r\nPING\r\n"].concat(), "more data"),
     ] {
         std::fs::write(&path, bytes).unwrap();
-        let problem =
-            in_task(|control| Report::read(control, &plain(&path), 1, b":", 1)).unwrap_err();
+        let problem = in_task(|control| KeyMemoryReport::read(control, &plain(&path), 1, b":", 1))
+            .unwrap_err();
         assert!(problem.why.contains(why), "{problem:?}");
     }
 }

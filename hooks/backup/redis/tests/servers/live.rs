@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use midships_backup::Result;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_backup_redis::live::LiveSource;
 use midships_backup_redis::restore::{Options, OverwritePolicy, Restore};
@@ -23,7 +23,7 @@ fn discover(source: &Server, target: &Server) -> Result<LiveSource> {
     })
 }
 
-fn capture(live: &LiveSource, target: &Server) -> Source {
+fn capture(live: &LiveSource, target: &Server) -> RestoreSource {
     in_task(|control| {
         live.capture(
             control,

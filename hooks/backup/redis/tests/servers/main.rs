@@ -16,7 +16,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup_redis::drill;
 use midships_backup_redis::restore::OverwritePolicy::{Everything, MatchingKeys, Never};
 use midships_backup_redis::restore::{Position, Restore};
@@ -37,7 +37,7 @@ fn filled(settings: &str) -> Server {
     server
 }
 
-fn backup_of(server: &Server) -> Source {
+fn backup_of(server: &Server) -> RestoreSource {
     back_up(&[server], Duration::ZERO).unwrap()
 }
 

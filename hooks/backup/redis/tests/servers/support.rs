@@ -8,14 +8,14 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding};
-use midships_backup::draft::Destination;
-use midships_backup::source::Source;
+use midships_backup::draft::BackupDestination;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_backup_redis::connection::Connection;
 use midships_backup_redis::restore::{Options, OverwritePolicy, Restore, RestoreCounts};
 use midships_backup_redis::{ServerEndpoints, backup};
 use midships_client_redis::{Client, Information};
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{Control, TaskOptions};
 use tempfile::TempDir;
 
 pub fn program() -> String {
@@ -51,7 +51,7 @@ pub fn was_logged(text: &str) -> bool {
 
 pub fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
     let result = OnceLock::new();
-    let _ = Task {
+    let _ = TaskOptions {
         name: "test",
         yields: false,
         log: |line| {
@@ -243,21 +243,21 @@ pub fn servers(list: &[&Server]) -> ServerEndpoints {
 }
 
 /// Stores the backup in the first server's directory.
-pub fn back_up(list: &[&Server], pause: Duration) -> Result<Source> {
+pub fn back_up(list: &[&Server], pause: Duration) -> Result<RestoreSource> {
     let store = Store::directory(list[0].directory.path())?.child("backups");
-    let to = Destination {
+    let to = BackupDestination {
         store,
         encoding: Encoding::default(),
         installation: String::new(),
         trigger: "manual",
     };
     let manifest = in_task(|control| backup::create(control, &servers(list), &to, pause))?;
-    Source::backup(&to.store, &manifest.id, DecryptionKeys::default())
+    RestoreSource::backup(&to.store, &manifest.id, DecryptionKeys::default())
 }
 
-pub fn plain(path: &Path) -> Source {
+pub fn plain(path: &Path) -> RestoreSource {
     let name = path.file_name().unwrap().to_string_lossy().into_owned();
-    Source::files(
+    RestoreSource::files(
         &Store::directory(path.parent().unwrap()).unwrap(),
         &[name],
         DecryptionKeys::default(),
@@ -266,7 +266,7 @@ pub fn plain(path: &Path) -> Source {
 }
 
 pub fn restore(
-    source: &Source,
+    source: &RestoreSource,
     target: &Server,
     overwrite: OverwritePolicy,
 ) -> Result<RestoreCounts> {
@@ -274,7 +274,7 @@ pub fn restore(
 }
 
 pub fn restore_with<'a>(
-    source: &Source,
+    source: &RestoreSource,
     target: &Server,
     overwrite: OverwritePolicy,
     choose: impl Fn(&mut Options<'a>) + Sync,

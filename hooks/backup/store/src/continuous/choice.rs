@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
-use super::{BaseBackup, Chain, RecordingMetadata, Timeline, now, shown};
+use super::{BaseBackup, LogChain, RecordingMetadata, RecordingTimeline, now, shown};
 use crate::Result;
 use crate::store::Store;
 use crate::waiting::poll;
@@ -24,7 +24,7 @@ impl RecordingMetadata {
     }
 }
 
-impl Chain {
+impl LogChain {
     /// Whether the recorder seems to have stopped, because it would have extended the chain by now.
     #[must_use]
     pub fn is_stale(&self) -> bool {
@@ -47,7 +47,7 @@ impl Chain {
 /// In each method, `release` is the directory of the release's backups. An error for a time outside
 /// the windows names the nearest times that can be restored.
 #[allow(clippy::missing_errors_doc, reason = "the comment above")]
-impl Timeline {
+impl RecordingTimeline {
     /// Waits until a running recorder has stored the writes up to `time`. Returns whether the
     /// timeline must be read again.
     ///
@@ -55,7 +55,7 @@ impl Timeline {
     /// writes.
     pub fn await_writes(&self, control: &Control, time: i64) -> Result<bool> {
         let goal = time.min(now());
-        let is_catching_up = |chain: &&Chain| {
+        let is_catching_up = |chain: &&LogChain| {
             chain.head.ended.is_empty() && chain.head.through < goal && !chain.is_stale()
         };
         let Some(chain) = self.chains.last().filter(is_catching_up) else {
@@ -120,7 +120,7 @@ impl Timeline {
 
     /// Finds the recording and its newest base backup from which `time` can be restored. A base
     /// backup is usable only once the log is known to be complete up to the backup's time.
-    pub fn origin(&self, release: &Store, time: i64) -> Result<(&Chain, &BaseBackup)> {
+    pub fn origin(&self, release: &Store, time: i64) -> Result<(&LogChain, &BaseBackup)> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
         let mut origins = chains
             .filter(|chain| time <= chain.head.until)

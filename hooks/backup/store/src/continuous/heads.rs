@@ -13,7 +13,7 @@ use midships_engine::task::Control;
 
 use super::segment::SegmentBuffer;
 use super::{
-    Chain, FORMAT, HEAD, MAX_HEAD, RecordingMetadata, WRITE_ONCE_FORMAT, numbered, read_json,
+    FORMAT, HEAD, LogChain, MAX_HEAD, RecordingMetadata, WRITE_ONCE_FORMAT, numbered, read_json,
 };
 use crate::Result;
 use crate::codec::{Encoding, damaged};
@@ -22,7 +22,7 @@ use crate::codec::{Encoding, damaged};
 /// segment nearly always fits, so the rest is rarely downloaded.
 const FIRST_READ: u64 = 16 << 10;
 
-impl Chain {
+impl LogChain {
     /// Reads the recording's current state (its head), if there is one.
     ///
     /// # Errors

@@ -3,9 +3,9 @@
 use midships_engine::step::Problem;
 
 use super::losses::{DataLoss, DataLossScope, losses};
-use super::{Chain, Timeline};
+use super::{LogChain, RecordingTimeline};
 use crate::Result;
-use crate::catalog::Catalog;
+use crate::catalog::BackupCatalog;
 use crate::latest::{RestorePoint, RestorePointKind};
 use crate::store::Store;
 
@@ -13,7 +13,7 @@ use crate::store::Store;
 /// as data loss only at this factor, far above the one that applies between backups.
 const PEAK_FACTOR: u64 = 10;
 
-impl Chain {
+impl LogChain {
     fn end(&self) -> RestorePoint {
         RestorePoint {
             kind: RestorePointKind::Window,
@@ -38,9 +38,9 @@ impl Chain {
 
 /// Finds the release or shard whose final key count is more than `PEAK_FACTOR` times below its peak
 /// in any window.
-fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<DataLoss<'a>> {
+fn fall_from_peak<'a>(windows: &[&'a LogChain], newest: &'a LogChain) -> Option<DataLoss<'a>> {
     let now = newest.shards();
-    let compare = |&earlier: &&'a Chain| {
+    let compare = |&earlier: &&'a LogChain| {
         let shards = earlier.shards().into_iter().filter_map(|then| {
             let same = now.iter().find(|it| it.slots == then.slots)?;
             Some((DataLossScope::Shard(then.slots), then.peak, same.keys))
@@ -61,7 +61,7 @@ fn fall_from_peak<'a>(windows: &[&'a Chain], newest: &'a Chain) -> Option<DataLo
         .max_by_key(|loss| loss.had)
 }
 
-fn describe(loss: &DataLoss, newest: &Chain) -> String {
+fn describe(loss: &DataLoss, newest: &LogChain) -> String {
     let (id, earlier, had, left) = (&newest.id, &loss.earlier.id, loss.had, loss.left);
     match loss.part {
         DataLossScope::Group(group) => format!(
@@ -74,7 +74,7 @@ fn describe(loss: &DataLoss, newest: &Chain) -> String {
     }
 }
 
-fn describe_keys(loss: &DataLoss, newest: &Chain) -> String {
+fn describe_keys(loss: &DataLoss, newest: &LogChain) -> String {
     let place = match loss.part {
         DataLossScope::Shard(slots) => format!(" in the shard with the slots {slots}"),
         DataLossScope::Whole | DataLossScope::Group(_) => String::new(),
@@ -85,13 +85,13 @@ fn describe_keys(loss: &DataLoss, newest: &Chain) -> String {
     )
 }
 
-impl Timeline {
+impl RecordingTimeline {
     fn ends(&self) -> impl Iterator<Item = RestorePoint> {
         let chains = self.windows().rev().map(|(chain, _)| chain);
         // The size of a commit log cannot be compared with the definitions in a metadata backup.
         chains
             .filter(|chain| chain.head.logs.is_empty())
-            .map(Chain::end)
+            .map(LogChain::end)
     }
 
     /// The chain of the newest window, if there is one. `release` is the directory of the release's backups.
@@ -99,7 +99,7 @@ impl Timeline {
     /// # Errors
     /// When a part of the recording is unreadable, or the window ends with far less data than the release, a broker group or a shard
     /// had earlier.
-    pub fn latest(&self, release: &Store) -> Result<Option<&Chain>> {
+    pub fn latest(&self, release: &Store) -> Result<Option<&LogChain>> {
         if let Some(problem) = self.problems.last() {
             return Err(Problem {
                 remedy: format!(
@@ -116,8 +116,10 @@ impl Timeline {
         let is_redis = newest.head.logs.is_empty();
         if is_redis {
             // A release may have no backups, and so no directory.
-            let catalog = Catalog::read(release).ok();
-            let others = self.ends().chain(catalog.iter().flat_map(Catalog::states));
+            let catalog = BackupCatalog::read(release).ok();
+            let others = self
+                .ends()
+                .chain(catalog.iter().flat_map(BackupCatalog::states));
             newest.end().check_as_latest(release, others)?;
         }
         if let Some(loss) = losses(&windows).first() {
@@ -140,11 +142,11 @@ impl Timeline {
         }
     }
 
-    /// Like [`Catalog::check_latest`], but also compares the newest backup with the windows that ended before it.
+    /// Like [`BackupCatalog::check_latest`], but also compares the newest backup with the windows that ended before it.
     ///
     /// # Errors
     /// When the newest backup is not worth restoring.
-    pub fn check_latest_backup(&self, catalog: &Catalog) -> Result<()> {
+    pub fn check_latest_backup(&self, catalog: &BackupCatalog) -> Result<()> {
         catalog.check_latest_among(self.ends())
     }
 }

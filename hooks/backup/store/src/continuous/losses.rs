@@ -4,7 +4,7 @@
 //! Each broker group and each shard is also compared separately, because the loss of one hardly
 //! shows in the total.
 
-use super::{BaseBackup, Chain};
+use super::{BaseBackup, LogChain};
 use crate::latest::has_collapsed;
 
 /// Smaller shards are not compared, because they can lose half of their keys in normal use.
@@ -25,7 +25,7 @@ pub(super) enum DataLossScope<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DataLoss<'a> {
     pub part: DataLossScope<'a>,
-    pub earlier: &'a Chain,
+    pub earlier: &'a LogChain,
     pub had: u64,
     pub left: u64,
 }
@@ -40,7 +40,7 @@ pub(super) struct ShardSize<'a> {
     pub peak: u64,
 }
 
-impl Chain {
+impl LogChain {
     /// The key count of each Redis Cluster shard at the end of this recording. Recordings from
     /// version 0.5.0 or earlier have only the total, so the change since the last base backup is
     /// distributed over the shards.
@@ -94,7 +94,7 @@ impl Chain {
 
 /// Compares the last of `windows`, which are ordered oldest first, with each earlier one. Losses
 /// relative to the most recent window come first.
-pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
+pub(super) fn losses<'a>(windows: &[&'a LogChain]) -> Vec<DataLoss<'a>> {
     let Some((newest, others)) = windows.split_last() else {
         return Vec::new();
     };
@@ -150,7 +150,7 @@ pub(super) fn losses<'a>(windows: &[&'a Chain]) -> Vec<DataLoss<'a>> {
 /// For each shard, broker group or whole release that has lost data in the last of `windows`, the
 /// newest recovery window that still had the data. If that window had itself lost data, the
 /// earlier, larger window is returned as well.
-pub(super) fn last_good<'a>(windows: &[&'a Chain]) -> Vec<&'a Chain> {
+pub(super) fn last_good<'a>(windows: &[&'a LogChain]) -> Vec<&'a LogChain> {
     let mut kept: Vec<DataLoss> = Vec::new();
     for loss in losses(windows) {
         let covers =

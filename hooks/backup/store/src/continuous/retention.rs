@@ -2,7 +2,7 @@
 
 use super::losses::last_good;
 use super::numbered::{self, PER_DIRECTORY};
-use super::{Chain, HEAD, RecordingDirectory};
+use super::{HEAD, LogChain, RecordingDirectory};
 use crate::Result;
 use crate::manifest::FILE;
 
@@ -23,7 +23,7 @@ impl RecordingDirectory {
         let Some((current, _)) = timeline.windows().find(|(chain, _)| chain.id == current) else {
             return Ok(());
         };
-        let is_own = |chain: &&Chain| {
+        let is_own = |chain: &&LogChain| {
             chain.head.installation == current.head.installation && chain.id <= current.id
         };
         let windows = timeline.windows().map(|(chain, _)| chain);
@@ -49,7 +49,7 @@ impl RecordingDirectory {
     }
 }
 
-impl Chain {
+impl LogChain {
     /// Deletes the bases whose earliest restorable time is after `time`.
     ///
     /// # Errors

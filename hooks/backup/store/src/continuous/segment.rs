@@ -15,7 +15,7 @@ use midships_engine::task::Control;
 use ring::digest::{Context, SHA256};
 
 use super::numbered::file;
-use super::{BaseBackup, Chain};
+use super::{BaseBackup, LogChain};
 use crate::Result;
 use crate::codec::{DecryptionKeys, Encoding};
 use crate::upload::Upload;
@@ -28,18 +28,18 @@ const HASHED_BEHIND: usize = 8;
 
 /// Bytes of one shard's replication stream that arrived together.
 #[derive(Clone, Copy, Debug)]
-pub struct Frame<'a> {
+pub struct ReplicationFrame<'a> {
     /// The index of the shard.
     pub shard: u32,
     /// The arrival time, which is unique within a chain.
     pub time: i64,
     /// The replication offset before the first byte.
     pub offset: u64,
-    /// The stream data, at most [`Frame::MAX_BYTES`].
+    /// The stream data, at most [`ReplicationFrame::MAX_BYTES`].
     pub bytes: &'a [u8],
 }
 
-impl Frame<'_> {
+impl ReplicationFrame<'_> {
     /// The maximum length of a frame's data.
     pub const MAX_BYTES: usize = 256 << 10;
 }
@@ -73,7 +73,7 @@ impl SegmentBuffer {
     ///
     /// # Errors
     /// When the disk is full.
-    pub fn push(&mut self, frame: Frame) -> io::Result<()> {
+    pub fn push(&mut self, frame: ReplicationFrame) -> io::Result<()> {
         let length = u32::try_from(frame.bytes.len()).map_err(io::Error::other)?;
         self.file.write_all(&frame.shard.to_le_bytes())?;
         self.file.write_all(&frame.time.to_le_bytes())?;
@@ -115,7 +115,7 @@ fn take<const N: usize>(input: &mut impl Read) -> io::Result<[u8; N]> {
     input.read_exact(&mut bytes).map(|()| bytes)
 }
 
-impl Chain {
+impl LogChain {
     /// Stores a segment. It replaces one that a killed recorder uploaded without updating the
     /// recording's segment count.
     ///
@@ -168,7 +168,7 @@ impl Chain {
         identities: &DecryptionKeys,
         base: &BaseBackup,
         until: i64,
-        visit: &mut dyn FnMut(Frame) -> Result<()>,
+        visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
     ) -> Result<()> {
         for opened in self.open_segments(base.first_segment..self.head.segments) {
             let (number, name, mut stored) = opened?;
@@ -199,7 +199,7 @@ impl Chain {
 pub(super) fn frames(
     content: &mut dyn Read,
     number: u64,
-    visit: &mut dyn FnMut(Frame),
+    visit: &mut dyn FnMut(ReplicationFrame),
 ) -> io::Result<()> {
     let (mut input, (sender, parts)) = (
         BufReader::new(content),
@@ -229,7 +229,7 @@ pub(super) fn frames(
 /// Parses the frames up to the checksum, and passes every byte that it reads to `hash`.
 fn split(
     input: &mut impl Read,
-    visit: &mut dyn FnMut(Frame),
+    visit: &mut dyn FnMut(ReplicationFrame),
     hash: impl Fn(Vec<u8>) -> io::Result<()>,
 ) -> io::Result<()> {
     if take(input)? != MAGIC {
@@ -244,20 +244,20 @@ fn split(
         let time = i64::from_le_bytes(take(fields)?);
         let offset = u64::from_le_bytes(take(fields)?);
         let length = u32::from_le_bytes(take(fields)?) as usize;
-        if length > Frame::MAX_BYTES {
+        if length > ReplicationFrame::MAX_BYTES {
             return Err(io::Error::other("invalid frame length"));
         }
         part.extend_from_slice(&header);
         let start = part.len();
         part.resize(start + length, 0);
         input.read_exact(&mut part[start..])?;
-        visit(Frame {
+        visit(ReplicationFrame {
             shard,
             time,
             offset,
             bytes: &part[start..],
         });
-        if part.len() >= Frame::MAX_BYTES {
+        if part.len() >= ReplicationFrame::MAX_BYTES {
             hash(std::mem::take(&mut part))?;
         }
     }
@@ -271,12 +271,19 @@ mod tests {
 
     #[test]
     fn the_checksum_covers_every_part_of_a_long_segment() {
-        let lengths = [0, 1, Frame::MAX_BYTES, 70_000, Frame::MAX_BYTES - 1].repeat(HASHED_BEHIND);
+        let lengths = [
+            0,
+            1,
+            ReplicationFrame::MAX_BYTES,
+            70_000,
+            ReplicationFrame::MAX_BYTES - 1,
+        ]
+        .repeat(HASHED_BEHIND);
         let mut buffer = SegmentBuffer::new(&std::env::temp_dir()).unwrap();
         for (time, length) in (0..).zip(&lengths) {
             let bytes = &vec![7; *length];
             buffer
-                .push(Frame {
+                .push(ReplicationFrame {
                     shard: 1,
                     time,
                     offset: 0,

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use midships_engine::step::Problem;
 
-use super::Chain;
+use super::LogChain;
 use super::segment::frames;
 use crate::Result;
 use crate::codec::{DecryptionKeys, damaged};
@@ -70,7 +70,7 @@ fn no_room(error: io::Error) -> Problem {
     )
 }
 
-impl Chain {
+impl LogChain {
     /// Downloads, decodes and verifies segments into `directory`. A few segments are requested
     /// ahead of the iterator.
     pub fn download<'a>(

@@ -1,8 +1,8 @@
 //! `latest` and the retention after one broker group or shard has lost its data. The heads have the keys of version 0.5.0, except `shards`.
 
 use midships_backup::continuous::{BaseBackup, RecordingDirectory, RecordingMetadata};
-use midships_backup::draft::Destination;
-use midships_backup::metadata::{self, Document, Export};
+use midships_backup::draft::BackupDestination;
+use midships_backup::metadata::{self, MetadataExport, MetadataFile};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -21,7 +21,7 @@ impl Release {
         Self { directory, ids }
     }
 
-    fn destination(&self) -> Destination {
+    fn destination(&self) -> BackupDestination {
         destination(&self.directory.path().join("release"))
     }
 
@@ -37,17 +37,17 @@ impl Release {
         (head["installation"], head["through"]) = ("a".into(), (10 * number + 5).into());
         let head: RecordingMetadata = serde_json::from_value(head).unwrap();
         chain.write_head(&head).unwrap();
-        let document = |(index, items): (usize, &u64)| Document {
+        let document = |(index, items): (usize, &u64)| MetadataFile {
             name: format!("part-{index}"),
             content: vec![0],
             items: *items,
         };
-        let export = Export {
+        let export = MetadataExport {
             product: "test".to_owned(),
             version: "1".to_owned(),
             documents: base.iter().enumerate().map(document).collect(),
         };
-        let bases = Destination {
+        let bases = BackupDestination {
             store: chain.base_store(),
             ..self.destination()
         };

@@ -14,22 +14,22 @@ use std::sync::OnceLock;
 
 use age::secrecy::ExposeSecret;
 use midships_backup::Result;
-use midships_backup::catalog::Catalog;
+use midships_backup::catalog::BackupCatalog;
 use midships_backup::codec::{Compression, DecryptionKeys, Encoding};
-use midships_backup::draft::{BackupWriter, Destination};
-use midships_backup::manifest::{Contents, Manifest};
-use midships_backup::metadata::{self, Document, Export};
+use midships_backup::draft::{BackupDestination, BackupWriter};
+use midships_backup::manifest::{BackupContents, Manifest};
+use midships_backup::metadata::{self, MetadataExport, MetadataFile};
 use midships_backup::retention::Retention;
-use midships_backup::source::Source;
+use midships_backup::source::RestoreSource;
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::{Control, TaskOptions};
 
 const FIXTURE: &str = include_str!("../format-1/20260131T020000Z-0013fa/manifest.json");
 
 fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
     let result = OnceLock::new();
-    let _ = Task {
+    let _ = TaskOptions {
         name: "test",
         yields: false,
         log: |_| (),
@@ -41,8 +41,8 @@ fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
     result.into_inner().unwrap()
 }
 
-fn destination(path: &Path) -> Destination {
-    Destination {
+fn destination(path: &Path) -> BackupDestination {
+    BackupDestination {
         store: Store::directory(path).unwrap(),
         encoding: Encoding::default(),
         installation: "a".to_owned(),
@@ -50,15 +50,15 @@ fn destination(path: &Path) -> Destination {
     }
 }
 
-fn write(draft: &BackupWriter, content: &[u8]) -> Result<Contents> {
-    let documents = vec![Document {
+fn write(draft: &BackupWriter, content: &[u8]) -> Result<BackupContents> {
+    let documents = vec![MetadataFile {
         name: "data".to_owned(),
         content: content.to_vec(),
         items: content.len() as u64,
     }];
     metadata::write(
         draft,
-        Export {
+        MetadataExport {
             product: "test".to_owned(),
             version: "1".to_owned(),
             documents,
@@ -66,12 +66,12 @@ fn write(draft: &BackupWriter, content: &[u8]) -> Result<Contents> {
     )
 }
 
-fn create(destination: &Destination, content: &[u8]) -> Manifest {
+fn create(destination: &BackupDestination, content: &[u8]) -> Manifest {
     in_task(|control| destination.create(control, &|draft| write(draft, content))).unwrap()
 }
 
 fn read(store: &Store, identities: DecryptionKeys) -> Result<Vec<u8>> {
-    let source = Source::backup(store, "latest", identities)?;
+    let source = RestoreSource::backup(store, "latest", identities)?;
     Ok(in_task(|control| metadata::read(control, &source))?
         .remove(0)
         .content)
@@ -96,7 +96,7 @@ fn format_1_is_read_and_written_unchanged() {
             .unwrap()
             .starts_with(b"REDIS0010")
     );
-    let manifest = Catalog::read(&store).unwrap().find("latest").unwrap();
+    let manifest = BackupCatalog::read(&store).unwrap().find("latest").unwrap();
     assert_eq!(
         serde_json::to_string_pretty(&manifest).unwrap(),
         FIXTURE.trim_end()
@@ -122,7 +122,7 @@ fn every_encoding_is_read_back_and_its_damage_is_named() {
     for compression in [Compression::Zstd, Compression::Gzip, Compression::None] {
         for recipients in [vec![], vec![recipient.clone()]] {
             let directory = tempfile::tempdir().unwrap();
-            let to = Destination {
+            let to = BackupDestination {
                 encoding: Encoding::new(compression, &recipients).unwrap(),
                 ..destination(directory.path())
             };
@@ -156,7 +156,7 @@ fn every_encoding_is_read_back_and_its_damage_is_named() {
 fn objects_around_the_part_size_are_complete() {
     for size in [5 << 20, (5 << 20) + 1, 10 << 20] {
         let directory = tempfile::tempdir().unwrap();
-        let to = Destination {
+        let to = BackupDestination {
             encoding: Encoding::new(Compression::None, &[]).unwrap(),
             ..destination(directory.path())
         };
@@ -172,7 +172,7 @@ fn a_partial_backup_is_never_listed_and_is_removed() {
     let to = destination(directory.path());
     let failing = |draft: &BackupWriter| {
         write(draft, b"x")?;
-        assert_eq!(Catalog::read(&to.store)?.ids().count(), 0);
+        assert_eq!(BackupCatalog::read(&to.store)?.ids().count(), 0);
         Err(Problem::new("server", "down", "retry"))
     };
     assert_eq!(
@@ -190,12 +190,12 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
     let own = destination(directory.path());
     let id = |day: u8| format!("202001{day:02}T000000Z-000000");
     let path = |day| directory.path().join(id(day));
-    let dated = |day, to: &Destination, content| {
+    let dated = |day, to: &BackupDestination, content| {
         fs::rename(directory.path().join(create(to, content).id), path(day)).unwrap();
     };
     dated(
         1,
-        &Destination {
+        &BackupDestination {
             installation: "earlier".to_owned(),
             ..own.clone()
         },
@@ -203,7 +203,7 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
     );
     dated(
         2,
-        &Destination {
+        &BackupDestination {
             trigger: "upgrade",
             ..own.clone()
         },
@@ -221,8 +221,11 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
         fs::remove_file(path(day).join(file)).unwrap();
     }
     fs::create_dir(directory.path().join("unrelated")).unwrap();
-    let newest = Catalog::read(&own.store).unwrap().find("latest").unwrap();
-    let refusal = Catalog::read(&own.store).unwrap().check_latest();
+    let newest = BackupCatalog::read(&own.store)
+        .unwrap()
+        .find("latest")
+        .unwrap();
+    let refusal = BackupCatalog::read(&own.store).unwrap().check_latest();
     assert!(refusal.unwrap_err().why.contains(&id(6)));
     let remaining = |keep_last, keep_days| {
         let retention = Retention {
@@ -249,7 +252,7 @@ fn backups_of_damaged_data_do_not_replace_the_last_good_one() {
         let good = directory.path().join("20200101T000000Z-000000");
         fs::rename(directory.path().join(create(&own, b"xxxxx").id), &good).unwrap();
         let newest = create(
-            &Destination {
+            &BackupDestination {
                 trigger,
                 ..own.clone()
             },
@@ -262,7 +265,7 @@ fn backups_of_damaged_data_do_not_replace_the_last_good_one() {
         };
         in_task(|control| retention.apply(control, &own.store, &newest)).unwrap();
         assert!(good.exists(), "{trigger}");
-        let latest = Catalog::read(&own.store).unwrap().check_latest();
+        let latest = BackupCatalog::read(&own.store).unwrap().check_latest();
         assert!(latest.unwrap_err().remedy.contains("instead of latest"));
     }
 }
@@ -270,7 +273,7 @@ fn backups_of_damaged_data_do_not_replace_the_last_good_one() {
 /// Creates one backup per day, with these triggers and item counts.
 fn series(path: &Path, backups: &[(&'static str, Option<u64>)]) -> Vec<Manifest> {
     let dated = |(&(trigger, items), day): (_, u8)| {
-        let to = Destination {
+        let to = BackupDestination {
             trigger,
             ..destination(path)
         };
@@ -295,7 +298,7 @@ fn latest_asks_for_an_id_after_a_collapse() {
             directory.path(),
             &[10_000, items, items].map(|count| ("schedule", Some(count))),
         );
-        let checked = Catalog::read(&destination(directory.path()).store)
+        let checked = BackupCatalog::read(&destination(directory.path()).store)
             .unwrap()
             .check_latest();
         assert_eq!(checked.is_ok(), is_accepted, "{items}");
@@ -315,7 +318,7 @@ fn latest_skips_the_backup_before_an_overwrite() {
         &[("manual", Some(5)), ("before-restore", Some(50))],
     );
     let store = destination(directory.path()).store;
-    let catalog = Catalog::read(&store).unwrap();
+    let catalog = BackupCatalog::read(&store).unwrap();
     catalog.check_latest().unwrap();
     assert_eq!(catalog.find("latest").unwrap(), backups[0]);
     assert_eq!(catalog.find(&backups[1].id).unwrap(), backups[1]);
@@ -347,7 +350,10 @@ fn latest_is_never_the_data_that_a_restore_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let backups = series(directory.path(), &[("before-restore", Some(3))]);
     let store = destination(directory.path()).store;
-    let refusal = Catalog::read(&store).unwrap().check_latest().unwrap_err();
+    let refusal = BackupCatalog::read(&store)
+        .unwrap()
+        .check_latest()
+        .unwrap_err();
     assert!(refusal.why.contains(&backups[0].id) && refusal.why.contains("a restore replaced"));
 }
 
@@ -372,7 +378,7 @@ fn a_source_is_read_from_the_store_once_if_it_was_intact_and_there_is_room() {
             .join(&manifest.contents.objects[0].file);
         // Unlike a workstation's disk, this file system is nearly always empty.
         let store = to.store.clone().spooling("/dev/shm".into(), room << 20);
-        let source = Source::backup(&store, "latest", key.clone())
+        let source = RestoreSource::backup(&store, "latest", key.clone())
             .unwrap()
             .keeping_copies();
         let read = || {

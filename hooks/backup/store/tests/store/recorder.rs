@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::continuous::recorder::{
-    FullCopyBackoff, Host, Reporter, Settings, Status, Writer,
+    FullCopyBackoff, Host, LogChainWriter, RecorderLimits, RecordingStatus, StatusReporter,
 };
 use midships_backup::continuous::{
-    BaseBackup, Chain, RecordingDirectory, RecordingMetadata, StreamPosition, now,
+    BaseBackup, LogChain, RecordingDirectory, RecordingMetadata, StreamPosition, now,
 };
-use midships_backup::draft::Destination;
+use midships_backup::draft::BackupDestination;
 use midships_backup::store::Store;
 use midships_engine::task::Control;
 use midships_model::redis::other_site::Presence;
@@ -21,18 +21,18 @@ use super::bucket::Bucket;
 use super::{in_task, write};
 
 struct Process {
-    settings: Settings,
+    settings: RecorderLimits,
     store: Store,
     is_stopping: Arc<AtomicBool>,
 }
 
 impl Host for Process {
-    fn settings(&self) -> &Settings {
+    fn settings(&self) -> &RecorderLimits {
         &self.settings
     }
 
-    fn destination(&self) -> Result<Destination> {
-        Ok(Destination {
+    fn destination(&self) -> Result<BackupDestination> {
+        Ok(BackupDestination {
             store: self.store.clone(),
             encoding: Encoding::default(),
             installation: "a".to_owned(),
@@ -44,25 +44,26 @@ impl Host for Process {
         self.is_stopping.load(Ordering::Relaxed)
     }
 
-    fn report(&self, _: &Status) {}
+    fn report(&self, _: &RecordingStatus) {}
 }
 
 /// Runs a recorder of one shard while `work` runs.
-fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &Writer) + Sync) {
-    let mut settings = Settings::new(std::env::temp_dir(), |_| ());
+fn record(store: &Store, is_write_once: bool, work: impl Fn(&Control, &LogChainWriter) + Sync) {
+    let mut settings = RecorderLimits::new(std::env::temp_dir(), |_| ());
     settings.tick = Duration::from_millis(50);
     settings.set_write_once(is_write_once);
     let is_stopping = Arc::<AtomicBool>::default();
-    let reporter = Reporter::new(Process {
+    let reporter = StatusReporter::new(Process {
         settings,
         store: store.clone(),
         is_stopping: is_stopping.clone(),
     });
-    let resumed = Writer::resume(&reporter, &mut FullCopyBackoff::new(Duration::ZERO)).unwrap();
+    let resumed =
+        LogChainWriter::resume(&reporter, &mut FullCopyBackoff::new(Duration::ZERO)).unwrap();
     let writer = resumed.unwrap_or_else(|| {
         let mut head = RecordingMetadata::default();
         (head.installation, head.cursors) = ("a".to_owned(), vec![StreamPosition::default()]);
-        Writer::begin(&reporter, head).unwrap()
+        LogChainWriter::begin(&reporter, head).unwrap()
     });
     let confirm = || {
         let (head, time) = (&mut writer.queue.state().head, now());
@@ -92,7 +93,7 @@ fn until(condition: impl Fn() -> bool) {
     }
 }
 
-fn chains(store: &Store) -> Vec<Chain> {
+fn chains(store: &Store) -> Vec<LogChain> {
     let timeline = RecordingDirectory::beside(store)
         .unwrap()
         .timeline()
@@ -101,7 +102,7 @@ fn chains(store: &Store) -> Vec<Chain> {
     timeline.chains
 }
 
-fn add_base(control: &Control, writer: &Writer, ready: i64) {
+fn add_base(control: &Control, writer: &LogChainWriter, ready: i64) {
     let created = writer.create_base(control, &|draft| {
         let mut contents = write(draft, b"x")?;
         BaseBackup::mark(&mut contents, ready, 0);
@@ -111,7 +112,7 @@ fn add_base(control: &Control, writer: &Writer, ready: i64) {
 }
 
 /// Appends each byte in a segment of its own.
-fn send(writer: &Writer, bytes: &[u8]) {
+fn send(writer: &LogChainWriter, bytes: &[u8]) {
     for byte in bytes {
         writer.queue.append(0, &[*byte]);
         let next = writer.queue.state().head.segments + 1;
@@ -119,7 +120,7 @@ fn send(writer: &Writer, bytes: &[u8]) {
     }
 }
 
-fn log(chain: &Chain) -> Vec<u8> {
+fn log(chain: &LogChain) -> Vec<u8> {
     in_task(|control| {
         let (keys, mut bytes) = (DecryptionKeys::default(), Vec::new());
         let read = chain.read_log(control, &keys, &chain.bases[0], i64::MAX, &mut |frame| {
@@ -207,7 +208,7 @@ fn a_write_once_chain_continues_in_a_bucket_that_ignores_a_range_beyond_the_obje
 #[test]
 fn a_locked_base_beyond_the_log_and_a_change_of_the_format_start_new_chains() {
     let (bucket, store) = Bucket::start(false);
-    let start = |control: &Control, writer: &Writer| {
+    let start = |control: &Control, writer: &LogChainWriter| {
         add_base(control, writer, 1);
         send(writer, b"ab");
     };

@@ -4,8 +4,8 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::thread::{self, JoinHandle};
 
-use midships_backup::catalog::Catalog;
-use midships_backup::credentials::{Credentials, Role};
+use midships_backup::catalog::BackupCatalog;
+use midships_backup::credentials::{Credentials, WebIdentityRole};
 use midships_backup::s3::Bucket;
 use midships_backup::store::Store;
 
@@ -91,7 +91,7 @@ fn requests_are_signed_with_the_keys_and_errors_do_not_quote_them() {
         Credentials::from_lookup("Secret", &|_| Some("GIVEN\n".to_owned())).unwrap(),
         None,
     );
-    let why = Catalog::read(&store).unwrap_err().why;
+    let why = BackupCatalog::read(&store).unwrap_err().why;
     assert!(why.ends_with("AccessDenied: no"), "{why}");
     assert!(requests.join().unwrap()[0].contains("Credential=GIVEN/"));
 }
@@ -101,20 +101,20 @@ fn a_token_is_exchanged_once_and_a_refusal_has_no_fallback() {
     let (endpoint, requests) = mock(&[DENIED, ASSUMED, EMPTY, EMPTY]);
     let token = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&token, "projected").unwrap();
-    let role = Role {
+    let role = WebIdentityRole {
         arn: "arn:role".to_owned(),
         token_file: token.path().to_owned(),
         endpoint: endpoint.clone(),
     };
     let store = store(endpoint, Credentials::WebIdentity(role), None);
     assert!(
-        Catalog::read(&store)
+        BackupCatalog::read(&store)
             .unwrap_err()
             .why
             .contains("cannot assume arn:role")
     );
-    Catalog::read(&store).unwrap();
-    Catalog::read(&store).unwrap();
+    BackupCatalog::read(&store).unwrap();
+    BackupCatalog::read(&store).unwrap();
     let requests = requests.join().unwrap();
     assert!(
         requests[1].starts_with("POST / ") && requests[1].ends_with("WebIdentityToken=projected")
@@ -129,7 +129,7 @@ fn a_token_is_exchanged_once_and_a_refusal_has_no_fallback() {
 fn requests_go_through_the_proxy() {
     let (proxy, requests) = mock(&[EMPTY]);
     let keys = Credentials::from_lookup("Secret", &|_| Some("x".to_owned())).unwrap();
-    Catalog::read(&store(format!("{proxy}/s3"), keys, Some(proxy.clone()))).unwrap();
+    BackupCatalog::read(&store(format!("{proxy}/s3"), keys, Some(proxy.clone()))).unwrap();
     // Only a request to a proxy has an absolute URL.
     assert!(requests.join().unwrap()[0].starts_with(&format!("GET {proxy}/s3/backups")));
 }
@@ -145,14 +145,14 @@ fn sts_is_retried_and_valid_keys_outlast_a_failed_renewal() {
     let (endpoint, requests) =
         mock(vec![down, (200, expiring.leak()), EMPTY, down, EMPTY, EMPTY].leak());
     let token = tempfile::NamedTempFile::new().unwrap();
-    let role = Role {
+    let role = WebIdentityRole {
         arn: "arn:role".to_owned(),
         token_file: token.path().to_owned(),
         endpoint: endpoint.clone(),
     };
     let store = store(endpoint, Credentials::WebIdentity(role), None);
     for _ in 0..3 {
-        Catalog::read(&store).unwrap();
+        BackupCatalog::read(&store).unwrap();
     }
     let to_sts: Vec<_> = requests
         .join()

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::credentials::Credentials;
-use midships_backup::draft::{BackupWriter, Destination};
-use midships_backup::manifest::Contents;
+use midships_backup::draft::{BackupDestination, BackupWriter};
+use midships_backup::manifest::BackupContents;
 use midships_backup::s3::Bucket;
 use midships_backup::store::Store;
 use rustls::pki_types::PrivatePkcs8KeyDer;
@@ -93,8 +93,8 @@ impl Mock {
     }
 }
 
-fn destination(store: Store) -> Destination {
-    Destination {
+fn destination(store: Store) -> BackupDestination {
+    BackupDestination {
         store,
         encoding: Encoding::new(Compression::None, &[]).unwrap(),
         installation: String::new(),
@@ -130,7 +130,7 @@ fn a_stalled_store_does_not_hold_the_writer_back() {
         assert!(mock.parts.lock().unwrap().is_empty(), "the writer waited");
         mock.is_stalled.store(false, Ordering::Relaxed);
         writer.append(late)?;
-        Ok(Contents {
+        Ok(BackupContents {
             product: "test".to_owned(),
             version: "1".to_owned(),
             consistent: true,

@@ -12,8 +12,8 @@ use midships_model::fields::quantity::thousandths;
 
 use super::quota::{self, ResourceAmounts};
 use super::replacement::complete;
-use crate::objects::{Object, controller, is_ready, template};
-use crate::snapshot::Snapshot;
+use crate::objects::{ObjectMetadataAccess, controller, is_ready, template};
+use crate::snapshot::ReleaseObjectSnapshot;
 
 /// A pod or PVC that a StatefulSet will create after its predecessor is deleted.
 #[derive(Clone, Debug)]
@@ -31,7 +31,7 @@ pub struct ReplacementObject<K> {
 /// The former name of [`ReplacementObject`].
 pub use self::ReplacementObject as Successor;
 
-fn owner<'a>(live: &'a Snapshot, pod: &str) -> Option<&'a StatefulSet> {
+fn owner<'a>(live: &'a ReleaseObjectSnapshot, pod: &str) -> Option<&'a StatefulSet> {
     let (set, ordinal) = pod.rsplit_once('-')?;
     let set = live.sets.iter().find(|it| it.name() == set)?;
     let replicas = set.spec.as_ref()?.replicas.unwrap_or(1);
@@ -46,7 +46,7 @@ impl ReplacementObject<Pod> {
     /// Returns the pod that its StatefulSet would create in place of the pod `name`, or `None` if
     /// no StatefulSet would recreate it.
     #[must_use]
-    pub fn of_pod(live: &Snapshot, name: &str) -> Option<Self> {
+    pub fn of_pod(live: &ReleaseObjectSnapshot, name: &str) -> Option<Self> {
         let set = owner(live, name)?;
         let mut object = complete(&template(set));
         rename(&mut object.metadata, set);
@@ -61,7 +61,7 @@ impl ReplacementObject<Pod> {
     /// Like [`Self::of_pod`], but only for a ready pod. Replacing an unready pod stops no working
     /// server, and may repair it.
     #[must_use]
-    pub fn of_server(live: &Snapshot, name: &str) -> Option<Self> {
+    pub fn of_server(live: &ReleaseObjectSnapshot, name: &str) -> Option<Self> {
         let is_serving = |pod: &Pod| pod.name() == name && is_ready(pod);
         Self::of_pod(live, name).filter(|_| live.pods.iter().any(is_serving))
     }
@@ -70,7 +70,7 @@ impl ReplacementObject<Pod> {
 impl ReplacementObject<PersistentVolumeClaim> {
     /// Returns the replacement of the PVC of the pod `name`, or `None` if the pod has no PVC.
     #[must_use]
-    pub fn of_claim(live: &Snapshot, name: &str) -> Option<Self> {
+    pub fn of_claim(live: &ReleaseObjectSnapshot, name: &str) -> Option<Self> {
         let (set, old) = (owner(live, name)?, data_claim(name, &live.claims)?);
         let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
         let mut object = templates.first()?.clone();
@@ -151,12 +151,12 @@ mod tests {
     use super::*;
     use crate::objects::parse;
 
-    fn live(is_ready: &str) -> Snapshot {
+    fn live(is_ready: &str) -> ReleaseObjectSnapshot {
         let spec =
             json!({"containers": [{"name": "server", "resources": {"limits": {"cpu": "1"}}}]});
         let claim =
             json!({"storageClassName": "old", "resources": {"requests": {"storage": "1Gi"}}});
-        Snapshot {
+        ReleaseObjectSnapshot {
             sets: vec![parse(json!({
                 "metadata": {"name": "r-server", "labels": {CLUSTER_LABEL: "r"}},
                 "spec": {"replicas": 1, "template": {"spec": spec}, "volumeClaimTemplates": [{"spec": claim}]}
@@ -167,7 +167,7 @@ mod tests {
             claims: vec![parse(
                 json!({"metadata": {"name": "data-r-server-0"}, "spec": claim}),
             )],
-            ..Snapshot::default()
+            ..ReleaseObjectSnapshot::default()
         }
     }
 

@@ -4,8 +4,8 @@ use k8s_openapi::api::core::v1::{Pod, Service};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
 
-use crate::objects::Object;
-use crate::rollout::Rollout;
+use crate::objects::ObjectMetadataAccess;
+use crate::rollout::HelmRollout;
 
 /// Labels that do not distinguish one release from another.
 const GENERIC: [&str; 2] = ["app.kubernetes.io/name", "app.kubernetes.io/managed-by"];
@@ -13,7 +13,7 @@ const GENERIC: [&str; 2] = ["app.kubernetes.io/name", "app.kubernetes.io/managed
 /// Returns the Service's selector if it would select the release's pods, unless the Service is
 /// annotated with `midships/shared=true`.
 #[must_use]
-pub fn matching(rollout: &Rollout, service: &Service) -> Option<String> {
+pub fn matching(rollout: &HelmRollout, service: &Service) -> Option<String> {
     let selector = service
         .spec
         .as_ref()?
@@ -38,7 +38,7 @@ pub fn matching(rollout: &Rollout, service: &Service) -> Option<String> {
 /// # Errors
 /// When the Service belongs to another system.
 pub fn check(
-    rollout: &Rollout,
+    rollout: &HelmRollout,
     service: &Service,
     selector: &str,
     pods: &[Pod],

@@ -7,12 +7,12 @@ use midships_client_kubernetes::client::RELEASE_LABEL;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_engine::step::Problem;
 
-use crate::objects::{Object, template};
-use crate::rollout::Rollout;
-use crate::snapshot::Snapshot;
+use crate::objects::{ObjectMetadataAccess, template};
+use crate::rollout::HelmRollout;
+use crate::snapshot::ReleaseObjectSnapshot;
 
 /// Returns the name of an object's Argo CD Application, with either annotation or label tracking.
-fn application(object: &dyn Object) -> &str {
+fn application(object: &dyn ObjectMetadataAccess) -> &str {
     object
         .annotation("argocd.argoproj.io/tracking-id")
         .split_once(':')
@@ -21,13 +21,13 @@ fn application(object: &dyn Object) -> &str {
 
 /// The label selector of the StatefulSets that do not have this chart's name prefix.
 #[must_use]
-pub fn selector(rollout: &Rollout) -> String {
+pub fn selector(rollout: &HelmRollout) -> String {
     format!("{CLUSTER_LABEL}!={}", rollout.desired.full_name)
 }
 
 /// Whether the first sync of this chart would replace `set`, a StatefulSet of the same Argo CD
 /// Application.
-fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
+fn is_replaced(rollout: &HelmRollout, set: &StatefulSet) -> bool {
     let name = set.label(CLUSTER_LABEL);
     if set.annotation("midships/shared") == "true" {
         return false;
@@ -63,12 +63,12 @@ fn is_replaced(rollout: &Rollout, set: &StatefulSet) -> bool {
             .is_some_and(|subchart| subchart.is_empty() || has_name(subchart))
 }
 
-fn family(rollout: &Rollout) -> &str {
+fn family(rollout: &HelmRollout) -> &str {
     let chart = &rollout.desired.chart;
     chart.split('-').next().unwrap_or(chart)
 }
 
-fn chart_change(rollout: &Rollout, old: &str, otherwise: &str) -> Problem {
+fn chart_change(rollout: &HelmRollout, old: &str, otherwise: &str) -> Problem {
     let chart = &rollout.desired.chart;
     let family = family(rollout);
     Problem::new(
@@ -88,8 +88,8 @@ fn chart_change(rollout: &Rollout, old: &str, otherwise: &str) -> Problem {
 /// # Errors
 /// When this is the first sync under a new name, or of another chart.
 pub fn check(
-    rollout: &Rollout,
-    live: &Snapshot,
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
     job: &Job,
     others: &[StatefulSet],
 ) -> Result<Option<String>, Problem> {
@@ -197,7 +197,7 @@ mod tests {
             rollout.rendering.subchart = Some(subchart.to_owned());
             metadata["labels"][RELEASE_LABEL] = json!("shop");
             let set = parse(json!({"metadata": metadata}));
-            let refusal = check(&rollout, &Snapshot::default(), &job, &[set]).err();
+            let refusal = check(&rollout, &ReleaseObjectSnapshot::default(), &job, &[set]).err();
             assert_eq!(
                 refusal.map(|problem| problem.remedy.contains("migrate.md")),
                 is_refused.then_some(true),
@@ -207,7 +207,7 @@ mod tests {
         let mut applied = rollout.desired.clone();
         applied.chart = "rabbitmq".to_owned();
         rollout.applied.get_or_insert_default().desired = Some(applied);
-        let refusal = check(&rollout, &Snapshot::default(), &job, &[]).unwrap_err();
+        let refusal = check(&rollout, &ReleaseObjectSnapshot::default(), &job, &[]).unwrap_err();
         assert!(refusal.why.contains("from the chart rabbitmq"));
     }
 
@@ -235,7 +235,7 @@ mod tests {
         ];
         let sets =
             sets.map(|(application, release, name)| parse(object(application, release, name)));
-        let mut live = Snapshot::default();
+        let mut live = ReleaseObjectSnapshot::default();
         assert_eq!(check(&rollout, &live, &job, &sets[..3]), Ok(None));
         assert!(
             check(&rollout, &live, &job, &sets)

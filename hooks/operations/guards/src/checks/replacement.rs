@@ -13,10 +13,12 @@ use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use serde::Deserialize;
 use serde_json::Value;
 
-pub use self::pods::{Replacement, complete, within_limit_range};
-use crate::objects::{DIGEST, Object, controller, is_ready, pod_of, spec, template};
-use crate::rollout::Rollout;
-use crate::snapshot::{Snapshot, next_revision};
+/// The former name of [`ReplacementPod`].
+pub use self::pods::ReplacementPod as Replacement;
+pub use self::pods::{ReplacementPod, complete, within_limit_range};
+use crate::objects::{DIGEST, ObjectMetadataAccess, controller, is_ready, pod_of, spec, template};
+use crate::rollout::HelmRollout;
+use crate::snapshot::{ReleaseObjectSnapshot, next_revision};
 
 /// Returns the pods that the revision replaces, one per component and node. With `checks_install`,
 /// also returns the pods of a first install.
@@ -24,10 +26,10 @@ use crate::snapshot::{Snapshot, next_revision};
 /// # Errors
 /// When the values have given a pod template a field of the wrong type.
 pub fn replacements<'a>(
-    rollout: &Rollout,
-    live: &'a Snapshot,
+    rollout: &HelmRollout,
+    live: &'a ReleaseObjectSnapshot,
     checks_install: bool,
-) -> serde_json::Result<Vec<Replacement<'a>>> {
+) -> serde_json::Result<Vec<ReplacementPod<'a>>> {
     let rendering = &rollout.rendering;
     if rendering.pods.is_none() && !rendering.checks_admission() {
         return Ok(Vec::new());
@@ -43,7 +45,7 @@ pub fn replacements<'a>(
                 .map(|(component, mut template)| {
                     template.spec.get_or_insert_default().service_account_name =
                         Some(rollout.object("before"));
-                    Replacement {
+                    ReplacementPod {
                         component: component.to_owned(),
                         template,
                         current: None,
@@ -96,7 +98,7 @@ pub fn replacements<'a>(
                 (new, _) => new.cloned().unwrap_or_else(|| template(set)),
             };
             new.metadata.owner_references = Some(vec![controller(set)]);
-            let new = Replacement {
+            let new = ReplacementPod {
                 component: component.to_owned(),
                 template: new,
                 current: Some(template(set)),
@@ -112,7 +114,10 @@ pub fn replacements<'a>(
 /// each component with a ready pod.
 #[doc(hidden)]
 #[must_use]
-pub fn unchanged<'a>(rollout: &Rollout, live: &'a Snapshot) -> Vec<Replacement<'a>> {
+pub fn unchanged<'a>(
+    rollout: &HelmRollout,
+    live: &'a ReleaseObjectSnapshot,
+) -> Vec<ReplacementPod<'a>> {
     let mut found = BTreeMap::new();
     for (set, pod) in live.members().filter(|(_, pod)| is_ready(pod)) {
         found.extend(rollout.workload(set).map(|it| (it.component, (set, pod))));
@@ -120,7 +125,7 @@ pub fn unchanged<'a>(rollout: &Rollout, live: &'a Snapshot) -> Vec<Replacement<'
     let found = found.into_iter().map(|(component, (set, old))| {
         let mut new = template(set);
         new.metadata.owner_references = Some(vec![controller(set)]);
-        Replacement {
+        ReplacementPod {
             component: component.to_owned(),
             template: new,
             current: Some(template(set)),
@@ -138,7 +143,7 @@ fn parse_pod(template: &Value) -> serde_json::Result<Pod> {
 /// Whether an admitted probe pod could preempt a server pod. A probe gets the priority of the
 /// cluster's default `PriorityClass`.
 #[must_use]
-pub fn may_preempt(probe: &Pod, live: &Snapshot) -> bool {
+pub fn may_preempt(probe: &Pod, live: &ReleaseObjectSnapshot) -> bool {
     let priority = |pod| spec(pod).priority.unwrap_or(0);
     live.pods
         .iter()
@@ -154,7 +159,7 @@ mod tests {
     use crate::rollout::AppliedRevision;
     use crate::rollout::tests::example;
 
-    fn running(digest: &str, ready: [&str; 3]) -> Snapshot {
+    fn running(digest: &str, ready: [&str; 3]) -> ReleaseObjectSnapshot {
         let pod = |ordinal: usize| {
             parse(json!({
                 "metadata": {"name": format!("r-server-{ordinal}"), "labels": {REVISION: "one"}},
@@ -163,10 +168,10 @@ mod tests {
             }))
         };
         let set = parse(json!({"metadata": {"name": "r-server", "annotations": {DIGEST: digest}}}));
-        Snapshot {
+        ReleaseObjectSnapshot {
             sets: vec![set],
             pods: (0..3).map(pod).collect(),
-            ..Snapshot::default()
+            ..ReleaseObjectSnapshot::default()
         }
     }
 
@@ -177,7 +182,7 @@ mod tests {
             Some(AppliedRevision::default()),
             parse(json!({"server": {}})),
         );
-        let checked = |live: &Snapshot, checks_install| {
+        let checked = |live: &ReleaseObjectSnapshot, checks_install| {
             let found = replacements(&rollout, live, checks_install).unwrap();
             found
                 .iter()
@@ -191,7 +196,7 @@ mod tests {
             [0; 0]
         );
         assert_eq!(
-            [false, true].map(|install| checked(&Snapshot::default(), install).len()),
+            [false, true].map(|install| checked(&ReleaseObjectSnapshot::default(), install).len()),
             [0, 1]
         );
     }
@@ -201,7 +206,7 @@ mod tests {
     }
 
     /// The pod runs `image`. The StatefulSet has the template `applied`, which the pod may not have yet.
-    fn post_rendered(image: &str, applied: &Value) -> Snapshot {
+    fn post_rendered(image: &str, applied: &Value) -> ReleaseObjectSnapshot {
         let mut live = running("old", ["True"; 3]);
         let is_current = *applied == server(image);
         live.sets[0].spec =
@@ -213,9 +218,9 @@ mod tests {
         live
     }
 
-    fn images(rollout: &Rollout, live: &Snapshot) -> Vec<String> {
+    fn images(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<String> {
         let found = replacements(rollout, live, false).unwrap();
-        let image = |new: &Replacement<'_>| spec(&new.template).containers[0].image.clone();
+        let image = |new: &ReplacementPod<'_>| spec(&new.template).containers[0].image.clone();
         found.iter().filter_map(image).collect()
     }
 

@@ -8,14 +8,14 @@ use midships_client_kubernetes::fields::main_container;
 use midships_model::fields::StorageMode;
 
 use super::revisions::SKIPPED_TEMPLATE;
-use crate::objects::{DIGEST, Object, spec};
-use crate::rollout::{Rollout, Workload};
-use crate::snapshot::Snapshot;
+use crate::objects::{DIGEST, ObjectMetadataAccess, spec};
+use crate::rollout::{DeclaredStatefulSet, HelmRollout};
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
-impl Rollout {
+impl HelmRollout {
     /// Whether a restart would lose the only copy of the data.
-    fn is_volatile(&self, workload: &Workload) -> bool {
+    fn is_volatile(&self, workload: &DeclaredStatefulSet) -> bool {
         let is_unsaved = self.storage(workload).mode().is(StorageMode::EmptyDir)
             || (workload.component == "server" && self.desired.view().persistence().is_volatile());
         is_unsaved && workload.replicas == 1 && matches!(workload.component, "server" | "broker")
@@ -48,7 +48,7 @@ impl Rollout {
 
 /// Annotates the running pods that hold the only copy of their data, so that the post-upgrade Job
 /// labels them as up to date instead of restarting them.
-pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn skip_restarts(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let is_chart_update = rollout.updated_chart().is_some();
     let marks = live.members().filter_map(|(set, pod)| {
         let workload = rollout
@@ -64,7 +64,7 @@ pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 /// Annotates pods with the digest of their current template, before an upgrade from a chart version
 /// with different startup probes. That version's hook cannot detect that the pods need no restart,
 /// so only this annotation keeps them running after a revert.
-pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn allow_revert(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let old = rollout
         .applied
         .as_ref()
@@ -97,7 +97,10 @@ pub fn allow_revert(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 
 /// Selects the StatefulSets to delete while orphaning their pods, because their volume claim
 /// template is immutable and gains a StorageClass. Existing PVCs keep their StorageClass.
-pub fn replace_claim_templates(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn replace_claim_templates(
+    rollout: &HelmRollout,
+    live: &ReleaseObjectSnapshot,
+) -> Vec<TargetObject> {
     let sets = live
         .sets
         .iter()

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use midships_model::fields::PassThroughObject;
 
 use super::claims::of_members;
-use crate::objects::Object;
-use crate::rollout::Rollout;
-use crate::snapshot::Snapshot;
+use crate::objects::ObjectMetadataAccess;
+use crate::rollout::HelmRollout;
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 /// The annotations that list the keys which the hook has set, so that it removes only those.
@@ -34,7 +34,7 @@ fn keys(declared: &PassThroughObject) -> Option<String> {
 
 /// Returns the PVCs with their desired labels and annotations. In the post-upgrade Job, skips PVCs
 /// for which the values declare none, because the Role then allows no patch.
-pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let targets = of_members(rollout, live).filter_map(|(workload, claim, _)| {
         let declared = rollout.claims(workload);
         if rollout.applied.is_none()

@@ -9,9 +9,9 @@
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
-use crate::objects::Object;
-use crate::rollout::{Rollout, served_pod};
-use crate::snapshot::Snapshot;
+use crate::objects::ObjectMetadataAccess;
+use crate::rollout::{HelmRollout, served_pod};
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
@@ -20,11 +20,13 @@ const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 /// The annotation that shows that the hook, and not the user, set Helm's resource policy.
 const KEPT: &str = "midships/kept-until-drained";
 
-fn objects(live: &Snapshot) -> impl Iterator<Item = (ObjectKind, &dyn Object)> {
+fn objects(
+    live: &ReleaseObjectSnapshot,
+) -> impl Iterator<Item = (ObjectKind, &dyn ObjectMetadataAccess)> {
     let sets = live
         .sets
         .iter()
-        .map(|set| (ObjectKind::StatefulSet, set as &dyn Object));
+        .map(|set| (ObjectKind::StatefulSet, set as &dyn ObjectMetadataAccess));
     sets.chain(
         live.services
             .iter()
@@ -33,13 +35,13 @@ fn objects(live: &Snapshot) -> impl Iterator<Item = (ObjectKind, &dyn Object)> {
     .filter(|(_, object)| !object.is_terminating())
 }
 
-fn is_member(object: &dyn Object) -> bool {
+fn is_member(object: &dyn ObjectMetadataAccess) -> bool {
     !object.label("midships/shard").is_empty() || !object.label("midships/group").is_empty()
 }
 
 /// Whether Helm manages the object. Argo CD's tracking ID is checked too, because an object keeps
 /// Helm's annotation after a move to Argo CD.
-fn is_from_helm(object: &dyn Object) -> bool {
+fn is_from_helm(object: &dyn ObjectMetadataAccess) -> bool {
     !object.annotation("meta.helm.sh/release-name").is_empty()
         && object
             .annotation("argocd.argoproj.io/tracking-id")
@@ -48,12 +50,12 @@ fn is_from_helm(object: &dyn Object) -> bool {
 
 /// Whether the user set the `keep` resource policy, for example with a post-renderer, so that the
 /// object outlives the release. Such an object must get no owner reference.
-fn is_kept_by_user(object: &dyn Object) -> bool {
+fn is_kept_by_user(object: &dyn ObjectMetadataAccess) -> bool {
     object.annotation(RESOURCE_POLICY) == "keep" && object.annotation(KEPT).is_empty()
 }
 
 /// Returns the object's Argo CD sync options, with `Prune=false` added or removed.
-fn sync_options(object: &dyn Object, is_protected: bool) -> Option<String> {
+fn sync_options(object: &dyn ObjectMetadataAccess, is_protected: bool) -> Option<String> {
     let others = object
         .annotation(SYNC_OPTIONS)
         .split(',')
@@ -64,7 +66,11 @@ fn sync_options(object: &dyn Object, is_protected: bool) -> Option<String> {
 
 /// Returns the object's owner references, with those added by any version of the hook replaced by
 /// `own`.
-fn owners(object: &dyn Object, cluster: &str, own: &[OwnerReference]) -> Vec<OwnerReference> {
+fn owners(
+    object: &dyn ObjectMetadataAccess,
+    cluster: &str,
+    own: &[OwnerReference],
+) -> Vec<OwnerReference> {
     let is_own =
         |owner: &OwnerReference| owner.api_version == "v1" && owner.name.starts_with(cluster);
     let others = object
@@ -99,7 +105,7 @@ pub fn is_guarded(service: &Service) -> bool {
 /// Removing a subchart runs none of its hooks, so owner references let garbage collection delete
 /// the objects that Helm keeps. There are two owners, the headless Service and the server
 /// ConfigMap, so that deleting all objects of one kind does not delete the servers.
-pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn protect(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let due = objects(live).filter(|(_, object)| {
         is_member(*object) && (rollout.applied.is_some() || rollout.renders(*object))
     });
@@ -133,7 +139,7 @@ pub fn protect(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 
 /// Removes the deletion protection from the objects that the revision removes, so that the
 /// deployment tool can delete them.
-pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn lift(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let user_keeps = rollout.desired.view().common_annotations()[SYNC_OPTIONS]
         .as_str()
         .is_some_and(|options| options.contains(NO_PRUNE));
@@ -154,10 +160,10 @@ pub fn lift(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 }
 
 fn surplus<'a>(
-    rollout: &'a Rollout,
-    live: &'a Snapshot,
+    rollout: &'a HelmRollout,
+    live: &'a ReleaseObjectSnapshot,
     wanted: ObjectKind,
-) -> impl Iterator<Item = &'a dyn Object> {
+) -> impl Iterator<Item = &'a dyn ObjectMetadataAccess> {
     objects(live)
         .filter(move |(kind, object)| {
             *kind == wanted && is_member(*object) && !rollout.renders(*object)
@@ -168,7 +174,7 @@ fn surplus<'a>(
 /// Returns the Services of removed brokers and servers, which Helm no longer tracks. The Services
 /// of an undrained shard are left out, because they still serve its keys. The deletion step also
 /// keeps a broker's Service while the broker's StatefulSet exists.
-pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn surplus_services(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let undrained = undrained(rollout, live);
     let services = surplus(rollout, live, ObjectKind::Service).filter(|service| {
         is_from_helm(*service)
@@ -182,8 +188,8 @@ pub fn surplus_services(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject>
 /// Returns the names of the StatefulSets that the applied values no longer include, but that still
 /// exist because they have not been drained.
 #[must_use]
-pub fn undrained<'a>(rollout: &'a Rollout, live: &'a Snapshot) -> Vec<&'a str> {
+pub fn undrained<'a>(rollout: &'a HelmRollout, live: &'a ReleaseObjectSnapshot) -> Vec<&'a str> {
     surplus(rollout, live, ObjectKind::StatefulSet)
-        .map(Object::name)
+        .map(ObjectMetadataAccess::name)
         .collect()
 }

@@ -5,10 +5,10 @@
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 
 use super::revisions::{SKIPPED_TEMPLATE, ignore_startup_period};
-use crate::objects::{Object, REVISION, is_ready};
+use crate::objects::{ObjectMetadataAccess, REVISION, is_ready};
 use crate::resources::{ResourcesByContainer, amounts};
-use crate::rollout::Rollout;
-use crate::snapshot::Snapshot;
+use crate::rollout::HelmRollout;
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 /// Returns the new resources of each container, or `None` unless the templates differ only by more
@@ -43,7 +43,7 @@ fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<ResourcesByCon
 
 /// Returns the ready pods that only need more CPU or memory, each with the revision label that it
 /// gets after the resize.
-pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn targets(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let due = live.outdated().filter(|(set, pod, _)| {
         rollout.rendering.resizes_pods && rollout.workload(*set).is_some() && is_ready(pod)
     });

@@ -6,9 +6,9 @@ use midships_model::input::LegacyDifferences;
 use midships_model::view::ReleaseValues;
 use serde_json::Value;
 
-use crate::objects::{DIGEST, Object, REVISION, is_ready, template};
-use crate::rollout::Rollout;
-use crate::snapshot::Snapshot;
+use crate::objects::{DIGEST, ObjectMetadataAccess, REVISION, is_ready, template};
+use crate::rollout::HelmRollout;
+use crate::snapshot::ReleaseObjectSnapshot;
 use crate::steps::{ObjectKind, TargetObject};
 
 /// The pod annotation with the digest of a pod template for which the pod must not be restarted.
@@ -101,7 +101,7 @@ fn take_scale_down(template: &mut PodTemplateSpec) -> Option<String> {
     annotations.remove(SCALE_DOWN)
 }
 
-fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool {
+fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &HelmRollout) -> bool {
     // Two StatefulSet revisions always differ. If their pod templates parse as equal, the
     // difference is in a field that this program does not know, so they do not count as equivalent.
     let differs = templates[0] != templates[1];
@@ -138,7 +138,7 @@ fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool
 }
 
 /// Returns the outdated pods that need no restart, each with its new revision label.
-pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
+pub fn relabel(rollout: &HelmRollout, live: &ReleaseObjectSnapshot) -> Vec<TargetObject> {
     let kept = live.outdated().filter(|(set, pod, next)| {
         let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
             && pod.annotation(SKIPPED_TEMPLATE) == set.annotation(DIGEST);
@@ -170,7 +170,10 @@ pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<TargetObject> {
 /// Returns the snapshot as it will be after the pods that need no restart are labeled as up to
 /// date, so that the checks see only real restarts.
 #[must_use]
-pub fn assume_relabeled(rollout: &Rollout, mut live: Snapshot) -> Snapshot {
+pub fn assume_relabeled(
+    rollout: &HelmRollout,
+    mut live: ReleaseObjectSnapshot,
+) -> ReleaseObjectSnapshot {
     for target in relabel(rollout, &live) {
         if let Some(pod) = live.pods.iter_mut().find(|pod| pod.uid() == target.uid) {
             pod.metadata
@@ -194,7 +197,7 @@ mod tests {
         json!({"spec": {"containers": [{"image": server}, {"image": hook, "args": ["rabbitmq-agent"]}]}})
     }
 
-    fn same(old: Value, new: Value, rollout: &Rollout) -> bool {
+    fn same(old: Value, new: Value, rollout: &HelmRollout) -> bool {
         is_equivalent([parse(old), parse(new)], rollout)
     }
 

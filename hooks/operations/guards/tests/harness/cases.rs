@@ -7,10 +7,12 @@ use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Memory, Responses, Step, Verdict};
-use midships_operations_guards::objects::{Object, REVISION};
+use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
 use midships_operations_guards::rendering::Rendering;
 use midships_operations_guards::steps::GuardStep;
-use midships_operations_guards::{AppliedRevision, Guard, Rollout, Stage, Workload, undrained};
+use midships_operations_guards::{
+    AppliedRevision, DeclaredStatefulSet, GuardOperation, HelmRollout, Stage, undrained,
+};
 use serde_json::{Value, json};
 
 use crate::simulator::{Cluster, object, owner, parse};
@@ -21,23 +23,23 @@ const DRAINED: &str = "midships/drained";
 const HOOK_KINDS: [&str; 5] = ["ConfigMap", "ServiceAccount", "Role", "Job", "Secret"];
 
 /// A revision with these shards of `replicas` pods each, whose PVCs are deleted at a scale-in.
-pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> Rollout {
+pub fn revision(shards: usize, replicas: usize, rendering: &Value) -> HelmRollout {
     let desired = parse(json!({
         "format": 1, "chart": "redis-cluster", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r",
         "templates": {"server": "new"}, "values": {"hook": {"image": 1}, "persistence": {"storage": {"onScaleIn": "Delete"}}},
     }));
     let rendering =
         Rendering::read(|key| (key == "rendering.json").then(|| rendering.to_string())).unwrap();
-    Rollout::new(
+    HelmRollout::new(
         desired,
         rendering,
         (0..shards)
-            .map(|shard| Workload::new("server", format!("r-{shard}"), replicas))
+            .map(|shard| DeclaredStatefulSet::new("server", format!("r-{shard}"), replicas))
             .collect(),
     )
 }
 
-pub fn before(mut rollout: Rollout) -> Rollout {
+pub fn before(mut rollout: HelmRollout) -> HelmRollout {
     rollout.applied.insert(AppliedRevision::default()).desired = Some(rollout.desired.clone());
     rollout
 }
@@ -79,7 +81,7 @@ pub fn running(shards: usize, replicas: usize) -> Cluster {
 /// Runs a stage through the crash harness, and then once without faults. It must have these steps and delete these objects.
 pub fn run(
     stage: Stage,
-    rollout: &Rollout,
+    rollout: &HelmRollout,
     mut start: Cluster,
     steps: &[&str],
     deleted: &[&str],
@@ -87,7 +89,7 @@ pub fn run(
     start
         .precious
         .retain(|uid| !deleted.contains(&uid.as_str()));
-    let guard = Guard::new(stage, rollout, &start.live, "run");
+    let guard = GuardOperation::new(stage, rollout, &start.live, "run");
     assert_eq!(
         guard
             .steps(&start.live)
@@ -136,7 +138,7 @@ fn annotate(cluster: &mut Cluster, uid: &str, key: &str, value: &str) {
 }
 
 /// Whether a step that was planned earlier still acts on a cluster.
-fn acts(step: &GuardStep, rollout: &Rollout, cluster: &Cluster) -> bool {
+fn acts(step: &GuardStep, rollout: &HelmRollout, cluster: &Cluster) -> bool {
     let mut seen = Responses::new(0, Memory::new());
     seen.answers
         .insert(rollout.scope(), Ok(Arc::new(cluster.live.clone())));
@@ -189,13 +191,14 @@ fn no_cleanup_of_hook_objects_collects_a_server_after_a_release_of_0_2_0_is_upgr
 #[test]
 fn the_service_of_a_server_stays_until_its_shard_is_drained() {
     let named = |shards: usize, has_services| {
-        let Rollout {
+        let HelmRollout {
             desired, rendering, ..
         } = revision(shards, 1, &json!({}));
         let workloads = (0..shards).map(|shard| {
-            Workload::new("server", format!("r-{shard}"), 1).with_pod_services(has_services)
+            DeclaredStatefulSet::new("server", format!("r-{shard}"), 1)
+                .with_pod_services(has_services)
         });
-        Rollout::new(desired, rendering, workloads.collect())
+        HelmRollout::new(desired, rendering, workloads.collect())
     };
     let kept = |cluster: &Cluster| -> Vec<bool> {
         let services = cluster.live.services.iter();
@@ -218,7 +221,7 @@ fn the_service_of_a_server_stays_until_its_shard_is_drained() {
 
     // An apply without hooks has removed the second shard from the values.
     let smaller = named(1, true);
-    let finish = Guard::new(Stage::Finish, &smaller, &protected.live, "run");
+    let finish = GuardOperation::new(Stage::Finish, &smaller, &protected.live, "run");
     assert_eq!(finish.steps(&protected.live).len(), 0);
     protected.live.sets.pop();
     protected.precious = protected.uids();
@@ -327,7 +330,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
             .collect::<Vec<_>>(),
         ["keep", ""]
     );
-    let guard = Guard::new(Stage::Finish, &rollout, &drained.live, "run");
+    let guard = GuardOperation::new(Stage::Finish, &rollout, &drained.live, "run");
     assert_eq!(
         guard.steps(&drained.live).len(),
         0,
@@ -340,7 +343,7 @@ fn a_scale_in_deletes_only_what_was_drained() {
     drained.live.sets[0].spec.as_mut().unwrap().replicas = Some(1);
     drained.live.jobs.push(object("r-restore", json!({})));
     assert_eq!(
-        Guard::new(Stage::Protect, &rollout, &drained.live, "run")
+        GuardOperation::new(Stage::Protect, &rollout, &drained.live, "run")
             .steps(&drained.live)
             .len(),
         0
@@ -394,7 +397,8 @@ fn a_first_install_deletes_only_blank_claims() {
         .push(object("backups", json!({"spec": {}})));
     start.precious = start.uids();
     let rollout = before(revision(1, 3, &json!({})));
-    let steps = Guard::new(Stage::Install, &rollout, &start.live, "run").steps(&start.live);
+    let steps =
+        GuardOperation::new(Stage::Install, &rollout, &start.live, "run").steps(&start.live);
     let (mut bound, mut installed) = (start.clone(), start.clone());
     bound.live.claims[0].spec.as_mut().unwrap().volume_name = Some("late".to_owned());
     installed.live.sets = running(1, 3).live.sets;
@@ -453,7 +457,7 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
     changed.desired.values["persistence"]["storage"]["size"] = json!("2Gi");
     let start = running(1, 1);
     assert_eq!(
-        Guard::new(Stage::Prepare, &changed, &start.live, "run")
+        GuardOperation::new(Stage::Prepare, &changed, &start.live, "run")
             .steps(&start.live)
             .len(),
         0,

@@ -7,9 +7,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_guards::objects::{Object, REVISION};
+use midships_operations_guards::objects::{ObjectMetadataAccess, REVISION};
 use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED};
-use midships_operations_guards::{Scope, Snapshot};
+use midships_operations_guards::{ReleaseObjectSnapshot, Scope};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -34,7 +34,7 @@ pub fn owner(kind: &str, name: &str) -> OwnerReference {
 
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
-    pub live: Snapshot,
+    pub live: ReleaseObjectSnapshot,
     /// The UIDs of the objects that must survive.
     pub precious: BTreeSet<String>,
     /// Whether the API server lacks the `resize` subresource.
@@ -115,10 +115,10 @@ impl Cluster {
 
 impl Simulation for Cluster {
     type Query = Scope;
-    type Answer = Arc<Snapshot>;
+    type Answer = Arc<ReleaseObjectSnapshot>;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, _: &Scope) -> Result<Arc<Snapshot>, Unanswered> {
+    fn ask(&mut self, _: Moment, _: &Scope) -> Result<Arc<ReleaseObjectSnapshot>, Unanswered> {
         Ok(Arc::new(self.live.clone()))
     }
 
@@ -176,7 +176,7 @@ impl Simulation for Cluster {
     }
 
     fn advance(&mut self, to: Moment) {
-        let stays = |object: &dyn Object| {
+        let stays = |object: &dyn ObjectMetadataAccess| {
             !self
                 .deleted
                 .iter()

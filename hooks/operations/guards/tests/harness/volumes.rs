@@ -1,8 +1,8 @@
 //! The selection of the PVCs to replace, and the metadata of PVCs.
 
-use midships_operations_guards::objects::Object;
+use midships_operations_guards::objects::ObjectMetadataAccess;
 use midships_operations_guards::volumes::{moves, new_templates};
-use midships_operations_guards::{Guard, Rollout, Stage};
+use midships_operations_guards::{GuardOperation, HelmRollout, Stage};
 use serde_json::{Value, json};
 
 use crate::cases::{before, revision, run, running};
@@ -33,7 +33,7 @@ fn cluster(template: Shape, claims: [Shape; 2]) -> Cluster {
     cluster
 }
 
-fn values((class, size): Shape, fields: &Value) -> Rollout {
+fn values((class, size): Shape, fields: &Value) -> HelmRollout {
     let mut rollout = revision(1, 2, &json!({}));
     rollout.desired.values["persistence"]["storage"] =
         json!({"mode": "StorageClass", "className": class, "size": format!("{size}Gi")});
@@ -48,7 +48,7 @@ fn values((class, size): Shape, fields: &Value) -> Rollout {
     rollout
 }
 
-fn allowed(shape: Shape) -> Rollout {
+fn allowed(shape: Shape) -> HelmRollout {
     values(shape, &json!({"replaceVolumes": true}))
 }
 
@@ -198,7 +198,7 @@ fn only_the_declared_metadata_of_a_pvc_is_set_and_removed() {
 
     let without = values(("a", 1), &json!({}));
     assert!(
-        Guard::new(Stage::Label, &without, &labeled.live, "run")
+        GuardOperation::new(Stage::Label, &without, &labeled.live, "run")
             .steps(&labeled.live)
             .is_empty()
     );

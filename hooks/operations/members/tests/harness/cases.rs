@@ -6,7 +6,7 @@ use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
-use midships_operations_members::{Kind, MemberOperation, Request, Role};
+use midships_operations_members::{Kind, MemberOperation, ReplicationRole, Request};
 
 use crate::simulator::Servers;
 
@@ -64,7 +64,7 @@ fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
             &Request::Switchover(Some("b".to_owned())),
             Servers::new(kind, 3),
         );
-        assert_eq!(end.member("b").role, Role::Master);
+        assert_eq!(end.member("b").role, ReplicationRole::Master);
         assert!(
             end.group
                 .members
@@ -76,7 +76,7 @@ fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
                 .1
                 .member("b")
                 .role,
-            Role::Master
+            ReplicationRole::Master
         );
     }
 }
@@ -127,7 +127,7 @@ fn a_rebuild_replaces_one_volume_and_loses_no_write() {
 
 #[test]
 fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
-    let with = |kind, size, pod, change: fn(&mut midships_operations_members::Member)| {
+    let with = |kind, size, pod, change: fn(&mut midships_operations_members::GroupMember)| {
         let mut servers = Servers::new(kind, size);
         change(servers.member(pod));
         servers
@@ -163,7 +163,7 @@ fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
         ),
         (
             discard("b"),
-            with(Kind::Fixed, 2, "a", |it| it.role = Role::Unknown),
+            with(Kind::Fixed, 2, "a", |it| it.role = ReplicationRole::Unknown),
             "may hold the newest data",
         ),
         (

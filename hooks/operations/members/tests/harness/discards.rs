@@ -6,24 +6,26 @@ use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::{PlanningOutcome, Problem};
-use midships_operations_members::{Kind, LogComparison, Member, MemberOperation, Request, Role};
+use midships_operations_members::{
+    GroupMember, Kind, LogComparison, MemberOperation, ReplicationRole, Request,
+};
 
 use crate::cases::{discard, once};
 use crate::simulator::Servers;
 
 type Change = fn(&mut Servers);
 
-fn down(member: &mut Member) {
+fn down(member: &mut GroupMember) {
     (
         member.is_ready,
         member.role,
         member.offset,
         member.down_since,
-    ) = (false, Role::Unknown, None, Some(5));
+    ) = (false, ReplicationRole::Unknown, None, Some(5));
 }
 
-fn ahead(member: &mut Member) {
-    (member.role, member.offset) = (Role::Replica { is_in_sync: false }, Some(1000));
+fn ahead(member: &mut GroupMember) {
+    (member.role, member.offset) = (ReplicationRole::Replica { is_in_sync: false }, Some(1000));
 }
 
 fn request(pods: &[&str], accepts_loss: bool) -> Request {
@@ -259,7 +261,7 @@ fn a_failure_after_planning_keeps_the_volume_and_reopens_the_master() {
 fn return_on_old_volume(servers: &mut Servers) {
     let replica = servers.member("b");
     (replica.uid, replica.is_ready) = (Some("again".to_owned()), true);
-    replica.role = Role::Replica { is_in_sync: true };
+    replica.role = ReplicationRole::Replica { is_in_sync: true };
 }
 
 #[test]
@@ -410,7 +412,7 @@ fn a_replica_that_differs_is_never_elected_and_its_master_stays_writable() {
         assert!(outcome.to_string().contains("a queue"), "{outcome}");
         assert_eq!(
             (end.member("a").role, end.member("a").fenced_until),
-            (Role::Master, None)
+            (ReplicationRole::Master, None)
         );
     }
 }

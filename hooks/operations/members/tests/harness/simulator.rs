@@ -1,19 +1,19 @@
 //! One group whose master acknowledges a write at every tick, and whose replicas lag by one.
 
-use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::Pvc;
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_members::{
-    Command, Group, Kind, LogComparison, Member, Role, ServerInstruction,
+    Command, GroupMember, Kind, LogComparison, ReplicationGroup, ReplicationRole, ServerInstruction,
 };
 
-const REPLICA: Role = Role::Replica { is_in_sync: true };
+const REPLICA: ReplicationRole = ReplicationRole::Replica { is_in_sync: true };
 const TICK: Moment = 700;
 
 #[derive(Clone, Debug)]
 pub struct Servers {
-    pub group: Group,
+    pub group: ReplicationGroup,
     /// A second failure, right after a PVC is deleted.
     pub after_deletion: Option<fn(&mut Self)>,
     /// A second failure, at the first tick.
@@ -24,21 +24,21 @@ pub struct Servers {
     violation: Option<String>,
 }
 
-fn claim(uid: &str) -> Claim {
-    Claim {
+fn claim(uid: &str) -> Pvc {
+    Pvc {
         uid: uid.to_owned(),
-        ..Claim::default()
+        ..Pvc::default()
     }
 }
 
-fn lacks_metadata(member: &Member) -> bool {
+fn lacks_metadata(member: &GroupMember) -> bool {
     member.backlog.is_some() || member.lacks_offsets
 }
 
 impl Servers {
     /// The pods `a`, `b` and so on. In a group with roles, `a` is the master.
     pub fn new(kind: Kind, size: usize) -> Self {
-        let mut group = Group::new(
+        let mut group = ReplicationGroup::new(
             "group",
             kind,
             ["a", "b", "c"].into_iter().take(size).map(str::to_owned),
@@ -49,7 +49,7 @@ impl Servers {
             (member.lineage, member.has_kept_writes) = (LogComparison::Shared, true);
             if !matches!(kind, Kind::Voters | Kind::Peers) {
                 member.role = if member.pod == "a" {
-                    Role::Master
+                    ReplicationRole::Master
                 } else {
                     REPLICA
                 };
@@ -66,7 +66,7 @@ impl Servers {
         }
     }
 
-    pub fn member(&mut self, pod: &str) -> &mut Member {
+    pub fn member(&mut self, pod: &str) -> &mut GroupMember {
         self.group
             .members
             .iter_mut()
@@ -87,11 +87,11 @@ impl Servers {
             .group
             .members
             .iter_mut()
-            .filter(|member| member.role == Role::Master)
+            .filter(|member| member.role == ReplicationRole::Master)
         {
             member.role = REPLICA;
         }
-        self.member(pod).role = Role::Master;
+        self.member(pod).role = ReplicationRole::Master;
     }
 
     fn tick(&mut self) {
@@ -108,15 +108,17 @@ impl Servers {
                 _ if member.claim.is_none() => {
                     (member.claim, member.uid) = (Some(claim("new")), Some("new".to_owned()));
                 }
-                Role::Unknown if member.uid.as_deref() == Some("new") && !member.is_ready => {
+                ReplicationRole::Unknown
+                    if member.uid.as_deref() == Some("new") && !member.is_ready =>
+                {
                     (member.is_ready, member.offset) = (true, Some(copied));
                     member.role = match kind {
-                        Kind::Voters | Kind::Peers => Role::Unknown,
-                        Kind::Fixed if member.pod == "a" => Role::Master,
+                        Kind::Voters | Kind::Peers => ReplicationRole::Unknown,
+                        Kind::Fixed if member.pod == "a" => ReplicationRole::Master,
                         _ => REPLICA,
                     };
                 }
-                Role::Master if member.fenced_until.is_none() => {
+                ReplicationRole::Master if member.fenced_until.is_none() => {
                     self.acknowledged += 1;
                     member.offset = Some(self.acknowledged);
                 }
@@ -133,10 +135,10 @@ impl Servers {
 
 impl Simulation for Servers {
     type Query = String;
-    type Answer = Group;
+    type Answer = ReplicationGroup;
     type Command = Command;
 
-    fn ask(&mut self, _: Moment, _: &String) -> Result<Group, Unanswered> {
+    fn ask(&mut self, _: Moment, _: &String) -> Result<ReplicationGroup, Unanswered> {
         Ok(self.group.clone())
     }
 
@@ -149,7 +151,7 @@ impl Simulation for Servers {
             }
             Command::Server(pod, ServerInstruction::Prefer) => self.member(pod).is_preferred = true,
             Command::Server(pod, ServerInstruction::Fence(_))
-                if self.member(pod).role != Role::Master =>
+                if self.member(pod).role != ReplicationRole::Master =>
             {
                 self.member(pod).is_excluded = true;
             }
@@ -168,7 +170,7 @@ impl Simulation for Servers {
                 self.group.announced = Some(pod.clone());
             }
             Command::DeleteClaim(claim) => {
-                if self.member(&claim.name).role == Role::Master
+                if self.member(&claim.name).role == ReplicationRole::Master
                     && self.group.members.iter().any(lacks_metadata)
                 {
                     self.violation = Some("the master's metadata is lost".to_owned());
@@ -188,7 +190,8 @@ impl Simulation for Servers {
             }
             Command::Evict(pod, uid) if self.member(pod).uid.as_ref() == Some(uid) => {
                 let member = self.member(pod);
-                (member.uid, member.is_ready, member.role) = (None, false, Role::Unknown);
+                (member.uid, member.is_ready, member.role) =
+                    (None, false, ReplicationRole::Unknown);
                 (member.offset, member.fenced_until) = (None, None);
             }
             Command::Evict(..) => {}
@@ -209,7 +212,7 @@ impl Simulation for Servers {
     }
 
     fn fingerprint(&self) -> String {
-        let state = |it: &Member| {
+        let state = |it: &GroupMember| {
             (
                 it.claim.as_ref().map(|claim| claim.uid.clone()),
                 it.is_preferred,
@@ -220,7 +223,7 @@ impl Simulation for Servers {
             .group
             .members
             .iter()
-            .find(|it| it.role == Role::Master && self.group.kind != Kind::Fixed)
+            .find(|it| it.role == ReplicationRole::Master && self.group.kind != Kind::Fixed)
             .map(|it| &it.pod);
         format!(
             "{master:?} {:?} {:?}",

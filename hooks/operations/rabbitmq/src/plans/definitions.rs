@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 
 use super::recovery::may_replace_nodes;
 use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::cluster::refuse;
-use crate::steps::credentials::AccessGranted;
-use crate::steps::definitions::DefinitionsApplied;
+use crate::steps::credentials::GrantHookAccessStep;
+use crate::steps::definitions::ApplyDefinitionsStep;
 use crate::topology::{self, RuntimeParameterList, difference, is_pruned};
 
 /// How many definitions one step handles, so that it fits into the journal even with the longest names.
@@ -27,7 +27,7 @@ pub(crate) fn grant_access(context: &PlanContext<'_>) -> Plan {
             _ => {}
         }
     }
-    context.ensure(AccessGranted {})
+    context.ensure(GrantHookAccessStep {})
 }
 
 pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
@@ -35,11 +35,11 @@ pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
         return NOTHING;
     };
     let mut declared = topology::declared(&context.desired.values);
-    declared.retain(|id, _| matches!(id, Id::Queue(..) | Id::Exchange(..)));
+    declared.retain(|id, _| matches!(id, DefinitionId::Queue(..) | DefinitionId::Exchange(..)));
     let existing = entry.objects(declared.keys().cloned())?;
     for (id, wanted) in declared {
         let field = match id {
-            Id::Queue(..) => "topology.queues",
+            DefinitionId::Queue(..) => "topology.queues",
             _ => "topology.exchanges",
         };
         if let Some(why) = existing
@@ -62,19 +62,19 @@ pub(crate) fn check_topology(context: &PlanContext<'_>) -> Plan {
 fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let entry = context.cluster.entry()?;
     let found = entry.objects(wanted.keys().cloned())?;
-    let owned: BTreeSet<Id> = RuntimeParameterList::OWNED
+    let owned: BTreeSet<DefinitionId> = RuntimeParameterList::OWNED
         .read(entry.bookkeeping()?)
         // If the list of definitions that the hook created is unreadable, delete nothing.
         .unwrap_or_default()
         .into_iter()
         .collect();
     let administrator = &context.desired.values.authentication.username;
-    let removed: Vec<Id> = owned
+    let removed: Vec<DefinitionId> = owned
         .iter()
         .filter(|id| prunes && is_pruned(id) && !wanted.contains_key(id))
         // Keep the administrator's permissions. A virtual host is not deleted when it is removed
         // from the values, and its messages must stay reachable.
-        .filter(|id| !matches!(id, Id::Permission(_, user) if user == administrator))
+        .filter(|id| !matches!(id, DefinitionId::Permission(_, user) if user == administrator))
         .cloned()
         .collect();
     wanted.retain(|id, fields| {
@@ -93,7 +93,7 @@ fn apply(context: &PlanContext<'_>, mut wanted: Definitions, prunes: bool) -> Pl
     let steps = declarations.chain(deletions).enumerate();
     Ok(steps
         .map(|(part, (declared, removed))| {
-            DefinitionsApplied {
+            ApplyDefinitionsStep {
                 declared,
                 removed,
                 part,

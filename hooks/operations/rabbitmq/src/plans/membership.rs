@@ -5,15 +5,15 @@ use midships_model::rabbitmq::MAX_REPLICAS;
 use super::recovery::check_confirmed;
 use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::AdditionalPodQuery;
-use crate::agent::Report;
+use crate::agent::AgentReport;
 use crate::cluster::{PendingReason, refuse};
 use crate::names::{listed, short};
 use crate::redundancy::{UNKNOWN_COUNT, retains_messages, unreplicated};
-use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
-use crate::steps::credentials::AccessGranted;
-use crate::steps::membership::{JoinsLimited, NodeRemoved, NodesJoined};
+use crate::steps::classic::{self, MoveClassicQueuesStep, RedeclareQueuesStep};
+use crate::steps::credentials::GrantHookAccessStep;
+use crate::steps::membership::{AwaitNodesJoinedStep, LimitJoinsStep, RemoveNodeStep};
 use crate::steps::replicas::{
-    CoordinatorGrown, LeadersBalanced, ReplicasAdded, ReplicasRemoved, id,
+    AddReplicasStep, AwaitStreamCoordinatorStep, RebalanceLeadersStep, RemoveReplicasStep, id,
 };
 
 /// The pod ordinals that a scale-in removes: those from the desired `replicas` on that have a pod
@@ -26,7 +26,7 @@ fn surplus(PlanContext { cluster, .. }: &PlanContext<'_>) -> Vec<u32> {
 }
 
 pub(crate) fn limit_joins(context: &PlanContext<'_>) -> Plan {
-    context.ensure(JoinsLimited {
+    context.ensure(LimitJoinsStep {
         limit: (!surplus(context).is_empty()).then_some(context.cluster.replicas),
     })
 }
@@ -55,10 +55,10 @@ fn remove_without_majority(context: &PlanContext<'_>) -> Plan {
     });
     let may_be_member = |ordinal: u32| {
         let node = cluster.names.node(ordinal);
-        let witnesses = cluster.matching(Report::has_data);
+        let witnesses = cluster.matching(AgentReport::has_data);
         // Members that reject their agent's login cannot record that a node has joined. The new
         // node's own record still shows that its server has run, so it counts as evidence too.
-        let is_evidence = |report: &Report| {
+        let is_evidence = |report: &AgentReport| {
             (report.has_data() && report.record.members.contains(&node))
                 || (report.ordinal == ordinal && report.may_have_joined())
         };
@@ -152,27 +152,27 @@ pub(crate) fn remove_nodes(context: &PlanContext<'_>) -> Plan {
         classic::check_empty(cluster, &nodes)?;
         check_unreplicated(context, &nodes)?;
     }
-    let growth = ReplicasAdded::of(&desired.values);
+    let growth = AddReplicasStep::of(&desired.values);
     let mut steps = vec![
-        AccessGranted {}.into(),
+        GrantHookAccessStep {}.into(),
         growth.into(),
-        ClassicQueuesMoved {
+        MoveClassicQueuesStep {
             nodes: nodes.clone(),
         }
         .into(),
     ];
     for node in nodes {
-        let evacuation = ReplicasRemoved { node, growth };
+        let evacuation = RemoveReplicasStep { node, growth };
         steps.extend([
             evacuation.clone().into(),
-            NodeRemoved {
+            RemoveNodeStep {
                 evacuation,
                 discards_messages,
             }
             .into(),
         ]);
     }
-    steps.push(QueuesRestored {}.into());
+    steps.push(RedeclareQueuesStep {}.into());
     Ok(steps)
 }
 
@@ -265,7 +265,7 @@ fn check_removable(
 
 pub(crate) fn add_nodes(context: &PlanContext<'_>) -> Plan {
     check_confirmed(context)?;
-    let step = NodesJoined {
+    let step = AwaitNodesJoinedStep {
         ordinals: (0..context.cluster.replicas).collect(),
     };
     match context.ensure(step.clone()) {
@@ -275,19 +275,19 @@ pub(crate) fn add_nodes(context: &PlanContext<'_>) -> Plan {
 }
 
 pub(crate) fn grow_queues(context: &PlanContext<'_>) -> Plan {
-    let mut steps = context.ensure(QueuesRestored {})?;
-    let growth = ReplicasAdded::of(&context.desired.values);
+    let mut steps = context.ensure(RedeclareQueuesStep {})?;
+    let growth = AddReplicasStep::of(&context.desired.values);
     if steps.is_empty() && context.ensure(growth)?.is_empty() {
         return NOTHING;
     }
-    steps.insert(0, AccessGranted {}.into());
-    steps.extend([growth.into(), CoordinatorGrown {}.into()]);
+    steps.insert(0, GrantHookAccessStep {}.into());
+    steps.extend([growth.into(), AwaitStreamCoordinatorStep {}.into()]);
     Ok(steps)
 }
 
 pub(crate) fn rebalance_leaders(context: &PlanContext<'_>) -> Plan {
     if context.desired.values.queues.rebalance {
-        context.ensure(LeadersBalanced {})
+        context.ensure(RebalanceLeadersStep {})
     } else {
         NOTHING
     }

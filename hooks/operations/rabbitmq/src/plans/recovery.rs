@@ -8,13 +8,13 @@ use midships_model::rabbitmq::MAX_REPLICAS;
 use serde_json::{Value, json};
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::agent::{MembershipState, NodeMode, Report, VolumeRecord};
-use crate::cluster::{Broker, Cluster, Result, refuse};
+use crate::agent::{AgentReport, MembershipState, NodeMode, VolumeRecord};
+use crate::cluster::{ObservedCluster, Result, RunningServer, refuse};
 use crate::names::listed;
-use crate::steps::classic::QueuesRestored;
-use crate::steps::credentials::AccessGranted;
-use crate::steps::membership::{NodeForgotten, NodesJoined};
-use crate::steps::recovery::{LostReplicasRemoved, MajorityForced, lost_quorum};
+use crate::steps::classic::RedeclareQueuesStep;
+use crate::steps::credentials::GrantHookAccessStep;
+use crate::steps::membership::{AwaitNodesJoinedStep, ForgetNodeStep};
+use crate::steps::recovery::{ForceMajorityStep, RemoveLostReplicasStep, lost_quorum};
 use crate::steps::replicas::id;
 
 /// Returns the candidate that `recovery.confirmation` names.
@@ -50,7 +50,7 @@ fn confirmed(
 }
 
 /// The volume identifiers of some pods.
-fn volumes(cluster: &Cluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
+fn volumes(cluster: &ObservedCluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
     let reports = ordinals
         .iter()
         .filter_map(|ordinal| cluster.reports.get(ordinal));
@@ -60,7 +60,7 @@ fn volumes(cluster: &Cluster<'_>, ordinals: &[u32]) -> Vec<(u32, String)> {
 }
 
 /// The surviving members of a cluster that has permanently lost its majority.
-fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
+fn survivors(cluster: &ObservedCluster<'_>) -> Vec<u32> {
     // Exclude a node that another member no longer lists. A removed node can still list its former
     // peers, whose volumes are empty, and so look like a survivor while the real cluster is merely
     // restarting.
@@ -71,7 +71,7 @@ fn survivors(cluster: &Cluster<'_>) -> Vec<u32> {
                 && !cluster.lost_majority(&other.record.members)
         })
     };
-    cluster.matching(|Report { record, .. }| {
+    cluster.matching(|AgentReport { record, .. }| {
         matches!(
             record.role,
             MembershipState::Founding | MembershipState::Member
@@ -120,7 +120,7 @@ pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
             .map(|ordinal| cluster.names.pod(*ordinal))
             .collect::<Vec<_>>()
     };
-    let holders = cluster.matching(Report::has_data);
+    let holders = cluster.matching(AgentReport::has_data);
     let survivor = match holders.as_slice() {
         // Finishing a recovery discards no further data, so it needs no new confirmation.
         [only] if !recovering.is_empty() => *only,
@@ -157,14 +157,14 @@ pub(crate) fn force_recovery(context: &PlanContext<'_>) -> Plan {
     }
     let volumes = volumes(cluster, &holders);
     Ok(vec![
-        MajorityForced { survivor, volumes }.into(),
-        QueuesRestored {}.into(),
+        ForceMajorityStep { survivor, volumes }.into(),
+        RedeclareQueuesStep {}.into(),
     ])
 }
 
 /// Whether an existing cluster has a pod with an empty volume. Only a running server knows whether
 /// that is a new node or a member that lost its data.
-pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
+pub(super) fn may_replace_nodes(cluster: &ObservedCluster<'_>) -> bool {
     let mut reports = cluster.reports.values();
     reports.clone().any(|report| !report.has_data())
         && reports
@@ -176,7 +176,7 @@ pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
 ///
 /// Members that can be replaced without the user's confirmation come first. The others stay
 /// untouched, so that their volumes can be restored.
-fn replaceable(context: &PlanContext<'_>, entry: Broker<'_>) -> Result<(Vec<u32>, bool)> {
+fn replaceable(context: &PlanContext<'_>, entry: RunningServer<'_>) -> Result<(Vec<u32>, bool)> {
     let cluster = &context.cluster;
     let mut lost = cluster.matching(|report| !report.has_data());
     lost.retain(|ordinal| entry.server.lists(&cluster.names.node(*ordinal)));
@@ -232,15 +232,18 @@ pub(crate) fn replace_nodes(context: &PlanContext<'_>) -> Plan {
         return NOTHING;
     }
     let mut steps = vec![
-        AccessGranted {}.into(),
-        LostReplicasRemoved {
+        GrantHookAccessStep {}.into(),
+        RemoveLostReplicasStep {
             ordinals: lost.clone(),
             is_forced,
         }
         .into(),
     ];
-    steps.extend(lost.iter().map(|&ordinal| NodeForgotten { ordinal }.into()));
-    steps.push(QueuesRestored {}.into());
+    steps.extend(
+        lost.iter()
+            .map(|&ordinal| ForgetNodeStep { ordinal }.into()),
+    );
+    steps.push(RedeclareQueuesStep {}.into());
     // In the pre-upgrade Job, a replaced pod may be unable to start until Helm applies the new
     // values. Wait for it there only if a scale-in depends on it.
     if context.run != JobKind::Before
@@ -249,7 +252,7 @@ pub(crate) fn replace_nodes(context: &PlanContext<'_>) -> Plan {
             .any(|node| !cluster.stays(node) && entry.server.sees(node))
     {
         lost.retain(|ordinal| *ordinal < cluster.replicas);
-        steps.push(NodesJoined { ordinals: lost }.into());
+        steps.push(AwaitNodesJoinedStep { ordinals: lost }.into());
     }
     Ok(steps)
 }

@@ -1,22 +1,25 @@
 //! Pod replacement, rolling restarts, cookie rotation and the final check.
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
-use crate::agent::Report;
+use crate::agent::AgentReport;
 use crate::cluster::{Result, prefetch, refuse};
-use crate::steps::credentials::CookieAdopted;
-use crate::steps::lockout::UnmanagedPodReplaced;
-use crate::steps::replicas::ReplicasAdded;
-use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
+use crate::steps::credentials::ApplyErlangCookieStep;
+use crate::steps::lockout::ReplaceUnmanagedPodStep;
+use crate::steps::replicas::AddReplicasStep;
+use crate::steps::restart::{ReplaceDeadPodsStep, RestartNodeStep, outdated};
 use crate::{AdditionalPodQuery, PodQuery, Query};
 
 pub(crate) fn replace_pods(context: &PlanContext<'_>) -> Plan {
-    context.ensure(DeadPodsReplaced {
+    context.ensure(ReplaceDeadPodsStep {
         is_scheduled: context.run == JobKind::Scheduled,
     })
 }
 
 pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
-    let (cluster, growth) = (&context.cluster, ReplicasAdded::of(&context.desired.values));
+    let (cluster, growth) = (
+        &context.cluster,
+        AddReplicasStep::of(&context.desired.values),
+    );
     let mut pods = outdated(cluster)?;
     pods.retain(|(ordinal, pod)| {
         cluster
@@ -51,7 +54,7 @@ pub(crate) fn replace_unmanaged_pods(context: &PlanContext<'_>) -> Plan {
     pods.sort_by_key(|(ordinal, pod)| (pod.ready, needed.contains(ordinal)));
     Ok(pods
         .into_iter()
-        .map(|(ordinal, _)| UnmanagedPodReplaced { ordinal, growth }.into())
+        .map(|(ordinal, _)| ReplaceUnmanagedPodStep { ordinal, growth }.into())
         .collect())
 }
 
@@ -90,14 +93,14 @@ pub(crate) fn await_agents(PlanContext { cluster, .. }: &PlanContext<'_>) -> Pla
 }
 
 pub(crate) fn restart_nodes(context: &PlanContext<'_>) -> Plan {
-    let growth = ReplicasAdded::of(&context.desired.values);
+    let growth = AddReplicasStep::of(&context.desired.values);
     let mut pods = outdated(&context.cluster)?;
     // Restart the unready pods first, because the PodDisruptionBudget blocks the eviction of ready
     // pods while another pod is not ready.
     pods.sort_by_key(|(_, pod)| pod.ready);
     Ok(pods
         .into_iter()
-        .map(|(ordinal, _)| NodeRestarted { ordinal, growth }.into())
+        .map(|(ordinal, _)| RestartNodeStep { ordinal, growth }.into())
         .collect())
 }
 
@@ -123,7 +126,7 @@ pub(crate) fn rotate_cookie(context: &PlanContext<'_>) -> Plan {
         cluster,
         run,
     } = context;
-    let holders = cluster.matching(Report::has_data);
+    let holders = cluster.matching(AgentReport::has_data);
     let stale = cluster.matching(|report| report.has_data() && report.cookie != desired.cookie);
     // Nodes with different cookies cannot communicate, so an interrupted rotation is finished
     // without a new confirmation.
@@ -166,7 +169,7 @@ pub(crate) fn rotate_cookie(context: &PlanContext<'_>) -> Plan {
     if is_deferred {
         return NOTHING;
     }
-    mounted.map(|()| vec![CookieAdopted {}.into()])
+    mounted.map(|()| vec![ApplyErlangCookieStep {}.into()])
 }
 
 pub(crate) fn await_cluster(context: &PlanContext<'_>) -> Plan {

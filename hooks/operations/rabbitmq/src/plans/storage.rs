@@ -12,7 +12,7 @@ use serde_json::json;
 use super::{NOTHING, Plan, PlanContext};
 use crate::cluster::{PendingReason, refuse};
 use crate::steps::StepGoal;
-use crate::steps::storage::{ClaimsExpanded, PodsOrphaned, StatefulSetReset};
+use crate::steps::storage::{ExpandPvcsStep, OrphanPodsStep, ResetStatefulSetStep};
 
 pub(crate) fn check_immutable(context: &PlanContext<'_>) -> Plan {
     let (values, cluster) = (&context.desired.values, &context.cluster);
@@ -86,12 +86,12 @@ impl Planner for PlanContext<'_> {
     }
 
     fn expand(&self, claims: Vec<GrownClaim>) -> StepGoal {
-        ClaimsExpanded { claims }.into()
+        ExpandPvcsStep { claims }.into()
     }
 
     fn orphan(&self, resized: &ResizedStatefulSet<'_>) -> StepGoal {
         let mebibytes = resized.after;
-        PodsOrphaned { mebibytes }.into()
+        OrphanPodsStep { mebibytes }.into()
     }
 }
 
@@ -132,7 +132,7 @@ pub(crate) fn reset_stateful_set(context: &PlanContext<'_>) -> Plan {
         &storage,
         desired.template.as_ref(),
     );
-    context.ensure(StatefulSetReset {
+    context.ensure(ResetStatefulSetStep {
         orphaned: reset.orphaned,
         unbound: reset.unbound,
     })

@@ -7,9 +7,9 @@ use midships_model::view::ReleaseValues;
 
 use super::{JobKind, NOTHING, Plan, PlanContext};
 use crate::PodQuery;
-use crate::cluster::{Broker, Result, refuse};
+use crate::cluster::{Result, RunningServer, refuse};
 use crate::names::listed;
-use crate::steps::definitions::FlagsEnabled;
+use crate::steps::definitions::EnableFeatureFlagsStep;
 
 const KHEPRI: &str = "khepri_db";
 
@@ -73,7 +73,7 @@ pub(crate) fn check_version(context: &PlanContext<'_>) -> Plan {
     NOTHING
 }
 
-fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Result<()> {
+fn check_deprecated(entry: RunningServer<'_>, current: Version, values: &Values) -> Result<()> {
     for (feature, since, can_be_permitted) in DROPPED {
         let setting = format!("deprecated_features.permit.{feature}");
         let is_decided = can_be_permitted
@@ -170,7 +170,7 @@ pub(crate) fn enable_flags(context: &PlanContext<'_>) -> Plan {
         };
     };
     check_deprecated(entry, *current, values)?;
-    context.ensure(FlagsEnabled {
+    context.ensure(EnableFeatureFlagsStep {
         flags: required_flags(entry.flags()?, *current, values)?,
     })
 }
@@ -179,7 +179,7 @@ pub(crate) fn enable_khepri(context: &PlanContext<'_>) -> Plan {
     if !context.desired.values.feature_flags.khepri {
         return NOTHING;
     }
-    context.ensure(FlagsEnabled {
+    context.ensure(EnableFeatureFlagsStep {
         flags: vec![KHEPRI.to_owned()],
     })
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{Queue, QueueType};
 use midships_engine::step::Verdict;
 use midships_model::rabbitmq::Values;
@@ -10,9 +10,9 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::condition::{Assessment, Condition, pause, require};
+use super::condition::{Assessment, StepBehavior, pause, require};
 use super::replicas::{BATCH, id};
-use crate::cluster::{Broker, Cluster, Result, refuse};
+use crate::cluster::{ObservedCluster, Result, RunningServer, refuse};
 use crate::names::{listed, short};
 use crate::topology::RuntimeParameterList;
 use crate::{AdditionalPodCommand, Command, PodCommand};
@@ -23,8 +23,8 @@ pub(crate) const START_TO_COUNT: &str =
     "if the node is stopped, upgrade with the previous `replicas` first to start it";
 
 /// The non-replicated queues on some nodes, each with whether it is known to be empty and unused.
-fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, bool)>> {
-    let mut idle: BTreeSet<Id> = entry
+fn hosted<'a>(entry: RunningServer<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, bool)>> {
+    let mut idle: BTreeSet<DefinitionId> = entry
         .depths()?
         .iter()
         .filter(|queue| queue.messages == Some(0))
@@ -41,7 +41,7 @@ fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, boo
 }
 
 /// Refuses if removing the nodes could delete a message in a classic queue.
-pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
+pub(crate) fn check_empty(cluster: &ObservedCluster<'_>, nodes: &[String]) -> Result<()> {
     // Use the `depths` query. Unlike `queues`, it includes Mnesia queues whose node has been down
     // since the cluster started.
     let entry = cluster.entry()?;
@@ -54,7 +54,7 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
         // Ignore the exclusive queues of plugins, such as those for MQTT QoS 0. They end with their
         // connection, and may report no message count.
         let exclusive = entry.queues()?.iter().filter(|queue| queue.exclusive);
-        let exclusive: BTreeSet<Id> = exclusive.map(id).collect();
+        let exclusive: BTreeSet<DefinitionId> = exclusive.map(id).collect();
         queues.retain(|queue| queue.kind != QueueType::Other || !exclusive.contains(&id(queue)));
     }
     if queues.is_empty() {
@@ -82,7 +82,7 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
 
 /// Refuses if a classic queue on the nodes is in use. A queue whose consumers keep up is usually
 /// empty, but recreating it would still lose messages and consumers.
-fn check_unused(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
+fn check_unused(cluster: &ObservedCluster<'_>, nodes: &[String]) -> Result<()> {
     let busy = cluster.entry()?.busy_queues()?.iter();
     let busy: Vec<_> = busy
         .filter(|queue| nodes.contains(&queue.node) && !cluster.is_blank(&queue.node))
@@ -105,11 +105,11 @@ fn check_unused(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
 /// The commands that report which queues lose their messages, by node. Exclusive queues are left
 /// out, because they end with their connection anyway.
 pub(crate) fn record_loss<'a>(
-    entry: Broker<'_>,
+    entry: RunningServer<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
     cause: &'static str,
 ) -> Vec<Command> {
-    let mut pods: BTreeMap<String, Vec<Id>> = BTreeMap::new();
+    let mut pods: BTreeMap<String, Vec<DefinitionId>> = BTreeMap::new();
     for queue in queues.into_iter().filter(|queue| !queue.exclusive) {
         pods.entry(short(&queue.node).to_owned())
             .or_default()
@@ -124,7 +124,7 @@ pub(crate) fn record_loss<'a>(
 }
 
 /// The commands that report the queues of a removed node that are not known to be empty and unused.
-pub(crate) fn record_discarded(entry: Broker<'_>, node: &String) -> Result<Vec<Command>> {
+pub(crate) fn record_discarded(entry: RunningServer<'_>, node: &String) -> Result<Vec<Command>> {
     let queues = hosted(entry, std::slice::from_ref(node))?.into_iter();
     let queues = queues
         .filter(|(_, is_idle)| !is_idle)
@@ -138,13 +138,13 @@ fn is_restorable(queue: &Queue) -> bool {
 }
 
 fn displaced(definitions: &Definitions) -> Result<Definitions> {
-    let entries = RuntimeParameterList::DISPLACED.read::<(Id, Value)>(definitions)?;
+    let entries = RuntimeParameterList::DISPLACED.read::<(DefinitionId, Value)>(definitions)?;
     Ok(entries.into_iter().collect())
 }
 
 /// The definitions and bindings of those `queues` that can be declared again.
 fn definitions_of<'a>(
-    entry: Broker<'_>,
+    entry: RunningServer<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
 ) -> Result<Definitions> {
     let queues = queues.into_iter().filter(|queue| is_restorable(queue));
@@ -159,7 +159,7 @@ fn definitions_of<'a>(
 
 /// Records queues in the cluster before they are deleted, so that any later run can declare them again.
 pub(crate) fn save<'a>(
-    entry: Broker<'_>,
+    entry: RunningServer<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
 ) -> Result<Option<Command>> {
     let mut saved = displaced(entry.bookkeeping()?)?;
@@ -175,16 +175,16 @@ pub(crate) fn save<'a>(
 /// The step that recreates, on other nodes, the empty and unused durable classic queues of the
 /// nodes that a scale-in removes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ClassicQueuesMoved {
+pub(crate) struct MoveClassicQueuesStep {
     pub(crate) nodes: Vec<String>,
 }
 
-impl Condition for ClassicQueuesMoved {
+impl StepBehavior for MoveClassicQueuesStep {
     fn name(&self) -> String {
         "classic_queues_moved".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         require!(redeclare(entry)?);
         let saved = displaced(entry.bookkeeping()?)?;
@@ -212,7 +212,7 @@ impl Condition for ClassicQueuesMoved {
                     queue.name.clone(),
                 )];
                 let own = definitions.iter().filter(|(other, _)| match other {
-                    Id::Binding(binding) => binding.target() == id(queue),
+                    DefinitionId::Binding(binding) => binding.target() == id(queue),
                     _ => **other == id(queue),
                 });
                 writes.extend(
@@ -230,21 +230,28 @@ impl Condition for ClassicQueuesMoved {
 }
 
 /// Declares the recorded definitions that are missing, unless their virtual host or exchange was deleted in the meantime.
-fn redeclare(entry: Broker<'_>) -> Assessment {
+fn redeclare(entry: RunningServer<'_>) -> Assessment {
     let bookkeeping = entry.bookkeeping()?;
-    let has_vhost = |vhost: &String| bookkeeping.contains_key(&Id::Vhost(vhost.clone()));
+    let has_vhost = |vhost: &String| bookkeeping.contains_key(&DefinitionId::Vhost(vhost.clone()));
     let mut missing = displaced(bookkeeping)?;
     let sources = missing.keys().filter_map(|id| match id {
-        Id::Binding(binding) => Some(Id::Exchange(binding.vhost.clone(), binding.source.clone())),
+        DefinitionId::Binding(binding) => Some(DefinitionId::Exchange(
+            binding.vhost.clone(),
+            binding.source.clone(),
+        )),
         _ => None,
     });
     let definitions = entry.objects(missing.keys().cloned().chain(sources))?;
     missing.retain(|id, _| {
         let is_possible = match id {
-            Id::Queue(vhost, _) => has_vhost(vhost),
-            Id::Binding(binding) if binding.source.starts_with("amq.") => has_vhost(&binding.vhost),
-            Id::Binding(binding) => definitions
-                .contains_key(&Id::Exchange(binding.vhost.clone(), binding.source.clone())),
+            DefinitionId::Queue(vhost, _) => has_vhost(vhost),
+            DefinitionId::Binding(binding) if binding.source.starts_with("amq.") => {
+                has_vhost(&binding.vhost)
+            }
+            DefinitionId::Binding(binding) => definitions.contains_key(&DefinitionId::Exchange(
+                binding.vhost.clone(),
+                binding.source.clone(),
+            )),
             _ => false,
         };
         is_possible && !definitions.contains_key(id)
@@ -263,14 +270,14 @@ fn redeclare(entry: Broker<'_>) -> Assessment {
 
 /// The step that declares again the queues that were deleted with their nodes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct QueuesRestored {}
+pub(crate) struct RedeclareQueuesStep {}
 
-impl Condition for QueuesRestored {
+impl StepBehavior for RedeclareQueuesStep {
     fn name(&self) -> String {
         "queues_restored".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         if !entry
             .bookkeeping()?

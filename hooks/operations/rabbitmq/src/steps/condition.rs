@@ -4,16 +4,16 @@ use midships_engine::step::{Memory, Verdict};
 use midships_model::rabbitmq::Values;
 
 use crate::Command;
-use crate::cluster::{Cluster, Result};
+use crate::cluster::{ObservedCluster, Result};
 
 pub(crate) type Assessment = Result<Verdict<Command>>;
 
 /// A condition that a step establishes.
-pub(crate) trait Condition {
+pub(crate) trait StepBehavior {
     /// The step's name.
     fn name(&self) -> String;
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment;
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment;
 
     /// How long the step may take, in seconds.
     fn seconds(&self, values: &Values) -> u32 {
@@ -38,7 +38,7 @@ macro_rules! require {
 pub(crate) use require;
 
 /// Waits for some seconds after the step's last action.
-pub(crate) fn pause(cluster: &Cluster<'_>, seconds: i64, why: &str) -> Verdict<Command> {
+pub(crate) fn pause(cluster: &ObservedCluster<'_>, seconds: i64, why: &str) -> Verdict<Command> {
     const SINCE: &str = "paused_since";
     let now = cluster.seen.now.cast_signed();
     let since = cluster.seen.memory.get(SINCE).copied().unwrap_or(now);

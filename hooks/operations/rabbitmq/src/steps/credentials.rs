@@ -2,15 +2,15 @@
 
 use midships_client_kubernetes::Pod;
 use midships_client_rabbitmq::INTERNAL_USER;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, require};
-use crate::agent::{AgentInstruction, Report};
+use super::condition::{Assessment, StepBehavior, require};
+use crate::agent::{AgentInstruction, AgentReport};
 use crate::cli::CliCommand;
-use crate::cluster::{Broker, Cluster};
+use crate::cluster::{ObservedCluster, RunningServer};
 use crate::topology::{difference, full_access};
 use crate::{AdditionalPodQuery, PodCommand};
 
@@ -19,7 +19,7 @@ use crate::{AdditionalPodQuery, PodCommand};
 const ACCESS_ATTEMPTS: usize = 3;
 
 /// Recreates the internal user if it was deleted or its Secret was replaced.
-pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
+pub(crate) fn restore_user(cluster: &ObservedCluster<'_>) -> Assessment {
     let Some(&ordinal) = cluster.matching(|report| report.is_locked_out).first() else {
         return Ok(Verdict::Done);
     };
@@ -35,10 +35,13 @@ pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
 
 /// Grants the hook's internal user full access to every virtual host. Even an administrator needs
 /// permissions in a virtual host to change its queues.
-pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
+pub(crate) fn grant_permissions(broker: RunningServer<'_>) -> Assessment {
     let definitions = broker.bookkeeping()?;
     let needed = definitions.keys().filter_map(|id| match id {
-        Id::Vhost(vhost) => Some(Id::Permission(vhost.clone(), INTERNAL_USER.to_owned())),
+        DefinitionId::Vhost(vhost) => Some(DefinitionId::Permission(
+            vhost.clone(),
+            INTERNAL_USER.to_owned(),
+        )),
         _ => None,
     });
     let missing = needed.filter(|id| {
@@ -54,19 +57,20 @@ pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
 
 /// The step that ensures that the hook can log in to RabbitMQ and manage every virtual host.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct AccessGranted {}
+pub(crate) struct GrantHookAccessStep {}
 
-impl Condition for AccessGranted {
+impl StepBehavior for GrantHookAccessStep {
     fn name(&self) -> String {
         "access_granted".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         require!(restore_user(cluster)?);
         // Do not wait for a cluster that rejects the hook's login or has lost its majority. Waiting
         // would delay the new values or the forced recovery that fix it.
-        let is_blocked =
-            |report: &Report| report.is_locked_out || cluster.lost_majority(&report.record.members);
+        let is_blocked = |report: &AgentReport| {
+            report.is_locked_out || cluster.lost_majority(&report.record.members)
+        };
         let is_failing = |pod: &Pod| cluster.inventory.is_failing(&pod.name);
         match cluster.entry() {
             Err(_) if !cluster.matching(is_blocked).is_empty() => Ok(Verdict::Done),
@@ -79,14 +83,14 @@ impl Condition for AccessGranted {
 /// The step that restarts every node with the Erlang cookie from the Secret. It does not store the
 /// cookie's digest, to keep that out of the journal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct CookieAdopted {}
+pub(crate) struct ApplyErlangCookieStep {}
 
-impl Condition for CookieAdopted {
+impl StepBehavior for ApplyErlangCookieStep {
     fn name(&self) -> String {
         "cookie_adopted".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let cookie = &cluster.report(0)?.secret_cookie;
         for ordinal in 0..cluster.replicas {
             if cluster.report(ordinal)?.secret_cookie != *cookie {
@@ -96,7 +100,7 @@ impl Condition for CookieAdopted {
                 ));
             }
         }
-        let is_outdated = |report: &Report| report.has_data() && report.cookie != *cookie;
+        let is_outdated = |report: &AgentReport| report.has_data() && report.cookie != *cookie;
         let unordered = cluster.matching(|report| is_outdated(report) && !report.record.restart);
         require!(act(
             unordered

@@ -2,28 +2,28 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::condition::{Assessment, Condition, require};
+use super::condition::{Assessment, StepBehavior, require};
 use crate::PodCommand;
-use crate::cluster::Cluster;
+use crate::cluster::ObservedCluster;
 use crate::names::listed;
 use crate::topology::{RuntimeParameterList, difference, is_pruned};
 
 /// The step that creates or updates the `declared` definitions, and deletes the `removed` ones.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct DefinitionsApplied {
-    pub(crate) declared: Vec<(Id, Value)>,
-    pub(crate) removed: Vec<Id>,
+pub(crate) struct ApplyDefinitionsStep {
+    pub(crate) declared: Vec<(DefinitionId, Value)>,
+    pub(crate) removed: Vec<DefinitionId>,
     /// The index of this step among the steps that a long list of definitions is split into.
     #[serde(default)]
     pub(crate) part: usize,
 }
 
-impl Condition for DefinitionsApplied {
+impl StepBehavior for ApplyDefinitionsStep {
     fn name(&self) -> String {
         match self.part {
             0 => "definitions_applied".to_owned(),
@@ -31,14 +31,14 @@ impl Condition for DefinitionsApplied {
         }
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         let ids = self.declared.iter().map(|(id, _)| id).chain(&self.removed);
         let found = entry.objects(ids.cloned())?;
         // A definition is added to the list of hook-managed definitions before it is created, and
         // removed from the list after it is deleted. An interrupted run therefore leaves nothing
         // untracked.
-        let mut owned: BTreeSet<Id> = RuntimeParameterList::OWNED
+        let mut owned: BTreeSet<DefinitionId> = RuntimeParameterList::OWNED
             .read(entry.bookkeeping()?)
             .unwrap_or_default()
             .into_iter()
@@ -89,16 +89,16 @@ impl Condition for DefinitionsApplied {
 
 /// The step that enables the listed feature flags, in order.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct FlagsEnabled {
+pub(crate) struct EnableFeatureFlagsStep {
     pub(crate) flags: Vec<String>,
 }
 
-impl Condition for FlagsEnabled {
+impl StepBehavior for EnableFeatureFlagsStep {
     fn name(&self) -> String {
         "feature_flags_enabled".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         let flags = entry.flags()?;
         let mut missing = self.flags.clone();

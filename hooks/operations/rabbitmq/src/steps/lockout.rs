@@ -6,13 +6,13 @@ use midships_operations_workloads::restart::Stage;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, pause, require};
+use super::condition::{Assessment, StepBehavior, pause, require};
 use super::credentials::{grant_permissions, restore_user};
-use super::replicas::ReplicasAdded;
+use super::replicas::AddReplicasStep;
 use super::restart::stage;
-use crate::agent::{MembershipState, Report, ServerView};
+use crate::agent::{AgentReport, MembershipState, ServerView};
 use crate::cli::CliCommand;
-use crate::cluster::{Cluster, PendingReason};
+use crate::cluster::{ObservedCluster, PendingReason};
 use crate::{AdditionalPodQuery, PodCommand};
 
 /// How long a server must keep rejecting the hook before its pod is replaced, to rule out a slow
@@ -22,15 +22,15 @@ const CONFIRMATION_SECONDS: i64 = 10;
 /// The step that replaces a pod whose management API the hook cannot use. It is done once the API
 /// responds to the hook or the pod is on the current revision.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct UnmanagedPodReplaced {
+pub(crate) struct ReplaceUnmanagedPodStep {
     pub(crate) ordinal: u32,
-    pub(crate) growth: ReplicasAdded,
+    pub(crate) growth: AddReplicasStep,
 }
 
 /// Finds a node that is joining a cluster of two running members, and whose management API the hook
 /// may be able to use. Once it has queue replicas, either member can restart without a loss of
 /// quorum.
-fn third_node(cluster: &Cluster<'_>, members: &[String], joining: &[u32]) -> Option<u32> {
+fn third_node(cluster: &ObservedCluster<'_>, members: &[String], joining: &[u32]) -> Option<u32> {
     let running = cluster.matching(|report| {
         members.contains(&report.record.node) && (report.is_locked_out || report.server.is_some())
     });
@@ -45,12 +45,12 @@ fn third_node(cluster: &Cluster<'_>, members: &[String], joining: &[u32]) -> Opt
     third.filter(|_| members.len() == 2 && running.len() == 2)
 }
 
-impl Condition for UnmanagedPodReplaced {
+impl StepBehavior for ReplaceUnmanagedPodStep {
     fn name(&self) -> String {
         format!("unmanaged_pod_replaced/{}", self.ordinal)
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let report = cluster.report(self.ordinal)?;
         let members = &report.record.members;
         let pod = match stage(cluster, self.ordinal)? {
@@ -68,7 +68,7 @@ impl Condition for UnmanagedPodReplaced {
         let third = third_node(cluster, members, &joining);
         // Detect a new pod that is waiting to join. It can join a cluster of two only once both
         // members confirm that they do not list it.
-        let is_newcomer = |other: &Report| {
+        let is_newcomer = |other: &AgentReport| {
             other.ordinal < cluster.replicas && other.record.role == MembershipState::Blank
         };
         let blocks_repair = members.iter().any(|node| cluster.is_blank(node))

@@ -5,29 +5,29 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
 use super::classic;
-use super::condition::{Assessment, Condition, pause, require};
+use super::condition::{Assessment, StepBehavior, pause, require};
 use super::credentials::restore_user;
-use super::replicas::ReplicasRemoved;
+use super::replicas::RemoveReplicasStep;
 use super::restart::explain_critical;
 use crate::agent::{AgentInstruction, NodeMode};
 use crate::cli::CliCommand;
-use crate::cluster::{Cluster, PendingReason};
+use crate::cluster::{ObservedCluster, PendingReason};
 use crate::names::short;
 use crate::{Command, PodCommand, PodQuery};
 
 /// The step that lets only pods below an ordinal limit join the cluster, and cancels the removal of
 /// any node that the values keep.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct JoinsLimited {
+pub(crate) struct LimitJoinsStep {
     pub(crate) limit: Option<u32>,
 }
 
-impl Condition for JoinsLimited {
+impl StepBehavior for LimitJoinsStep {
     fn name(&self) -> String {
         "joins_limited".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let leaving =
             cluster.matching(|report| report.has_data() && report.record.mode == NodeMode::Leaving);
         let kept = leaving
@@ -56,17 +56,17 @@ impl Condition for JoinsLimited {
 
 /// The scale-in step that stops a node and removes it from the cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct NodeRemoved {
-    pub(crate) evacuation: ReplicasRemoved,
+pub(crate) struct RemoveNodeStep {
+    pub(crate) evacuation: RemoveReplicasStep,
     pub(crate) discards_messages: bool,
 }
 
-impl Condition for NodeRemoved {
+impl StepBehavior for RemoveNodeStep {
     fn name(&self) -> String {
         format!("node_removed/{}", short(&self.evacuation.node))
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let (entry, node) = (cluster.entry()?, &self.evacuation.node);
         if !entry.server.lists(node) {
             return Ok(Verdict::Done);
@@ -134,16 +134,16 @@ impl Condition for NodeRemoved {
 /// The step that removes a member that lost its data from the cluster, so that its pod can join as
 /// a new node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct NodeForgotten {
+pub(crate) struct ForgetNodeStep {
     pub(crate) ordinal: u32,
 }
 
-impl Condition for NodeForgotten {
+impl StepBehavior for ForgetNodeStep {
     fn name(&self) -> String {
         format!("node_forgotten/{}", self.ordinal)
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let (entry, node) = (cluster.entry()?, cluster.names.node(self.ordinal));
         if !entry.server.lists(&node) || cluster.report(self.ordinal)?.has_data() {
             return Ok(Verdict::Done);
@@ -162,16 +162,16 @@ impl Condition for NodeForgotten {
 
 /// The step that waits until the listed nodes are running and verified as cluster members.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct NodesJoined {
+pub(crate) struct AwaitNodesJoinedStep {
     pub(crate) ordinals: Vec<u32>,
 }
 
-impl Condition for NodesJoined {
+impl StepBehavior for AwaitNodesJoinedStep {
     fn name(&self) -> String {
         "nodes_joined".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         require!(restore_user(cluster)?);
         for &ordinal in &self.ordinals {
             let report = cluster.report(ordinal)?;

@@ -7,12 +7,12 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
 use super::classic;
-use super::condition::{Assessment, Condition, pause, require};
+use super::condition::{Assessment, StepBehavior, pause, require};
 use super::credentials::{grant_permissions, restore_user};
 use super::replicas::{id, removal};
 use crate::agent::{AgentInstruction, NodeMode};
 use crate::cli::CliCommand;
-use crate::cluster::{Broker, Cluster, PendingReason, Result, refuse};
+use crate::cluster::{ObservedCluster, PendingReason, Result, RunningServer, refuse};
 use crate::names::listed;
 use crate::{Command, PodCommand};
 
@@ -26,7 +26,7 @@ pub(crate) fn lost_quorum(queue: &Queue, is_lost: impl Fn(&String) -> bool) -> b
 ///
 /// The messages of those queues were lost with their volumes, so deleting them loses nothing more.
 /// Their definitions are saved first, so that they can be declared again.
-fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
+fn purge(entry: RunningServer<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
     let queues = entry.queues()?.iter();
     let (gone, surviving): (Vec<_>, Vec<_>) = queues.partition(|queue| {
         if queue.is_replicated() {
@@ -79,18 +79,18 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
 
 /// The step that removes all queue replicas from the nodes whose volumes were lost.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct LostReplicasRemoved {
+pub(crate) struct RemoveLostReplicasStep {
     pub(crate) ordinals: Vec<u32>,
     /// Whether queues that lost their quorum continue from one surviving replica.
     pub(crate) is_forced: bool,
 }
 
-impl Condition for LostReplicasRemoved {
+impl StepBehavior for RemoveLostReplicasStep {
     fn name(&self) -> String {
         "lost_replicas_removed".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         let mut lost = Vec::new();
         for &ordinal in &self.ordinals {
@@ -140,7 +140,7 @@ impl Condition for LostReplicasRemoved {
 /// The forced recovery step that turns one surviving node into a cluster of its own, which the
 /// other nodes can then join.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct MajorityForced {
+pub(crate) struct ForceMajorityStep {
     pub(crate) survivor: u32,
     /// The pod ordinal and ID of each volume that had data when the user confirmed the forced
     /// recovery, including the volume of the node that is kept.
@@ -148,9 +148,9 @@ pub(crate) struct MajorityForced {
     pub(crate) volumes: Vec<(u32, String)>,
 }
 
-impl MajorityForced {
+impl ForceMajorityStep {
     /// Refuses if the volumes with data are not the confirmed ones, for example because a lost one was restored.
-    fn check_volumes(&self, cluster: &Cluster<'_>) -> Result<()> {
+    fn check_volumes(&self, cluster: &ObservedCluster<'_>) -> Result<()> {
         for (ordinal, _) in &self.volumes {
             cluster.report(*ordinal)?;
         }
@@ -194,7 +194,7 @@ impl MajorityForced {
 
     /// Removes every trace of the other nodes from the one running node that the forced recovery
     /// keeps.
-    fn shrink(&self, cluster: &Cluster<'_>, broker: Broker<'_>) -> Assessment {
+    fn shrink(&self, cluster: &ObservedCluster<'_>, broker: RunningServer<'_>) -> Assessment {
         let node = cluster.names.node(self.survivor);
         require!(grant_permissions(broker)?);
         let queues = broker.queues()?;
@@ -220,12 +220,12 @@ impl MajorityForced {
     }
 }
 
-impl Condition for MajorityForced {
+impl StepBehavior for ForceMajorityStep {
     fn name(&self) -> String {
         "majority_forced".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let report = cluster.report(self.survivor)?;
         if !report.has_data() {
             return Err(cluster.waiting_for(self.survivor, "has lost its data too"));

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::{Queue, QueueType};
 use midships_engine::step::{Memory, Verdict};
 use midships_model::rabbitmq::Values;
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, pause, require};
+use super::condition::{Assessment, StepBehavior, pause, require};
 use crate::cli::CliCommand;
-use crate::cluster::{Broker, Cluster, PendingReason, prefetch};
+use crate::cluster::{ObservedCluster, PendingReason, RunningServer, prefetch};
 use crate::names::{listed, short};
 use crate::redundancy::{can_spare, is_unplaced, keeps_quorum, leader_offset};
 use crate::{AdditionalPodQuery, PodCommand, PodQuery};
@@ -22,8 +22,8 @@ pub(crate) const BATCH: usize = 32;
 /// How many times one run rebalances. An even spread is not always reachable.
 const REBALANCES: u32 = 3;
 
-pub(crate) fn id(queue: &Queue) -> Id {
-    Id::Queue(queue.vhost.clone(), queue.name.clone())
+pub(crate) fn id(queue: &Queue) -> DefinitionId {
+    DefinitionId::Queue(queue.vhost.clone(), queue.name.clone())
 }
 
 fn addition(queue: &Queue, node: &str) -> PodCommand {
@@ -45,8 +45,8 @@ pub(crate) fn removal(queue: &Queue, node: &str) -> PodCommand {
 /// Counts how often each node occurs in `nodes`. The result has only the running members that the
 /// values keep.
 fn tally<'a>(
-    cluster: &Cluster<'_>,
-    entry: Broker<'a>,
+    cluster: &ObservedCluster<'_>,
+    entry: RunningServer<'a>,
     nodes: impl Iterator<Item = &'a String>,
 ) -> BTreeMap<&'a String, usize> {
     let usable = entry
@@ -62,11 +62,11 @@ fn tally<'a>(
 /// The step that adds replicas until every quorum queue and stream has `target` replicas on the
 /// desired nodes, as far as those nodes are running.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct ReplicasAdded {
+pub(crate) struct AddReplicasStep {
     target: usize,
 }
 
-impl ReplicasAdded {
+impl AddReplicasStep {
     pub(crate) fn of(values: &Values) -> Self {
         let target = match values.queues.replicas {
             0 => values.replicas,
@@ -80,7 +80,11 @@ impl ReplicasAdded {
     }
 
     /// Evaluates the step through the management API of one server.
-    pub(super) fn assess_through(self, cluster: &Cluster<'_>, entry: Broker<'_>) -> Assessment {
+    pub(super) fn assess_through(
+        self,
+        cluster: &ObservedCluster<'_>,
+        entry: RunningServer<'_>,
+    ) -> Assessment {
         let queues = entry.queues()?;
         let mut load = tally(
             cluster,
@@ -120,12 +124,12 @@ impl ReplicasAdded {
     }
 }
 
-impl Condition for ReplicasAdded {
+impl StepBehavior for AddReplicasStep {
     fn name(&self) -> String {
         "replicas_added".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         self.assess_through(cluster, cluster.entry()?)
     }
 
@@ -136,16 +140,16 @@ impl Condition for ReplicasAdded {
 
 /// The step that removes all quorum queue and stream replicas from a node that a scale-in removes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ReplicasRemoved {
+pub(crate) struct RemoveReplicasStep {
     pub(crate) node: String,
-    pub(crate) growth: ReplicasAdded,
+    pub(crate) growth: AddReplicasStep,
 }
 
-impl ReplicasRemoved {
+impl RemoveReplicasStep {
     fn shrink_stream(
         &self,
-        cluster: &Cluster<'_>,
-        entry: Broker<'_>,
+        cluster: &ObservedCluster<'_>,
+        entry: RunningServer<'_>,
         stream: &Queue,
     ) -> Assessment {
         let name = id(stream).to_string();
@@ -168,12 +172,12 @@ impl ReplicasRemoved {
     }
 }
 
-impl Condition for ReplicasRemoved {
+impl StepBehavior for RemoveReplicasStep {
     fn name(&self) -> String {
         format!("replicas_removed/{}", short(&self.node))
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         // Check again, because clients may have declared queues since the plan was made.
         require!(self.growth.assess(cluster)?);
         let entry = cluster.entry()?;
@@ -229,14 +233,14 @@ impl Condition for ReplicasRemoved {
 /// The step that rebalances the leaders of quorum queues and streams, until no node leads more than
 /// its share or `REBALANCES` attempts were made.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct LeadersBalanced {}
+pub(crate) struct RebalanceLeadersStep {}
 
-impl Condition for LeadersBalanced {
+impl StepBehavior for RebalanceLeadersStep {
     fn name(&self) -> String {
         "leaders_balanced".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         let replicated = entry.queues()?.iter().filter(|queue| queue.is_replicated());
         let leaders = tally(cluster, entry, replicated.map(|queue| &queue.node));
@@ -260,14 +264,14 @@ impl Condition for LeadersBalanced {
 /// The step that waits for the stream coordinator to have a member on every running node. Until
 /// then, the loss of one node can stop all streams.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct CoordinatorGrown {}
+pub(crate) struct AwaitStreamCoordinatorStep {}
 
-impl Condition for CoordinatorGrown {
+impl StepBehavior for AwaitStreamCoordinatorStep {
     fn name(&self) -> String {
         "coordinator_grown".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         if entry
             .queues()?

@@ -8,13 +8,13 @@ use midships_operations_workloads::restart::{self, Stage};
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, pause, require};
-use super::replicas::ReplicasAdded;
-use crate::cluster::{Cluster, PendingReason, Result};
+use super::condition::{Assessment, StepBehavior, pause, require};
+use super::replicas::AddReplicasStep;
+use crate::cluster::{ObservedCluster, PendingReason, Result};
 use crate::names::{listed, short};
 use crate::{AdditionalPodQuery, PodQuery};
 
-pub(super) fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
+pub(super) fn stage<'a>(cluster: &ObservedCluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
     let names = cluster.names;
     Ok(restart::stage(
         &names.pod(ordinal),
@@ -25,7 +25,7 @@ pub(super) fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>
 }
 
 /// The desired pods on an outdated revision, highest ordinal first.
-pub(crate) fn outdated<'a>(cluster: &Cluster<'a>) -> Result<Vec<(u32, &'a Pod)>> {
+pub(crate) fn outdated<'a>(cluster: &ObservedCluster<'a>) -> Result<Vec<(u32, &'a Pod)>> {
     let mut pods = Vec::new();
     for ordinal in (0..cluster.replicas).rev() {
         if let Stage::Outdated(pod) = stage(cluster, ordinal)? {
@@ -38,7 +38,7 @@ pub(crate) fn outdated<'a>(cluster: &Cluster<'a>) -> Result<Vec<(u32, &'a Pod)>>
 /// Returns a wait whose message says why a node must not stop yet, and what the user can do about
 /// it.
 pub(super) fn explain_critical(
-    cluster: &Cluster<'_>,
+    cluster: &ObservedCluster<'_>,
     ordinal: u32,
     critical: &[String],
 ) -> Assessment {
@@ -80,16 +80,16 @@ pub(super) fn explain_critical(
 /// The step that replaces the outdated pods whose server is down. Such pods count toward no quorum,
 /// so they are evicted together.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct DeadPodsReplaced {
+pub(crate) struct ReplaceDeadPodsStep {
     pub(crate) is_scheduled: bool,
 }
 
-impl Condition for DeadPodsReplaced {
+impl StepBehavior for ReplaceDeadPodsStep {
     fn name(&self) -> String {
         "dead_pods_replaced".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let is_ephemeral = cluster
             .set()
             .is_some_and(|set| set.data == DataVolume::EmptyDir);
@@ -119,17 +119,17 @@ impl Condition for DeadPodsReplaced {
 
 /// The step that restarts one pod onto the current revision, and waits until its node has rejoined.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct NodeRestarted {
+pub(crate) struct RestartNodeStep {
     pub(crate) ordinal: u32,
-    pub(crate) growth: ReplicasAdded,
+    pub(crate) growth: AddReplicasStep,
 }
 
-impl Condition for NodeRestarted {
+impl StepBehavior for RestartNodeStep {
     fn name(&self) -> String {
         format!("node_restarted/{}", self.ordinal)
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let pod = match stage(cluster, self.ordinal)? {
             Stage::Outdated(pod) => pod,
             Stage::Replacing(why) => return Err(PendingReason::Wait(why)),

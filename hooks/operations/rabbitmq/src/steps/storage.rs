@@ -5,22 +5,22 @@ use midships_engine::step::Verdict;
 use midships_operations_workloads::{reset, verdict, volumes};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::Command;
-use crate::cluster::Cluster;
+use crate::cluster::ObservedCluster;
 
 /// The step that expands the PVCs to their new size.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ClaimsExpanded {
+pub(crate) struct ExpandPvcsStep {
     pub(crate) claims: Vec<GrownClaim>,
 }
 
-impl Condition for ClaimsExpanded {
+impl StepBehavior for ExpandPvcsStep {
     fn name(&self) -> String {
         "claims_expanded".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let pods = cluster.pods();
         let expansion = volumes::expand(&self.claims, &cluster.claims(), |pod| {
             volumes::is_down(pod, &pods)
@@ -37,16 +37,16 @@ impl Condition for ClaimsExpanded {
 
 /// The step that deletes the StatefulSet with the old volume size, and keeps its pods running.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct PodsOrphaned {
+pub(crate) struct OrphanPodsStep {
     pub(crate) mebibytes: u64,
 }
 
-impl Condition for PodsOrphaned {
+impl StepBehavior for OrphanPodsStep {
     fn name(&self) -> String {
         "pods_orphaned".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         let pods = cluster.pods();
         Ok(cluster.set().map_or(Verdict::Done, |set| {
             volumes::orphan(
@@ -62,17 +62,17 @@ impl Condition for PodsOrphaned {
 
 /// The step that deletes the StatefulSet and the unbound PVCs that a failed revision left behind.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct StatefulSetReset {
+pub(crate) struct ResetStatefulSetStep {
     pub(crate) orphaned: Vec<String>,
     pub(crate) unbound: Vec<String>,
 }
 
-impl Condition for StatefulSetReset {
+impl StepBehavior for ResetStatefulSetStep {
     fn name(&self) -> String {
         "stateful_set_reset".to_owned()
     }
 
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+    fn assess(&self, cluster: &ObservedCluster<'_>) -> Assessment {
         Ok(verdict::map(
             reset::assess(&self.orphaned, &self.unbound, cluster.inventory),
             Command::from,

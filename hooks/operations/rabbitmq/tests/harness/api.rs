@@ -1,10 +1,10 @@
 //! The simulator's responses to queries and commands. A command that a real cluster would accept but suffer from is a violation.
 
-use midships_client_kubernetes::inventory::{Change, Inventory, Member, Volume, Workload};
+use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
 use midships_client_kubernetes::{
-    self as kubernetes, Claim, ConfigMap, DataVolume, Pod, StatefulSet,
+    self as kubernetes, ConfigMap, DataVolume, Pod, Pvc, StatefulSet,
 };
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_client_rabbitmq::{FeatureFlag, Queue, QueueType};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
@@ -33,7 +33,7 @@ fn nodes(ordinals: impl IntoIterator<Item = u32>) -> Vec<String> {
 }
 
 impl Simulator {
-    fn inventory(&self) -> Inventory {
+    fn inventory(&self) -> ReleaseInventory {
         let names = names();
         let workloads = self.set.iter().map(|values| Workload {
             set: StatefulSet {
@@ -73,16 +73,16 @@ impl Simulator {
             was_ready: self.is_ready(ordinal),
         });
         let volumes = self.disks.iter().map(|(&ordinal, disk)| Volume {
-            claim: Claim {
+            claim: Pvc {
                 name: format!("data-{}", names.pod(ordinal)),
                 uid: ordinal.to_string(),
                 requested: Some(disk.mebibytes << 20),
                 capacity: Some(disk.mebibytes << 20),
-                ..Claim::default()
+                ..Pvc::default()
             },
             ..Volume::default()
         });
-        Inventory {
+        ReleaseInventory {
             workloads: workloads.collect(),
             members: members.collect(),
             volumes: volumes.collect(),
@@ -117,7 +117,7 @@ impl Simulator {
     }
 
     fn inspect(&self, ordinal: u32, inspection: &Inspection) -> Answer {
-        let select = |keep: &dyn Fn(&Id) -> bool| {
+        let select = |keep: &dyn Fn(&DefinitionId) -> bool| {
             let kept = self.definitions.iter().filter(|(id, _)| keep(id));
             Answer::Definitions(
                 kept.map(|(id, fields)| (id.clone(), fields.clone()))
@@ -126,12 +126,12 @@ impl Simulator {
         };
         match inspection {
             Inspection::Bookkeeping => select(&|id| match id {
-                Id::Permission(_, user) => user == "midships",
-                _ => matches!(id, Id::Vhost(_) | Id::Parameter(_)),
+                DefinitionId::Permission(_, user) => user == "midships",
+                _ => matches!(id, DefinitionId::Vhost(_) | DefinitionId::Parameter(_)),
             }),
             Inspection::Objects(ids) => select(&|id| ids.contains(id)),
             Inspection::Bindings(queues) => select(
-                &|id| matches!(id, Id::Binding(binding) if queues.contains(&binding.target())),
+                &|id| matches!(id, DefinitionId::Binding(binding) if queues.contains(&binding.target())),
             ),
             Inspection::BusyQueues => Answer::Queues(
                 self.queue_list()
@@ -255,8 +255,8 @@ impl Simulator {
     fn delete_queue(&mut self, name: &str) {
         self.queues.remove(name);
         self.definitions.retain(|id, _| match id {
-            Id::Queue(_, queue) => queue != name,
-            Id::Binding(binding) => binding.destination != name,
+            DefinitionId::Queue(_, queue) => queue != name,
+            DefinitionId::Binding(binding) => binding.destination != name,
             _ => true,
         });
     }
@@ -376,7 +376,7 @@ impl Simulator {
             }
             PodCommand::Cli(command) => self.run_cli(ordinal, command)?,
             PodCommand::Declare(id, fields) => {
-                if let Id::Queue(_, name) = id
+                if let DefinitionId::Queue(_, name) = id
                     && !self.queues.contains_key(name)
                 {
                     let kind = serde_json::from_value(fields["arguments"]["x-queue-type"].clone())
@@ -384,7 +384,7 @@ impl Simulator {
                     self.add_queue(name, kind, &[ordinal], 0);
                 }
                 let stored = match id {
-                    Id::Vhost(_) => serde_json::json!({ "metadata": fields }),
+                    DefinitionId::Vhost(_) => serde_json::json!({ "metadata": fields }),
                     _ => fields.clone(),
                 };
                 self.definitions.insert(id.clone(), stored);
@@ -398,7 +398,7 @@ impl Simulator {
                 )?;
                 self.delete_queue(name);
             }
-            PodCommand::Delete(Id::Queue(_, name)) => self.delete_queue(name),
+            PodCommand::Delete(DefinitionId::Queue(_, name)) => self.delete_queue(name),
             PodCommand::Delete(id) => drop(self.definitions.remove(id)),
             PodCommand::AddReplica(_, name, node) => self.add_replica(name, node)?,
             PodCommand::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,

@@ -8,7 +8,7 @@ use midships_engine::runner::plan_once;
 use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::Phase::{self, After, Before};
 use midships_engine::step::{Operation, PlanningOutcome, Step};
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 use midships_model::rabbitmq::version::Version::{V3_13, V4_2, V4_3};
 use midships_operations_rabbitmq::release;
 use serde_json::{from_value, json};
@@ -133,7 +133,7 @@ fn failed_pods_and_volumes() {
     exercise(&release, Before, "recreate_stateful_sets", &[]);
     release.apply();
     exercise(&release, After, "replace_pods", &[]);
-    release.values.persistence.storage.size = Bytes("16Gi".to_owned());
+    release.values.persistence.storage.size = ByteQuantity("16Gi".to_owned());
     exercise(&release, Before, "grow_volumes", &[]);
 }
 

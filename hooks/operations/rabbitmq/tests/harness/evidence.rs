@@ -1,7 +1,7 @@
 //! Missing or outdated evidence does not let a scale-in forget a node.
 
 use midships_client_rabbitmq::QueueType;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::step::Phase;
 use midships_model::rabbitmq::version::Version::V4_3;
 use serde_json::json;
@@ -78,7 +78,7 @@ fn self_healing_keeps_a_member_whose_retained_messages_are_unknown() {
 fn an_unreadable_list_of_displaced_queues_is_kept() {
     let mut release = shrinking();
     let (list, fields) = (
-        Id::Parameter("midships-displaced-queues".to_owned()),
+        DefinitionId::Parameter("midships-displaced-queues".to_owned()),
         json!({"value": "[{"}),
     );
     release.edit(|cluster| cluster.definitions.insert(list.clone(), fields.clone()));

@@ -3,7 +3,7 @@
 use midships_client_rabbitmq::Node;
 use midships_model::rabbitmq::version::Version::V4_3;
 use midships_operations_rabbitmq::agent::{MembershipState, Server};
-use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
+use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
 
 use crate::helm::Release;
 use crate::seeds::play_sample;
@@ -104,7 +104,7 @@ fn a_joining_node_that_comes_up_alone_starts_over() {
     };
     assert_eq!(
         situation.decide(),
-        Decision::Become(MembershipState::Removed)
+        FormationDecision::Become(MembershipState::Removed)
     );
 }
 

@@ -3,14 +3,14 @@
 use std::sync::{Arc, Mutex};
 
 use midships_client_rabbitmq::QueueType;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::repair::{self, HealingOutcome};
 use midships_engine::runner;
 use midships_engine::simulation::{Fault, SharedState, SharedStateHandle, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{self, Values};
-use midships_operations_rabbitmq::Desired;
+use midships_operations_rabbitmq::DesiredRelease;
 use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 use serde_json::json;
@@ -33,9 +33,9 @@ fn erased(operations: &[RabbitmqOperation]) -> Vec<&dyn Operation<Step = Rabbitm
     operations.iter().map(|operation| operation as _).collect()
 }
 
-pub fn binding() -> Id {
+pub fn binding() -> DefinitionId {
     let fields = json!({"vhost": "/", "source": "amq.topic", "destination": "classic", "destination_type": "queue"});
-    Id::of("bindings", &fields).unwrap()
+    DefinitionId::of("bindings", &fields).unwrap()
 }
 
 impl Release {
@@ -109,13 +109,13 @@ impl Release {
         ground.performed + ground.journal_writes
     }
 
-    pub fn desired(&self) -> Desired {
+    pub fn desired(&self) -> DesiredRelease {
         let file: rabbitmq::Desired = serde_json::from_value(json!({
             "format": 1, "chart": "rabbitmq", "chartVersion": "0.1.0", "release": "mq", "namespace": "shop", "fullName": "mq",
             "templates": {"server": format!("{:?}", template(&self.values))}, "values": self.values,
         }))
         .unwrap();
-        Desired::new(&file, Some(self.revision), self.cluster().secret_cookie)
+        DesiredRelease::new(&file, Some(self.revision), self.cluster().secret_cookie)
     }
 
     pub fn apply(&self) {

@@ -1,10 +1,10 @@
 //! Whole upgrades, with their refusals.
 
 use midships_client_rabbitmq::QueueType;
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::repair::HealingOutcome;
 use midships_engine::step::Phase;
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 use midships_model::rabbitmq::topology::Topology;
 use midships_model::rabbitmq::version::Version::{V3_13, V4_2, V4_3};
 use serde_json::{from_value, json};
@@ -65,7 +65,7 @@ fn version_upgrades_follow_the_supported_path() {
     release.values.version = V4_3;
     assert!(release.refusal().contains("\"4.2\" first"));
     release.values.version = V4_2;
-    let policy = Id::Policy("/".to_owned(), "ha".to_owned());
+    let policy = DefinitionId::Policy("/".to_owned(), "ha".to_owned());
     release.edit(|cluster| {
         cluster
             .definitions
@@ -90,7 +90,7 @@ fn version_upgrades_follow_the_supported_path() {
 #[test]
 fn immutable_fields_are_refused() {
     let mut release = Release::running(1, V4_3);
-    release.values.persistence.storage.size = Bytes("1Gi".to_owned());
+    release.values.persistence.storage.size = ByteQuantity("1Gi".to_owned());
     assert!(release.refusal().contains("persistence.storage.size"));
     release
         .values
@@ -186,7 +186,7 @@ fn removing_the_topology_keeps_messages_and_undeclared_objects() {
     release.values.topology.users =
         from_value(json!([{"name": "app", "secretName": "app"}])).unwrap();
     release.upgrade().unwrap();
-    let user = Id::User("app".to_owned());
+    let user = DefinitionId::User("app".to_owned());
     assert!(release.cluster().definitions.contains_key(&user));
     release.values.topology = Topology::default();
     release.upgrade().unwrap();
@@ -201,7 +201,7 @@ fn the_administrator_keeps_access_to_a_removed_virtual_host() {
     release.upgrade().unwrap();
     release.values.topology.vhosts.clear();
     release.upgrade().unwrap();
-    let access = Id::Permission("shop".to_owned(), "admin".to_owned());
+    let access = DefinitionId::Permission("shop".to_owned(), "admin".to_owned());
     assert!(release.cluster().definitions.contains_key(&access));
 }
 

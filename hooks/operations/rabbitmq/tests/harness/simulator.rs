@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::definitions::{DefinitionId, Definitions};
 use midships_client_rabbitmq::{Node, QueueType};
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
-use midships_operations_rabbitmq::agent::{MembershipState, Mode, Record, Report, Server};
-use midships_operations_rabbitmq::formation::{Decision, FormationInputs};
-use midships_operations_rabbitmq::{Names, compatibility};
+use midships_operations_rabbitmq::agent::{AgentReport, MembershipState, Mode, Record, Server};
+use midships_operations_rabbitmq::formation::{FormationDecision, FormationInputs};
+use midships_operations_rabbitmq::{NodeNames, compatibility};
 use serde_json::json;
 
 /// An image tag whose server never starts.
@@ -23,8 +23,8 @@ pub const LOCKING: &str = "locking";
 const BOOT: u64 = 2;
 pub const CATCH_UP: u64 = 6;
 
-pub fn names() -> Names {
-    Names {
+pub fn names() -> NodeNames {
+    NodeNames {
         stateful_set: "mq-server".to_owned(),
         domain: "mq-nodes.shop.svc.cluster.local".to_owned(),
     }
@@ -110,7 +110,7 @@ pub struct Simulator {
     /// The deprecated features that clients use.
     pub deprecated: Vec<String>,
     /// The queues that the hook has reported as emptied.
-    pub reported: BTreeSet<Id>,
+    pub reported: BTreeSet<DefinitionId>,
     /// How many quorum-critical nodes the hook has stopped, including those for which it could not have waited.
     pub outages: u32,
     /// Counts down at each point between two requests of a command. At 0, the hook has lost its connection.
@@ -223,7 +223,7 @@ impl Simulator {
             .collect()
     }
 
-    pub fn report(&mut self, ordinal: u32) -> Report {
+    pub fn report(&mut self, ordinal: u32) -> AgentReport {
         let (names, pod) = (names(), &self.pods[&ordinal]);
         let node = |&other: &u32| Node {
             name: names.node(other),
@@ -244,7 +244,7 @@ impl Simulator {
         } else if is_locked_out {
             disk.record.remember_series(pod.template.0);
         }
-        Report {
+        AgentReport {
             ordinal,
             record: disk.record.clone(),
             server,
@@ -270,7 +270,7 @@ impl Simulator {
         let fields =
             json!({"durable": true, "auto_delete": false, "arguments": {"x-queue-type": kind}});
         self.definitions
-            .insert(Id::Queue("/".to_owned(), name.to_owned()), fields);
+            .insert(DefinitionId::Queue("/".to_owned(), name.to_owned()), fields);
     }
 
     pub fn lose_disk(&mut self, ordinal: u32) {
@@ -365,9 +365,9 @@ impl Simulator {
         }
     }
 
-    fn apply(&mut self, ordinal: u32, decision: Decision) {
-        let is_erased =
-            matches!(decision, Decision::Initialize(_)) && self.disks[&ordinal].data.is_some();
+    fn apply(&mut self, ordinal: u32, decision: FormationDecision) {
+        let is_erased = matches!(decision, FormationDecision::Initialize(_))
+            && self.disks[&ordinal].data.is_some();
         self.forbid(
             is_erased && self.members.contains(&ordinal),
             "a member's data was set aside",
@@ -376,18 +376,21 @@ impl Simulator {
             self.pods.get_mut(&ordinal).unwrap(),
             self.disks.get_mut(&ordinal).unwrap(),
         );
-        pod.admits_clients = decision == Decision::Serve;
+        pod.admits_clients = decision == FormationDecision::Serve;
         match decision {
-            Decision::Serve | Decision::Run(_) if pod.process != Process::Stopped => {}
-            Decision::Serve | Decision::Run(_) => pod.process = Process::Booting(self.second),
-            Decision::Hold(_) => pod.process = Process::Stopped,
-            Decision::Become(role) => disk.record.role = role,
-            Decision::Initialize(record) => {
+            FormationDecision::Serve | FormationDecision::Run(_)
+                if pod.process != Process::Stopped => {}
+            FormationDecision::Serve | FormationDecision::Run(_) => {
+                pod.process = Process::Booting(self.second)
+            }
+            FormationDecision::Hold(_) => pod.process = Process::Stopped,
+            FormationDecision::Become(role) => disk.record.role = role,
+            FormationDecision::Initialize(record) => {
                 (disk.record, disk.data) = (record, None);
                 disk.cookie.clone_from(&self.secret_cookie);
                 pod.process = Process::Booting(self.second);
             }
-            Decision::Restart => {
+            FormationDecision::Restart => {
                 (pod.process, disk.record.restart) = (Process::Stopped, false);
                 if let Some(cookie) = disk.record.next_cookie.take() {
                     disk.cookie = cookie;
@@ -435,7 +438,7 @@ impl Simulator {
             });
             self.forbid(has_survivor, "a second cluster was created");
             self.members = [ordinal].into();
-            self.definitions = [(Id::Vhost("/".to_owned()), json!({}))].into();
+            self.definitions = [(DefinitionId::Vhost("/".to_owned()), json!({}))].into();
             if version < Version::V4_2 {
                 self.disabled_flags = ["khepri_db", "stable"].into();
             }

@@ -1,6 +1,6 @@
 //! Upgrades of clusters that are large, in use or misconfigured.
 
-use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::definitions::DefinitionId;
 use midships_engine::step::Phase;
 use midships_model::rabbitmq::version::Version::{V3_13, V4_2, V4_3};
 use serde_json::{from_value, json};
@@ -8,8 +8,8 @@ use serde_json::{from_value, json};
 use crate::helm::Release;
 use crate::simulator::{CRASHING, LOCKING, Process};
 
-fn classic() -> Id {
-    Id::Queue("/".to_owned(), "classic".to_owned())
+fn classic() -> DefinitionId {
+    DefinitionId::Queue("/".to_owned(), "classic".to_owned())
 }
 
 #[test]

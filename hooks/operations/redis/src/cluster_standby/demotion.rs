@@ -6,14 +6,14 @@ use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    DRAINED, Dataset, HANDOVER, INTENT, PROMOTED, PROMOTION, SEALED, STATUS, STOP, ShardServer,
+    DRAINED, HANDOVER, INTENT, PROMOTED, PROMOTION, SEALED, STATUS, STOP, ShardServer, SiteDataset,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::command::{SiteCommand, remove, set};
 use super::site::{Assessment, ClusterSite, RespondingServer};
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 
 /// Stops the writes of every server. Replicas are included, because a failover could promote one.
 pub(super) fn writes_stopped(site: &ClusterSite, fence: u64, seen: &Observation) -> Assessment {
@@ -73,7 +73,10 @@ pub(super) fn handover_recorded(
     if site.record(seen)?.handover.is_some_and(|it| it.id == id) {
         return Ok(Verdict::Done);
     }
-    let (mut handover, landscape) = (Dataset::default(), View::new(seen).answering(&site.shards));
+    let (mut handover, landscape) = (
+        SiteDataset::default(),
+        ObservationReader::new(seen).answering(&site.shards),
+    );
     handover.id = id;
     if landscape.owned().len() == SLOTS {
         for master in landscape

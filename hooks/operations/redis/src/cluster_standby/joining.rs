@@ -9,7 +9,7 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::site::{Assessment, ClusterSite, RespondingServer};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{ServerClusterView, View};
+use crate::view::{ObservationReader, ServerClusterView};
 
 /// Makes each promoted master give up the slots that are not assigned to its shard. A server claims
 /// every slot in which it has a key, so a stray key could otherwise take a slot from the shard that
@@ -19,7 +19,10 @@ pub(super) fn stray_slots_dropped(
     slots: &[ShardSlots],
     seen: &Observation,
 ) -> Assessment {
-    let (landscape, mut orders) = (View::new(seen).landscape(&masters.shards)?, Vec::new());
+    let (landscape, mut orders) = (
+        ObservationReader::new(seen).landscape(&masters.shards)?,
+        Vec::new(),
+    );
     for (shard, master) in landscape.numbered() {
         let own = slots.iter().find(|it| it.shard == shard);
         let stray = own
@@ -45,13 +48,21 @@ pub(super) fn is_left_over(one: RespondingServer, seen: &Observation) -> bool {
         }
         .is_alone()
     };
-    one.is_standby() || (one.has_keys() && View::new(seen).nodes(one.server).is_ok_and(is_alone))
+    one.is_standby()
+        || (one.has_keys()
+            && ObservationReader::new(seen)
+                .nodes(one.server)
+                .is_ok_and(is_alone))
 }
 
 /// Whether the servers other than those in `pods` together own every hash slot.
 pub(super) fn others_serve(site: &ClusterSite, pods: &[String], seen: &Observation) -> bool {
     let others = site.only(|server| !pods.contains(&server.pod));
-    View::new(seen).answering(&others.shards).owned().len() == SLOTS
+    ObservationReader::new(seen)
+        .answering(&others.shards)
+        .owned()
+        .len()
+        == SLOTS
 }
 
 /// Restarts servers without their data, because only an empty node can become a replica.

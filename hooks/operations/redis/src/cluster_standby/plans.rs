@@ -5,7 +5,7 @@ use midships_client_redis::{SLOTS, Slots};
 use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ACCEPTED, Dataset, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP,
+    ACCEPTED, FIRST_FENCE, HANDOVER, INTENT, PROMOTED, PROMOTION, Record, STATUS, STOP, SiteDataset,
 };
 
 use super::command::{remove, set};
@@ -15,13 +15,13 @@ use super::promotion::{describe, masters_restarted, newest_copy};
 use super::saving::baselines;
 use super::site::{BACK_OFF_SECONDS, ClusterSite, RespondingServer};
 use super::step::{SiteStep, StepGoal};
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::layout;
 use crate::query::{Observation, Query};
 use crate::shard_slots::ShardSlots;
 use crate::steps::RedisStep;
 use crate::steps::condition::PendingReason;
-use crate::view::{View, ask_config_map, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_config_map, ask_stateful_sets};
 
 const ROLE: &str = "replication.role";
 /// How long a plan waits for servers that are restarting.
@@ -38,7 +38,7 @@ pub(super) enum SiteOperationKind {
 
 pub(super) struct SiteOperation {
     pub plan: SiteOperationKind,
-    pub desired: Desired,
+    pub desired: DesiredRelease,
     pub site: ClusterSite,
     pub phase: Phase,
 }
@@ -88,7 +88,7 @@ impl SiteOperation {
         if self.phase == Phase::Before {
             let shards = self
                 .desired
-                .standing(View::new(seen).stateful_sets(&site.cluster)?);
+                .standing(ObservationReader::new(seen).stateful_sets(&site.cluster)?);
             // Keep desired shards that have no StatefulSet, because an earlier attempt may have
             // deleted it for Helm to recreate.
             let missing = site
@@ -107,7 +107,7 @@ impl SiteOperation {
         Ok(self.phase == Phase::Before
             && growth::is_rollback(
                 self.desired.revision,
-                View::new(seen).config_map(&self.desired.after_config_map())?,
+                ObservationReader::new(seen).config_map(&self.desired.after_config_map())?,
             ))
     }
 
@@ -180,7 +180,7 @@ impl SiteOperation {
         }
         let (site, id) = (site.responding(seen), attempt(seen));
         let has_standby = site.members(seen).any(RespondingServer::is_standby);
-        let owned = View::new(seen).answering(&site.shards).owned();
+        let owned = ObservationReader::new(seen).answering(&site.shards).owned();
         let records = site.recorder("recoverable", seen)?.is_some();
         let goals = match record
             .handover
@@ -294,7 +294,11 @@ impl SiteOperation {
             // promotion to the post-upgrade Job.
             return Ok(Vec::new());
         };
-        let is_whole = View::new(seen).answering(&self.site.shards).owned().len() == SLOTS;
+        let is_whole = ObservationReader::new(seen)
+            .answering(&self.site.shards)
+            .owned()
+            .len()
+            == SLOTS;
         if !self.site.is_being_promoted(seen) || (is_whole && record.promotion.is_none()) {
             return self.cancel_demotion(&record, seen);
         }
@@ -398,7 +402,7 @@ impl SiteOperation {
 
 /// The steps that form a Redis Cluster from the standby servers that hold `copy`, the dataset
 /// chosen for the promotion.
-fn form(site: &ClusterSite, copy: &Dataset) -> Vec<SiteStep> {
+fn form(site: &ClusterSite, copy: &SiteDataset) -> Vec<SiteStep> {
     let masters = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     let known: Option<Vec<Slots>> = copy
         .holders

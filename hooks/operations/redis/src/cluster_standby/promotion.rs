@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use midships_client_redis::site_role::RoleChangeCommand;
 use midships_engine::step::{Problem, Verdict};
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Dataset, INTENT, ORIGIN, PROMOTION, Record, STOP, ShardServer, Stop, StopResponse,
+    ANNOUNCED, INTENT, ORIGIN, PROMOTION, Record, STOP, ShardServer, SiteDataset, Stop,
+    StopResponse,
 };
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -16,7 +17,7 @@ use super::site::{
 };
 use crate::query::Observation;
 use crate::steps::condition::PendingReason;
-use crate::view::{ServerClusterView, View};
+use crate::view::{ObservationReader, ServerClusterView};
 
 /// How long the standby's replication process (the feeder) may take to acknowledge a request.
 /// `SERVER_SECONDS` is how long a server may be unresponsive before another one replaces it.
@@ -109,8 +110,8 @@ pub(super) fn newest_copy(
     site: &ClusterSite,
     record: &Record,
     seen: &Observation,
-) -> Option<Dataset> {
-    let mut copy = Dataset::default();
+) -> Option<SiteDataset> {
+    let mut copy = SiteDataset::default();
     let chains: BTreeSet<_> = site
         .members(seen)
         .filter_map(RespondingServer::stream)
@@ -155,8 +156,8 @@ pub(super) fn newest_copy(
 /// A shard without that chain uses a server with keys of unknown origin, as after a reinstall on
 /// retained volumes. It uses an empty server only if the user has accepted the loss with
 /// `discardLostSlots`.
-fn partial_copy(site: &ClusterSite, record: &Record, seen: &Observation) -> Option<Dataset> {
-    let mut copy = Dataset::default();
+fn partial_copy(site: &ClusterSite, record: &Record, seen: &Observation) -> Option<SiteDataset> {
+    let mut copy = SiteDataset::default();
     let streams = site.members(seen).filter_map(RespondingServer::stream);
     let found = match streams.map(|it| it.chain).max() {
         Some(chain) => {
@@ -309,7 +310,7 @@ fn choose(
         site.members(seen).any(RespondingServer::is_loading),
     );
     let copy = if let Some(holders) = exact {
-        let mut copy = Dataset::default();
+        let mut copy = SiteDataset::default();
         (copy.chain, copy.time, copy.is_exact, copy.holders) =
             (stopped.chain.clone(), stopped.time, true, holders);
         Some(copy)
@@ -350,7 +351,7 @@ fn choose(
 }
 
 /// Describes the promoted data for the log and the status.
-pub(super) fn describe(copy: &Dataset) -> String {
+pub(super) fn describe(copy: &SiteDataset) -> String {
     match copy
         .time
         .and_then(|time| jiff::Timestamp::from_microsecond(time).ok())
@@ -393,7 +394,7 @@ fn promote(one: RespondingServer) -> Option<SiteCommand> {
 
 /// When a partial demotion is reversed, takes the servers that are still cluster nodes out of the
 /// old cluster. This must finish before any server of the new cluster starts.
-fn old_cluster_dissolved(site: &ClusterSite, copy: &Dataset, seen: &Observation) -> Assessment {
+fn old_cluster_dissolved(site: &ClusterSite, copy: &SiteDataset, seen: &Observation) -> Assessment {
     let holders = site.only(|server| copy.holders.iter().any(|it| it.pod == server.pod));
     if !copy.chain.is_empty() || !holders.members(seen).any(RespondingServer::is_standby) {
         return Ok(Verdict::Done);
@@ -403,7 +404,7 @@ fn old_cluster_dissolved(site: &ClusterSite, copy: &Dataset, seen: &Observation)
         if one.is_loading() {
             return Ok(wait(format!("pod {} is loading its data", one.server.pod)));
         }
-        let nodes = View::new(seen).nodes(one.server)?;
+        let nodes = ObservationReader::new(seen).nodes(one.server)?;
         if !(ServerClusterView {
             server: one.server,
             nodes,

@@ -15,16 +15,16 @@ use crate::query::Observation;
 /// The number of RDB saves that a server had started when the demotion was planned. Only later
 /// saves prove that its disk has room.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(super) struct SaveBaseline {
+pub(super) struct RdbSaveCountBaseline {
     run_id: String,
     saves: u64,
 }
 
 /// Each server's count of RDB saves at planning time, keyed by pod name.
-pub(super) type SaveBaselines = BTreeMap<String, SaveBaseline>;
+pub(super) type SaveBaselines = BTreeMap<String, RdbSaveCountBaseline>;
 
-fn baseline(one: RespondingServer) -> SaveBaseline {
-    SaveBaseline {
+fn baseline(one: RespondingServer) -> RdbSaveCountBaseline {
+    RdbSaveCountBaseline {
         run_id: one.info.text("run_id").unwrap_or_default().to_owned(),
         saves: one.info.value("rdb_saves").unwrap_or(0),
     }

@@ -14,10 +14,10 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
 use super::command::{ConfigMapEntries, SiteCommand};
-use crate::desired::{Desired, Server, Shard};
+use crate::desired::{DesiredRelease, Server, Shard};
 use crate::query::{Answer, Observation, Query};
 use crate::steps::condition::PendingReason;
-use crate::view::{View, ask_config_map};
+use crate::view::{ObservationReader, ask_config_map};
 use crate::vocabulary::Command;
 
 pub(super) type Assessment = Result<Verdict<SiteCommand>, PendingReason>;
@@ -29,7 +29,7 @@ pub(super) const BACK_OFF_SECONDS: u64 = 300;
 
 /// A hash of the values that the standby's replication process (the feeder) reads at startup.
 #[must_use]
-pub fn configuration(desired: &Desired, replication: &ClusterReplication) -> String {
+pub fn configuration(desired: &DesiredRelease, replication: &ClusterReplication) -> String {
     let ClusterReplication {
         source,
         primary_release,
@@ -145,7 +145,7 @@ impl RespondingServer<'_> {
 }
 
 impl ClusterSite {
-    pub(super) fn of(desired: &Desired, replication: &ClusterReplication) -> Self {
+    pub(super) fn of(desired: &DesiredRelease, replication: &ClusterReplication) -> Self {
         Self {
             cluster: desired.full_name.clone(),
             role: replication.role,
@@ -262,7 +262,7 @@ impl ClusterSite {
     /// Reads the site's promotion and demotion state from its ConfigMap. Returns `None` if the
     /// ConfigMap does not exist.
     pub(super) fn stored(&self, seen: &Observation) -> Result<Option<Record>, PendingReason> {
-        Ok(View::new(seen)
+        Ok(ObservationReader::new(seen)
             .config_map(&self.config_map(SUFFIX))?
             .map(|map| Record::read(&map.data)))
     }
@@ -282,7 +282,7 @@ impl ClusterSite {
         entries: &ConfigMapEntries,
         seen: &Observation,
     ) -> Result<bool, PendingReason> {
-        let map = View::new(seen).config_map(&self.config_map(SUFFIX))?;
+        let map = ObservationReader::new(seen).config_map(&self.config_map(SUFFIX))?;
         Ok(entries
             .iter()
             .all(|(key, value)| map.and_then(|map| map.data.get(key)) == value.as_ref()))
@@ -309,14 +309,14 @@ impl ClusterSite {
         key: &str,
         seen: &'a Observation,
     ) -> Result<Option<&'a str>, PendingReason> {
-        let map = View::new(seen).config_map(&self.config_map("recorder"))?;
+        let map = ObservationReader::new(seen).config_map(&self.config_map("recorder"))?;
         Ok(map.and_then(|map| map.data.get(key)).map(String::as_str))
     }
 
     /// Whether the site runs a recorder, which uploads its writes to the bucket. A recorder counts
     /// even before it has reported a status.
     pub(super) fn has_recorder(&self, seen: &Observation) -> Result<bool, PendingReason> {
-        Ok(View::new(seen)
+        Ok(ObservationReader::new(seen)
             .config_map(&self.config_map("recorder"))?
             .is_some())
     }
@@ -325,7 +325,10 @@ impl ClusterSite {
     /// with keys or slots.
     pub(super) fn has_cluster(&self, seen: &Observation) -> bool {
         self.nodes(seen).iter().any(|one| one.has_keys())
-            || !View::new(seen).answering(&self.shards).owned().is_empty()
+            || !ObservationReader::new(seen)
+                .answering(&self.shards)
+                .owned()
+                .is_empty()
     }
 
     pub(super) fn is_being_promoted(&self, seen: &Observation) -> bool {

@@ -1,7 +1,7 @@
 //! Tests of what must not happen to a cluster whatever an operation is at, on a simulated one: each a look or two.
 
-use midships_client_redis::migration::{MigrationPeer, Task};
-use midships_client_redis::{Failover, Request, Slots};
+use midships_client_redis::migration::{MigrationPeer, SlotMigrationTask};
+use midships_client_redis::{FailoverMode, Request, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{
     Direction, Memory, Operation, Phase, PlanningOutcome, Responses, Step, Verdict,
@@ -9,18 +9,18 @@ use midships_engine::step::{
 use midships_model::redis::version::Version;
 
 use crate::configure_servers::ConfigureServers;
-use crate::desired::Desired;
-use crate::place_slots::{MigrationPurpose, PlaceSlots};
+use crate::desired::DesiredRelease;
+use crate::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use crate::query::Observation;
 use crate::restart_nodes::RestartNodes;
-use crate::simulation::{Cluster, desired};
+use crate::simulation::{SimulatedCluster, desired};
 use crate::steps::RedisStep;
-use crate::view::{View, ask_nodes};
+use crate::view::{ObservationReader, ask_nodes};
 use crate::vocabulary::{Command, Query};
 
 /// Asks until nothing is left to ask.
 fn observed(
-    cluster: &mut Cluster,
+    cluster: &mut SimulatedCluster,
     memory: &Memory,
     observe: impl Fn(&Observation) -> Vec<Query>,
 ) -> Observation {
@@ -39,7 +39,7 @@ fn observed(
 
 /// What an operation plans.
 fn planned(
-    cluster: &mut Cluster,
+    cluster: &mut SimulatedCluster,
     operation: &impl Operation<Step = RedisStep>,
 ) -> PlanningOutcome<RedisStep> {
     operation.plan(&observed(cluster, &Memory::new(), |seen| {
@@ -48,7 +48,7 @@ fn planned(
 }
 
 /// What a step concludes when it looks a second time.
-fn judged(cluster: &mut Cluster, step: &RedisStep) -> Verdict<Command> {
+fn judged(cluster: &mut SimulatedCluster, step: &RedisStep) -> Verdict<Command> {
     let mut look = |memory: &Memory| {
         let observe = |seen: &Observation| step.observe(Direction::Doing, seen);
         step.assess(Direction::Doing, &observed(cluster, memory, observe))
@@ -60,7 +60,7 @@ fn judged(cluster: &mut Cluster, step: &RedisStep) -> Verdict<Command> {
 }
 
 /// What is commanded when it is the turn of the master of the first shard to be renewed.
-fn renewing_a_master(cluster: Cluster, wanted: &Desired) -> Verdict<Command> {
+fn renewing_a_master(cluster: SimulatedCluster, wanted: &DesiredRelease) -> Verdict<Command> {
     let mut cluster = cluster.with_new_template();
     let operation = RestartNodes::new(wanted.clone(), Phase::After);
     let PlanningOutcome::Steps(steps) = planned(&mut cluster, &operation) else {
@@ -73,7 +73,7 @@ fn renewing_a_master(cluster: Cluster, wanted: &Desired) -> Verdict<Command> {
 #[test]
 fn a_master_hands_over_before_it_goes_and_only_to_who_has_its_data() {
     let wanted = desired(2, 1);
-    let standing = Cluster::standing(&wanted);
+    let standing = SimulatedCluster::standing(&wanted);
     let late = standing
         .clone()
         .with_late_copy("shop-redis-cluster-shard-0-1", 60_000);
@@ -84,14 +84,15 @@ fn a_master_hands_over_before_it_goes_and_only_to_who_has_its_data() {
     let Verdict::Act { commands, .. } = verdict else {
         panic!("{verdict:?}");
     };
-    let agreed = Request::Failover(Failover::Agreed);
+    let agreed = Request::Failover(FailoverMode::Agreed);
     assert_eq!(commands, [Command::redis(&heir, agreed)]);
 }
 
 #[test]
 fn shards_stay_whose_keys_do_not_fit_into_the_others() {
-    let operation = PlaceSlots::new(desired(2, 0), MigrationPurpose::DrainShards, Phase::Before);
-    let standing = Cluster::standing(&desired(3, 0)).with_keys(
+    let operation =
+        MigrateSlotsOperation::new(desired(2, 0), MigrationPurpose::DrainShards, Phase::Before);
+    let standing = SimulatedCluster::standing(&desired(3, 0)).with_keys(
         "shop-redis-cluster-shard-2-0",
         12_000.try_into().unwrap(),
         100,
@@ -110,12 +111,12 @@ fn shards_stay_whose_keys_do_not_fit_into_the_others() {
 #[test]
 fn a_version_that_cannot_read_what_servers_have_written_is_refused() {
     for (version, is_refused) in [(Version::Redis6_2, true), (Version::Redis8_0, false)] {
-        let wanted = Desired {
+        let wanted = DesiredRelease {
             version,
             ..desired(3, 1)
         };
         let operation = ConfigureServers::new(wanted, Phase::Before);
-        let planning = planned(&mut Cluster::standing(&desired(3, 1)), &operation);
+        let planning = planned(&mut SimulatedCluster::standing(&desired(3, 1)), &operation);
         let found = matches!(planning, PlanningOutcome::Refused(_));
         assert_eq!(found, is_refused, "{version:?} {planning:?}");
     }
@@ -123,8 +124,9 @@ fn a_version_that_cannot_read_what_servers_have_written_is_refused() {
 
 #[test]
 fn shards_without_their_statefulset_do_not_leave() {
-    let operation = PlaceSlots::new(desired(3, 0), MigrationPurpose::DrainShards, Phase::Before);
-    let standing = Cluster::standing(&desired(4, 0));
+    let operation =
+        MigrateSlotsOperation::new(desired(3, 0), MigrationPurpose::DrainShards, Phase::Before);
+    let standing = SimulatedCluster::standing(&desired(4, 0));
     let planning = planned(&mut standing.clone(), &operation);
     assert!(
         matches!(planning, PlanningOutcome::Steps(_)),
@@ -142,7 +144,7 @@ fn shards_without_their_statefulset_do_not_leave() {
 fn nobody_forgets_a_server_that_has_slots_as_far_as_it_knows() {
     let all = desired(3, 0);
     let (staying, leaving) = all.shards.split_at(2);
-    let mut cluster = Cluster::standing(&all);
+    let mut cluster = SimulatedCluster::standing(&all);
     let step = RedisStep::NodesForgotten {
         staying: staying.to_vec(),
         leaving: leaving.to_vec(),
@@ -155,7 +157,7 @@ fn nobody_forgets_a_server_that_has_slots_as_far_as_it_knows() {
     });
     let party = |shard: usize| {
         let server = &all.shards[shard].servers[0];
-        let myself = &View::new(&seen).nodes(server).unwrap().myself;
+        let myself = &ObservationReader::new(&seen).nodes(server).unwrap().myself;
         let party = MigrationPeer {
             id: myself.id.clone(),
             address: server.address.clone(),
@@ -166,7 +168,7 @@ fn nobody_forgets_a_server_that_has_slots_as_far_as_it_knows() {
     };
     let ((from, mut left), (to, _)) = (party(2), party(0));
     while !left.is_empty() {
-        let task = Task {
+        let task = SlotMigrationTask {
             from: from.clone(),
             to: to.clone(),
             slots: left.clone(),

@@ -12,7 +12,7 @@ use crate::check_access::CHECK_ACCESS;
 use crate::check_data::CHECK_DATA;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::condition::Condition;
+use crate::steps::condition::StepBehavior;
 use crate::steps::dead_pods::ReleasePods;
 use crate::survey::OperationTrigger;
 use crate::vocabulary::{Answer, Query};

@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::migration::Task;
+use midships_client_redis::migration::SlotMigrationTask;
 use midships_client_redis::slot_imports::SlotImports;
 use midships_client_redis::{Request, Stage};
 use midships_engine::report::Outcome;
@@ -13,12 +13,12 @@ use midships_engine::step::{Phase, Unanswered};
 use midships_engine::world::CommandFault;
 
 use super::*;
-use crate::place_slots::{MigrationPurpose, PlaceSlots};
+use crate::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// A cluster in which a failed migration stays active until it is canceled.
 #[derive(Clone)]
-struct ImportingCluster(Cluster);
+struct ImportingCluster(SimulatedCluster);
 
 impl ImportingCluster {
     fn active(&mut self) -> impl Iterator<Item = &mut SlotMigration> {
@@ -31,7 +31,7 @@ impl ImportingCluster {
             .filter(|one| matches!(one.stage, Stage::UnderWay | Stage::Failed))
     }
 
-    fn is_busy(&mut self, task: &Task) -> bool {
+    fn is_busy(&mut self, task: &SlotMigrationTask) -> bool {
         self.active().any(|one| {
             one.from
                 .iter()
@@ -121,10 +121,12 @@ impl Simulation for ImportingCluster {
 }
 
 /// Scales from two shards to three.
-fn rebalance(prepare: impl Fn(Cluster) -> Cluster) -> (Outcome, Cluster) {
-    let start = prepare(Cluster::standing(&desired(3, 0)).with_owners(&desired(2, 0)));
+fn rebalance(
+    prepare: impl Fn(SimulatedCluster) -> SimulatedCluster,
+) -> (Outcome, SimulatedCluster) {
+    let start = prepare(SimulatedCluster::standing(&desired(3, 0)).with_owners(&desired(2, 0)));
     let ground = Arc::new(Mutex::new(SharedState::new(ImportingCluster(start))));
-    let operation = PlaceSlots::new(
+    let operation = MigrateSlotsOperation::new(
         desired(3, 0),
         MigrationPurpose::RebalanceSlots,
         Phase::After,

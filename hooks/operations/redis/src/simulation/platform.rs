@@ -1,15 +1,15 @@
 //! Adds Helm and Kubernetes to the simulated servers: pods that never start, unbound and lost
 //! volumes, full servers and ACL users.
 
-use midships_client_kubernetes::inventory::{Change, Inventory, Member, Volume, Workload};
-use midships_client_kubernetes::{self as kubernetes, Claim, DataVolume, Pod, StatefulSet};
-use midships_client_redis::migration::Task;
-use midships_client_redis::{Failover, Information, Link, Request};
+use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
+use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, Pvc, StatefulSet};
+use midships_client_redis::migration::SlotMigrationTask;
+use midships_client_redis::{FailoverMode, Information, Link, Request};
 use midships_engine::journal::hash;
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_model::fields::Bytes;
+use midships_model::fields::ByteQuantity;
 
 use super::*;
 use crate::steps::leaving::PRIORITY;
@@ -64,7 +64,7 @@ impl Values {
         }
     }
 
-    pub(super) fn desired(&self) -> Desired {
+    pub(super) fn desired(&self) -> DesiredRelease {
         let mut wanted = match self.mode {
             Topology::Standalone => single(),
             Topology::Sentinel => watched(self.replicas),
@@ -80,9 +80,9 @@ impl Values {
                 .collect();
         }
         let mut storage = midships_model::redis::Values::default().persistence.storage;
-        storage.size = Bytes(format!("{}Mi", self.volume));
+        storage.size = ByteQuantity(format!("{}Mi", self.volume));
         storage.class_name = self.class.to_owned();
-        Desired {
+        DesiredRelease {
             digest: hash(&format!("{self:?}")),
             settings: [(
                 "maxmemory".to_owned(),
@@ -108,7 +108,7 @@ impl Values {
 /// A release on Kubernetes.
 #[derive(Clone, Debug)]
 pub(super) struct SimulatedKubernetes {
-    pub(super) cluster: Cluster,
+    pub(super) cluster: SimulatedCluster,
     /// The values that Helm applied last.
     pub(super) applied: Values,
     /// Whether new PVCs stay unbound.
@@ -141,7 +141,7 @@ fn declined(why: &str) -> Unanswered {
 impl SimulatedKubernetes {
     /// A release that has been running, with keys, a user and a library.
     pub(super) fn running(values: Values) -> Self {
-        let cluster = Cluster::standing(&values.desired());
+        let cluster = SimulatedCluster::standing(&values.desired());
         let all: BTreeSet<String> = cluster.servers.keys().cloned().collect();
         Self {
             cluster,
@@ -153,7 +153,7 @@ impl SimulatedKubernetes {
 
     /// A namespace before the install.
     pub(super) fn empty(values: Values) -> Self {
-        let mut cluster = Cluster::fresh(&values.desired());
+        let mut cluster = SimulatedCluster::fresh(&values.desired());
         cluster.servers.clear();
         cluster.sentinels.clear();
         cluster.shards.clear();
@@ -286,7 +286,7 @@ impl SimulatedKubernetes {
         self.is_out_of_storage = false;
         let mut pods = std::mem::take(&mut self.stopped);
         if self.applied.class.is_empty() {
-            let needed = Cluster::fresh(&values.desired())
+            let needed = SimulatedCluster::fresh(&values.desired())
                 .pods()
                 .into_iter()
                 .map(|pod| pod.name);
@@ -450,7 +450,7 @@ impl SimulatedKubernetes {
         sets
     }
 
-    fn claims(&self) -> Vec<Claim> {
+    fn claims(&self) -> Vec<Pvc> {
         let mut claims = self.cluster.claims();
         for claim in &mut claims {
             claim
@@ -460,8 +460,8 @@ impl SimulatedKubernetes {
         claims
     }
 
-    fn inventory(&self) -> Inventory {
-        Inventory {
+    fn inventory(&self) -> ReleaseInventory {
+        ReleaseInventory {
             observed: 0,
             workloads: self
                 .stateful_sets()
@@ -516,7 +516,7 @@ impl SimulatedKubernetes {
     }
 
     /// Moves slots up to the first one that the target has no memory for, which stays open.
-    fn migrate(&mut self, task: &Task) -> Result<(), CommandFault> {
+    fn migrate(&mut self, task: &SlotMigrationTask) -> Result<(), CommandFault> {
         let (source, target) = (
             &self.cluster.servers[&task.from.address],
             &self.cluster.servers[&task.to.address],
@@ -639,7 +639,7 @@ impl Simulation for SimulatedKubernetes {
             }
             Command::Redis {
                 address,
-                request: Request::Failover(Failover::Forced | Failover::Takeover),
+                request: Request::Failover(FailoverMode::Forced | FailoverMode::Takeover),
             } => self.promote(address),
             Command::Redis {
                 address,

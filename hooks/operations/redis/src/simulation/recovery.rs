@@ -24,13 +24,13 @@ const PATIENT: usize = usize::MAX - 1;
 
 /// A simulated Helm client that installs, upgrades and rolls back one release, and runs its hook
 /// Jobs.
-struct Helm {
+struct SimulatedHelm {
     ground: SharedStateHandle<SimulatedKubernetes>,
     deployed: Values,
     log: Vec<String>,
 }
 
-impl Drop for Helm {
+impl Drop for SimulatedHelm {
     #[allow(clippy::print_stderr, reason = "the log explains a failed test")]
     fn drop(&mut self) {
         if std::thread::panicking() {
@@ -39,7 +39,7 @@ impl Drop for Helm {
     }
 }
 
-impl Helm {
+impl SimulatedHelm {
     fn on(platform: SimulatedKubernetes) -> Self {
         Self {
             deployed: platform.applied,
@@ -89,7 +89,12 @@ impl Helm {
         }
     }
 
-    fn hook(&mut self, desired: &Desired, phase: Phase, timeout: usize) -> Result<bool, String> {
+    fn hook(
+        &mut self,
+        desired: &DesiredRelease,
+        phase: Phase,
+        timeout: usize,
+    ) -> Result<bool, String> {
         self.ground().simulation.cluster.desired.shown = desired.shown;
         let result = self.job(
             &release::operations(desired, phase),
@@ -103,7 +108,7 @@ impl Helm {
     fn deploy(&mut self, values: Values, is_rollback: bool, timeout: usize) -> Result<(), String> {
         self.log
             .push(format!("== deploy {values:?}, rollback: {is_rollback}"));
-        let desired = Desired {
+        let desired = DesiredRelease {
             revision: is_rollback.then_some(0),
             ..values.desired()
         };
@@ -202,7 +207,7 @@ fn masters_only(shards: u32) -> Values {
 #[test]
 fn fewer_databases_than_are_in_use_are_refused() {
     let good = Values::of(Topology::Standalone);
-    let mut helm = Helm::running(good);
+    let mut helm = SimulatedHelm::running(good);
     helm.refuse(
         Values {
             databases: 9,
@@ -222,7 +227,7 @@ fn fewer_databases_than_are_in_use_are_refused() {
 #[test]
 fn memory_below_the_data_is_refused() {
     for good in MODES.map(Values::of) {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         helm.refuse(
             Values {
                 limit: 8,
@@ -244,7 +249,7 @@ fn memory_below_the_data_is_refused() {
 #[test]
 fn turning_the_password_off_is_refused_where_servers_connect_to_each_other() {
     for good in [Topology::Sentinel, Topology::Cluster].map(Values::of) {
-        Helm::running(good).refuse(
+        SimulatedHelm::running(good).refuse(
             Values {
                 shown: ProvidedPasswords::Nothing,
                 ..good
@@ -257,7 +262,7 @@ fn turning_the_password_off_is_refused_where_servers_connect_to_each_other() {
 #[test]
 fn a_password_that_the_apply_has_replaced_is_refused_with_the_way_back() {
     for good in MODES.map(Values::of) {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         // Make the simulated servers reject every request with `NOAUTH`.
         helm.ground().simulation.cluster.desired.shown = ProvidedPasswords::Nothing;
         let operations = release::operations(&good.desired(), Phase::After);
@@ -271,7 +276,7 @@ fn a_password_that_the_apply_has_replaced_is_refused_with_the_way_back() {
 #[test]
 fn new_and_restarted_servers_get_users_and_new_shards_get_functions() {
     for good in [Values::of(Topology::Sentinel), masters_only(2)] {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         helm.recover(
             Values {
                 shards: 3,
@@ -301,7 +306,7 @@ fn new_and_restarted_servers_get_users_and_new_shards_get_functions() {
 #[test]
 fn pending_pods_are_replaced_even_if_their_volumes_grew() {
     for good in MODES.map(Values::of) {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         helm.fail(Values {
             template: UNSCHEDULABLE,
             volume: 2_048,
@@ -319,7 +324,7 @@ fn members_that_never_started_are_removed() {
         (masters_only(2), true),
         (Values::of(Topology::Sentinel), true),
     ] {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         helm.ground().simulation.is_out_of_storage = true;
         helm.fail(Values {
             shards: 3,
@@ -348,7 +353,7 @@ fn an_install_succeeds_whatever_state_its_job_finds_the_pods_in() {
             let mut platform = SimulatedKubernetes::empty(values);
             platform.delays = Some(fastrand::Rng::with_seed(seed));
             platform.apply(values, 0);
-            let mut helm = Helm::on(platform);
+            let mut helm = SimulatedHelm::on(platform);
             helm.ground().pass(second * SECOND);
             helm.hook(&values.desired(), Phase::After, PATIENT).unwrap();
             assert!(helm.ground().simulation.pods().iter().all(|pod| pod.ready));
@@ -365,13 +370,13 @@ fn an_install_succeeds_whatever_state_its_job_finds_the_pods_in() {
 #[test]
 fn a_failed_install_is_fixed_by_an_upgrade() {
     for good in MODES.map(Values::of) {
-        Helm::failed_install(Values {
+        SimulatedHelm::failed_install(Values {
             class: "typo",
             volume: 9_999,
             ..good
         })
         .recover(good, false);
-        Helm::failed_install(Values {
+        SimulatedHelm::failed_install(Values {
             template: UNSCHEDULABLE,
             shards: 3,
             replicas: 2,
@@ -387,7 +392,7 @@ fn a_scale_in_that_fits_only_on_average_is_refused() {
         capacity: 50,
         ..masters_only(3)
     };
-    let mut helm = Helm::running(good);
+    let mut helm = SimulatedHelm::running(good);
     helm.ground().simulation.skew(15_495, 40);
     helm.refuse(Values { shards: 2, ..good }, "slot, 15495");
 }
@@ -401,7 +406,7 @@ fn more_memory_fixes_a_scale_in_that_filled_its_target() {
     // Interrupt the scale-in after its memory check, once the first slots have moved. Clients then
     // fill a slot that has yet to move.
     let interrupted = (10..TIMEOUT).find_map(|timeout| {
-        let mut helm = Helm::running(good);
+        let mut helm = SimulatedHelm::running(good);
         helm.deploy(Values { shards: 2, ..good }, false, timeout)
             .unwrap_err();
         let has_moved = helm.ground().performed > 0;
@@ -423,7 +428,7 @@ fn more_memory_fixes_a_scale_in_that_filled_its_target() {
 
 #[test]
 fn a_drained_shard_that_helm_never_removed_gets_slots_again() {
-    let mut helm = Helm::running(masters_only(3));
+    let mut helm = SimulatedHelm::running(masters_only(3));
     helm.hook(&masters_only(2).desired(), Phase::Before, PATIENT)
         .unwrap();
     helm.recover(masters_only(3), true);
@@ -432,7 +437,7 @@ fn a_drained_shard_that_helm_never_removed_gets_slots_again() {
 #[test]
 fn lost_volumes_rejoin_by_an_upgrade_or_on_the_schedule() {
     let good = Values::of(Topology::Cluster);
-    let mut helm = Helm::running(good);
+    let mut helm = SimulatedHelm::running(good);
     helm.lose("1-1");
     helm.recover(good, false);
     helm.lose("0-0");
@@ -445,7 +450,7 @@ fn lost_volumes_rejoin_by_an_upgrade_or_on_the_schedule() {
 #[test]
 fn slots_without_a_copy_are_discarded_only_on_request() {
     let good = masters_only(3);
-    let mut helm = Helm::running(good);
+    let mut helm = SimulatedHelm::running(good);
     helm.lose("1-0");
     helm.refuse(good, "empty pods: shop-redis-cluster-shard-1-0");
     helm.recover(
@@ -459,7 +464,7 @@ fn slots_without_a_copy_are_discarded_only_on_request() {
 
 #[test]
 fn a_shard_with_data_is_not_removed_while_it_is_down() {
-    let mut helm = Helm::running(masters_only(3));
+    let mut helm = SimulatedHelm::running(masters_only(3));
     helm.ground()
         .simulation
         .stop("shop-redis-cluster-shard-2-0");
@@ -478,7 +483,7 @@ fn a_volume_of_another_cluster_is_not_merged_in() {
             (one.id, one.slots, one.epoch) = (named(999), Slots::all(), 0);
             one.known.values_mut().for_each(|known| known.epoch = 0);
         });
-    Helm::on(platform).refuse(masters_only(3), "from another cluster");
+    SimulatedHelm::on(platform).refuse(masters_only(3), "from another cluster");
 }
 
 /// Runs one case of the property test: applies random events to a release, then upgrades it with
@@ -493,12 +498,12 @@ fn play(mode: Topology, seed: u64) {
         ..Values::of(mode)
     };
     let mut helm = if random.u8(..8) == 0 {
-        Helm::failed_install(Values {
+        SimulatedHelm::failed_install(Values {
             template: UNSCHEDULABLE,
             ..first
         })
     } else {
-        Helm::running(first)
+        SimulatedHelm::running(first)
     };
     helm.log.push(format!("== seed {seed}: {first:?}"));
     let mut discards = false;

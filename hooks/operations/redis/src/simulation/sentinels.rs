@@ -7,9 +7,9 @@ use midships_client_redis::{
 };
 use midships_engine::step::Unanswered;
 
-use super::{COPYING, Cluster, Keys, SimulatedSentinel};
+use super::{COPYING, Keys, SimulatedCluster, SimulatedSentinel};
 
-impl Cluster {
+impl SimulatedCluster {
     /// A Sentinel's response to a query.
     pub(super) fn answer_of_sentinel(
         &self,

@@ -3,20 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{
-    self as redis, Failover, Health, Information, Link, Migration, Node, NodeId, Nodes,
+    self as redis, ClusterNodes, FailoverMode, Health, Information, Link, Migration, Node, NodeId,
     PasswordHolder, Request, Role, SlotMigration, Slots, Stage,
 };
 use midships_engine::step::{Moment, Unanswered};
 
 use super::{
-    BYTES_OF_A_KEY, COPYING, Cluster, FORGETTING, HEARD, KnownNode, MEETING, PORT, PasswordState,
-    SETTLING, SimulatedServer,
+    BYTES_OF_A_KEY, COPYING, FORGETTING, HEARD, KnownNode, MEETING, PORT, PasswordState, SETTLING,
+    SimulatedCluster, SimulatedServer,
 };
 use crate::desired::ProvidedPasswords;
 use crate::steps::addresses::{ADDRESS, NAME};
 use crate::steps::leaving::PRIORITY;
 
-impl Cluster {
+impl SimulatedCluster {
     pub(super) fn up(&self, address: &str) -> Result<&SimulatedServer, Unanswered> {
         let silent = |why: &str| Unanswered {
             object: address.to_owned(),
@@ -134,7 +134,7 @@ impl Cluster {
             return Err("no such server".to_owned());
         };
         match request {
-            Request::Failover(Failover::Agreed) => return self.fail_over(address),
+            Request::Failover(FailoverMode::Agreed) => return self.fail_over(address),
             Request::SetEpoch(epoch) => {
                 if !one.known.is_empty() {
                     return Err("ERR The user can assign a config epoch only when the node does not know any other node.".to_owned());
@@ -351,7 +351,7 @@ impl SimulatedServer {
         expected.collect::<Slots>().without(&self.recognized)
     }
 
-    fn nodes(&self) -> Nodes {
+    fn nodes(&self) -> ClusterNodes {
         let node = |id: &NodeId, known: &KnownNode| Node {
             id: id.clone(),
             host: known.place.0.clone(),
@@ -372,7 +372,7 @@ impl SimulatedServer {
             migrations: self.migrations.clone(),
             ..node(&self.id, &self.as_known())
         };
-        Nodes {
+        ClusterNodes {
             myself,
             others: self
                 .known

@@ -7,15 +7,15 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
 use super::{
-    Cluster, FILLED, KEYS, Keys, KnownNode, PasswordState, READING, SimulatedServer, TICK,
+    FILLED, KEYS, Keys, KnownNode, PasswordState, READING, SimulatedCluster, SimulatedServer, TICK,
 };
 use crate::configure_servers::enforced_settings;
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 
-impl Cluster {
+impl SimulatedCluster {
     /// Creates a release whose pods have just started with empty volumes.
     #[must_use]
-    pub fn fresh(desired: &Desired) -> Self {
+    pub fn fresh(desired: &DesiredRelease) -> Self {
         let mut cluster = Self {
             now: BEGINNING - 2 * TICK,
             desired: desired.clone(),
@@ -48,7 +48,7 @@ impl Cluster {
 
     /// Creates a healthy cluster that already has keys.
     #[must_use]
-    pub fn standing(desired: &Desired) -> Self {
+    pub fn standing(desired: &DesiredRelease) -> Self {
         let mut cluster = Self::fresh(desired);
         let ranges = crate::layout::fresh(desired.shards.len());
         let mut masters = BTreeMap::new();
@@ -97,7 +97,7 @@ impl Cluster {
 
     /// Adds the pods that Helm would create for `desired`.
     #[must_use]
-    pub fn applied(mut self, desired: &Desired) -> Self {
+    pub fn applied(mut self, desired: &DesiredRelease) -> Self {
         self.add(desired);
         self
     }
@@ -121,7 +121,7 @@ impl Cluster {
 
     /// Leaves slots and keys only on the shards of `first`, as after a scale-out.
     #[must_use]
-    pub fn with_owners(mut self, first: &Desired) -> Self {
+    pub fn with_owners(mut self, first: &DesiredRelease) -> Self {
         let standing = Self::standing(first);
         for (address, one) in &mut self.servers {
             let owner = standing.servers.get(address);
@@ -382,7 +382,7 @@ impl Cluster {
 
     /// The release that Helm has applied.
     #[must_use]
-    pub fn desired(&self) -> &Desired {
+    pub fn desired(&self) -> &DesiredRelease {
         &self.desired
     }
 

@@ -45,7 +45,7 @@ struct TwoSiteSimulation {
     monitoring: BTreeSet<String>,
     /// Whether replication has stalled, so that standby servers receive no writes.
     is_stalled: bool,
-    agent: crate::standby::agent::State,
+    agent: crate::standby::agent::StandbyAgentState,
     breach: Option<String>,
 }
 
@@ -93,7 +93,7 @@ impl TwoSiteSimulation {
             members,
             monitoring: BTreeSet::new(),
             is_stalled: false,
-            agent: crate::standby::agent::State::default(),
+            agent: crate::standby::agent::StandbyAgentState::default(),
             breach: None,
         }
     }
@@ -111,7 +111,7 @@ impl TwoSiteSimulation {
         writable.map(|(address, _)| address.clone()).collect()
     }
 
-    fn run(self, desired: Desired, run: OperationTrigger) -> (Outcome, Self) {
+    fn run(self, desired: DesiredRelease, run: OperationTrigger) -> (Outcome, Self) {
         let ground = Arc::new(Mutex::new(SharedState::new(self)));
         let mut world = SimulatedWorld::new(&ground, "job");
         let outcome = runner::run(&mut world, &CHANGE_ROLE.bind(desired, run), "job").unwrap();
@@ -120,7 +120,7 @@ impl TwoSiteSimulation {
 
     /// Asserts that both the pre-upgrade and the post-upgrade Job refuse `desired` with a message
     /// that contains `text`.
-    fn assert_refuses(&self, desired: &Desired, text: &str) {
+    fn assert_refuses(&self, desired: &DesiredRelease, text: &str) {
         for run in [OperationTrigger::Before, OperationTrigger::After] {
             let (outcome, end) = self.clone().run(desired.clone(), run);
             assert!(
@@ -276,7 +276,7 @@ impl Simulation for TwoSiteSimulation {
     }
 }
 
-fn wanted(role: Role, is_confirmed: bool) -> Desired {
+fn wanted(role: Role, is_confirmed: bool) -> DesiredRelease {
     let mut desired = watched(2);
     let replication = &mut desired.requirements.replication;
     (replication.role, replication.primary_host) = (role, "remote".to_owned());
@@ -338,7 +338,7 @@ fn a_lost_primary_needs_a_confirmation_that_a_rollback_does_not_give() {
         .clone()
         .run(wanted(Standby, false), OperationTrigger::After);
     assert_eq!(unchanged, Outcome::Done { changed: false });
-    let rollback = Desired {
+    let rollback = DesiredRelease {
         revision: Some(2),
         ..wanted(Primary, true)
     };
@@ -426,7 +426,7 @@ fn neither_a_restart_nor_a_rollback_destroys_the_last_copy() {
     );
     restart.requirements.is_ephemeral = true;
     sites.assert_refuses(&restart, "last copy");
-    let rollback = Desired {
+    let rollback = DesiredRelease {
         revision: Some(2),
         ..wanted(Standby, true)
     };

@@ -1,14 +1,14 @@
 //! Simulated client writes and slot migration.
 
-use midships_client_redis::migration::Task;
+use midships_client_redis::migration::SlotMigrationTask;
 use midships_client_redis::{Migration, NodeId, Role, Slot, SlotMigration, Stage};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use super::{AWAY, Cluster, FILLED, MIGRATING, MOVED, SECOND, SimulatedServer};
+use super::{AWAY, FILLED, MIGRATING, MOVED, SECOND, SimulatedCluster, SimulatedServer};
 use crate::flushing;
 
-impl Cluster {
+impl SimulatedCluster {
     /// The server that a client reaches for a key after following redirects.
     pub(super) fn serving(&self, now: Moment, slot: Slot, key: u32) -> Option<String> {
         let up = || {
@@ -65,7 +65,7 @@ impl Cluster {
     }
 
     /// Migrates one batch of a task, which may be interrupted midway.
-    pub(super) fn go(&mut self, task: &Task) -> Result<(), CommandFault> {
+    pub(super) fn go(&mut self, task: &SlotMigrationTask) -> Result<(), CommandFault> {
         let declined = |address: &str, why: &str| {
             CommandFault::Declined(Unanswered {
                 object: address.to_owned(),

@@ -3,23 +3,23 @@
 use std::collections::BTreeMap;
 
 use midships_client_kubernetes::growth::{ClaimGrowth, OrphanPermit};
-use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
+use midships_client_kubernetes::{DataVolume, Pod, Pvc, StatefulSet};
 use midships_client_redis::{Role, Slots};
 use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 
 use super::{
-    COPYING, Cluster, PasswordState, RESTARTING, SimulatedSentinel, SimulatedServer,
+    COPYING, PasswordState, RESTARTING, SimulatedCluster, SimulatedSentinel, SimulatedServer,
     USUAL_PRIORITY, host, named,
 };
 use crate::configure_servers::enforced_settings;
-use crate::desired::{Desired, SHARD_LABEL, Server, Shard};
+use crate::desired::{DesiredRelease, SHARD_LABEL, Server, Shard};
 use crate::guard::EvictionPermit;
 use crate::steps::addresses::{AnnounceSettings, OF_NODE, OF_POD};
 use crate::steps::leaving::PRIORITY;
 
-impl Cluster {
-    pub(super) fn add(&mut self, desired: &Desired) {
+impl SimulatedCluster {
+    pub(super) fn add(&mut self, desired: &DesiredRelease) {
         self.desired.clone_from(desired);
         let of_sentinel = (self.volume_of_sentinels, self.volume_of_sentinels, 0);
         for server in desired.watch().map_or(&[][..], |watch| &watch.sentinels) {
@@ -170,8 +170,8 @@ impl Cluster {
         servers.chain(sentinels).collect()
     }
 
-    pub(super) fn claims(&self) -> Vec<Claim> {
-        let claim = |(name, (asked, there, _)): (&String, &(u64, u64, Moment))| Claim {
+    pub(super) fn claims(&self) -> Vec<Pvc> {
+        let claim = |(name, (asked, there, _)): (&String, &(u64, u64, Moment))| Pvc {
             name: name.clone(),
             uid: name.clone(),
             version: asked.to_string(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_redis::{self as redis, Request, Role, SLOTS};
 use midships_engine::journal::hash;
@@ -10,10 +10,10 @@ use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use super::{Cluster, GROWING, REST, TICK};
+use super::{GROWING, REST, SimulatedCluster, TICK};
 use crate::vocabulary::{Answer, Command, Query};
 
-impl Simulation for Cluster {
+impl Simulation for SimulatedCluster {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -22,7 +22,7 @@ impl Simulation for Cluster {
         self.advance(now);
         let (address, request) = match query {
             Query::Redis { address, request } => (address, request),
-            Query::Inventory(_) => return Ok(Answer::Inventory(Inventory::default())),
+            Query::Inventory(_) => return Ok(Answer::Inventory(ReleaseInventory::default())),
             Query::Kubernetes(kubernetes::Query::StatefulSets { .. }) => {
                 let sets = self.stateful_sets();
                 return Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)));

@@ -15,7 +15,7 @@ use crate::fitting::number;
 const DECLINED: &str = "declined";
 const CONFIRMATION_USED: &str = "confirmationUsed";
 
-/// The name of the ConfigMap that stores the agent's [`State`].
+/// The name of the ConfigMap that stores the agent's [`StandbyAgentState`].
 #[must_use]
 pub fn config_map(full_name: &str) -> String {
     format!("{full_name}-standby")
@@ -23,7 +23,7 @@ pub fn config_map(full_name: &str) -> String {
 
 /// The agent's state that persists across restarts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct State {
+pub struct StandbyAgentState {
     /// Why the agent refused to sync from the primary. It is stored because the evidence
     /// disappears: clients soon refill a primary that has lost its data.
     pub(crate) declined: Option<String>,
@@ -31,6 +31,9 @@ pub struct State {
     /// sync, so that leaving it on cannot approve a later data loss.
     pub(crate) is_confirmation_used: bool,
 }
+
+/// The former name of [`StandbyAgentState`].
+pub use self::StandbyAgentState as State;
 
 /// Whether the standby's servers may sync from the primary, as decided from one poll of their
 /// status.
@@ -69,7 +72,7 @@ fn is_waiting(server: ReplicationStatus<'_>) -> bool {
         && server.0.truth("master_sync_in_progress") != Some(true)
 }
 
-/// The address of the primary whose status [`State::decide`] needs, which is the case if a server
+/// The address of the primary whose status [`StandbyAgentState::decide`] needs, which is the case if a server
 /// is disconnected.
 #[must_use]
 pub fn primary_to_query(servers: &[Information]) -> Option<String> {
@@ -80,7 +83,7 @@ pub fn primary_to_query(servers: &[Information]) -> Option<String> {
         .find_map(ReplicationStatus::upstream)
 }
 
-impl State {
+impl StandbyAgentState {
     /// Reads the data of the agent's ConfigMap.
     #[must_use]
     pub fn read(data: &BTreeMap<String, String>) -> Self {
@@ -231,7 +234,7 @@ mod tests {
         ))
     }
 
-    fn syncs(state: &mut State, primary: &Information, discards: bool) -> bool {
+    fn syncs(state: &mut StandbyAgentState, primary: &Information, discards: bool) -> bool {
         let servers = [standby("down", 1000), standby("down", 0)];
         let decision = state.decide(&servers, 2, Ok(primary), discards);
         assert_eq!(decision.locks(&servers[0]), decision.locks(&servers[1]));
@@ -267,7 +270,11 @@ mod tests {
             (5, "master_replid:old master_repl_offset:70", true),
         ] {
             assert_eq!(
-                syncs(&mut State::default(), &primary(keys, fields), false),
+                syncs(
+                    &mut StandbyAgentState::default(),
+                    &primary(keys, fields),
+                    false
+                ),
                 expected,
                 "{keys} keys, {fields}"
             );
@@ -276,13 +283,13 @@ mod tests {
 
     #[test]
     fn a_refilled_primary_needs_a_confirmation_that_counts_once() {
-        let (mut state, empty) = (State::default(), primary(0, ""));
+        let (mut state, empty) = (StandbyAgentState::default(), primary(0, ""));
         assert!(!syncs(&mut state, &empty, false));
         let stored = state
             .entries()
             .into_iter()
             .filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned())));
-        state = State::read(&stored.collect());
+        state = StandbyAgentState::read(&stored.collect());
         assert!(!syncs(&mut state, &primary(5000, ""), false));
         assert!(syncs(&mut state, &empty, true));
         let linked = [standby("up", 1000)];
@@ -296,7 +303,12 @@ mod tests {
     #[test]
     fn a_rejected_password_is_reported_and_a_promoted_server_is_not_locked() {
         let servers = [standby("down", 1), primary(1, "")];
-        let decision = State::default().decide(&servers, 2, Err("rejected the credentials"), false);
+        let decision = StandbyAgentState::default().decide(
+            &servers,
+            2,
+            Err("rejected the credentials"),
+            false,
+        );
         assert!(decision.locks(&servers[0]) && !decision.locks(&servers[1]));
         assert!(
             decision

@@ -7,9 +7,9 @@ use midships_operations_workloads::verdict::{act, wait, wait_with};
 use super::site::{Member, ReplicationSite, fence, is_monitoring};
 use super::status::ReplicationStatus;
 use crate::fitting::{self, MEBIBYTE};
-use crate::formats::ReleaseLine;
+use crate::formats::ProductMinorVersion;
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Command;
 use crate::waits::SINCE;
 
@@ -25,7 +25,11 @@ pub(super) fn assess(
     site: &ReplicationSite,
     seen: &Observation,
 ) -> Result<Verdict<Command>, Problem> {
-    let (view, primary, members) = (View::new(seen), site.primary(), site.members(seen));
+    let (view, primary, members) = (
+        ObservationReader::new(seen),
+        site.primary(),
+        site.members(seen),
+    );
     let mut changing = members.clone();
     changing.retain(|(_, one)| !one.is_standby() || one.upstream().as_ref() != Some(&primary));
     // Demote the master last. By then the replicas have `replica-priority` 0, so the Sentinels
@@ -135,7 +139,7 @@ fn synced(
 ) -> Result<Verdict<Command>, Problem> {
     let primary = site.primary();
     let (agent, discards) = (
-        site.agent(View::new(seen)),
+        site.agent(ObservationReader::new(seen)),
         site.replication.discard_local_data,
     );
     if agent.is_confirmation_used && !discards {
@@ -157,7 +161,7 @@ fn synced(
         Ok(peer) if is_new || !peer.is_standby() => check_peer(site, peer, members)?,
         _ => return Ok(Verdict::Done),
     }
-    if site.is_outdated(server, View::new(seen)) {
+    if site.is_outdated(server, ObservationReader::new(seen)) {
         return Ok(Verdict::Done);
     }
     let received = fitting::number(status.0, "master_sync_read_bytes") / MEBIBYTE;
@@ -192,8 +196,8 @@ fn check_peer(
             other,
         ));
     }
-    if let Some((own, theirs)) =
-        ReleaseLine::wanted(site.version, &site.image_tag).zip(ReleaseLine::running(peer.0))
+    if let Some((own, theirs)) = ProductMinorVersion::wanted(site.version, &site.image_tag)
+        .zip(ProductMinorVersion::running(peer.0))
         && !own.reads(theirs)
     {
         let why = format!("{primary} runs {theirs}, whose data {own} cannot read");
@@ -275,7 +279,10 @@ fn check_overwrite(
     // `discardLocalData` permits one sync. If it was left on after that sync, it does not permit
     // overwriting the data from another primary.
     let is_set = site.replication.discard_local_data;
-    let is_confirmed = is_set && !site.agent(View::new(seen)).is_confirmation_used;
+    let is_confirmed = is_set
+        && !site
+            .agent(ObservationReader::new(seen))
+            .is_confirmation_used;
     let again = if is_set {
         "false, and in a second upgrade to "
     } else {

@@ -6,14 +6,14 @@ use midships_operations_workloads::verdict::{act, wait};
 use super::site::{ReplicationSite, is_monitoring};
 use super::status::ReplicationStatus;
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Command;
 
 pub(super) fn assess(
     site: &ReplicationSite,
     seen: &Observation,
 ) -> Result<Verdict<Command>, Problem> {
-    let (view, members) = (View::new(seen), site.members(seen));
+    let (view, members) = (ObservationReader::new(seen), site.members(seen));
     let master = members.iter().find(|(_, one)| one.is_master());
     let standbys = || members.iter().filter(|(_, one)| one.is_standby());
     let is_forced = site.replication.force_promotion;
@@ -124,7 +124,7 @@ fn verify(status: ReplicationStatus<'_>, seen: &Observation) -> Result<(), Strin
 /// Re-enables the writes that an aborted switchover has blocked, and waits until the Sentinels have
 /// found the master, which they do by themselves.
 fn finish(site: &ReplicationSite, has_master: bool, seen: &Observation) -> Verdict<Command> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let commands = site.unfence(seen);
     if !commands.is_empty() {
         return act(commands, "accepting writes again");

@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use super::agent;
 use super::status::{FENCE, NOWHERE, ReplicationStatus, address};
-use crate::desired::{Desired, Server, Watch};
+use crate::desired::{DesiredRelease, Server, Watch};
 use crate::query::Observation;
-use crate::view::{View, ask_config_map, ask_pods, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_config_map, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// The `INFO` section that counts the masters that a Sentinel monitors.
@@ -39,7 +39,7 @@ pub struct ReplicationSite {
 pub(super) type Member<'a> = (&'a Server, ReplicationStatus<'a>);
 
 impl ReplicationSite {
-    pub(crate) fn of(desired: &Desired) -> Self {
+    pub(crate) fn of(desired: &DesiredRelease) -> Self {
         let required = &desired.requirements;
         Self {
             replication: required.replication.clone(),
@@ -123,13 +123,13 @@ impl ReplicationSite {
 
     /// Reads the ConfigMap of the agent that decides whether the standby's servers may sync from
     /// the primary.
-    pub(crate) fn agent(&self, view: View<'_>) -> agent::State {
+    pub(crate) fn agent(&self, view: ObservationReader<'_>) -> agent::StandbyAgentState {
         let stored = view
             .config_map(&agent::config_map(&self.cluster))
             .ok()
             .flatten();
         stored
-            .map(|map| agent::State::read(&map.data))
+            .map(|map| agent::StandbyAgentState::read(&map.data))
             .unwrap_or_default()
     }
 
@@ -186,7 +186,7 @@ impl ReplicationSite {
     }
 
     /// Whether the rolling restart is going to replace a server's pod.
-    pub(crate) fn is_outdated(&self, server: &Server, view: View<'_>) -> bool {
+    pub(crate) fn is_outdated(&self, server: &Server, view: ObservationReader<'_>) -> bool {
         let sets = view.stateful_sets(&self.cluster).unwrap_or_default();
         let pods = view.pods(&self.cluster).unwrap_or_default();
         let set = sets.iter().find(|set| set.name == server.stateful_set());
@@ -199,7 +199,7 @@ impl ReplicationSite {
         self.watch.iter().flat_map(|watch| &watch.sentinels)
     }
 
-    pub(super) fn stop_monitoring(&self, view: View<'_>) -> Vec<Command> {
+    pub(super) fn stop_monitoring(&self, view: ObservationReader<'_>) -> Vec<Command> {
         let Some(watch) = &self.watch else {
             return Vec::new();
         };
@@ -260,7 +260,7 @@ impl ReplicationSite {
 }
 
 /// Whether a Sentinel monitors a master, if it responded.
-pub(super) fn is_monitoring(sentinel: &Server, view: View<'_>) -> Option<bool> {
+pub(super) fn is_monitoring(sentinel: &Server, view: ObservationReader<'_>) -> Option<bool> {
     Some(
         view.section(sentinel, SENTINEL)
             .ok()?

@@ -1,7 +1,7 @@
 //! Verifies that a standby can replace a master that midships does not manage.
 
 use midships_engine::step::Problem;
-use midships_model::redis::takeover::SourceWrites;
+use midships_model::redis::takeover::SourceWritePolicy;
 use serde::{Deserialize, Serialize};
 
 use super::site::{Member, ReplicationSite};
@@ -18,7 +18,7 @@ pub const CONFIG_FILE: &str = "/run/redis/redis.conf";
 /// A migration in which a standby release replaces its source, a Redis master that midships does
 /// not manage.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Takeover {
+pub struct TakeoverMigration {
     pub(crate) site: ReplicationSite,
     /// The address of the external master that is being replaced.
     pub(crate) master: String,
@@ -28,14 +28,14 @@ pub struct Takeover {
     pub(crate) fenced: Vec<String>,
 }
 
-impl Takeover {
+impl TakeoverMigration {
     /// Runs every check that is possible while the source accepts writes.
     pub(crate) fn plan(
         site: &ReplicationSite,
-        writes: SourceWrites,
+        writes: SourceWritePolicy,
         seen: &Observation,
     ) -> Result<Self, Problem> {
-        if writes == SourceWrites::Continue {
+        if writes == SourceWritePolicy::Continue {
             return Err(Problem::new(
                 "takeover.sourceWrites",
                 "it is Continue, so the source would keep accepting writes that this release lacks",
@@ -47,7 +47,7 @@ impl Takeover {
             check_member(member, status)?;
         }
         let mut fenced = Vec::new();
-        if writes == SourceWrites::Stop {
+        if writes == SourceWritePolicy::Stop {
             fenced = status.0.replication_peers();
             fenced.push(master.clone());
         }

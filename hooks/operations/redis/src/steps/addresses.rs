@@ -10,12 +10,12 @@ use midships_client_redis::{Link, Request, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::serving::serving;
 use crate::announcement::AnnouncedAddress;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_configuration, ask_health};
+use crate::view::{ObservationReader, ask_configuration, ask_health};
 use crate::vocabulary::{Command, Query};
 
 /// The setting for the announced IP address.
@@ -66,7 +66,7 @@ impl<'a> AnnounceSettings<'a> {
     ///
     /// # Errors
     /// Fails if the server did not respond.
-    pub(crate) fn by(server: &Server, view: View<'a>) -> Result<Self, Unanswered> {
+    pub(crate) fn by(server: &Server, view: ObservationReader<'a>) -> Result<Self, Unanswered> {
         view.configuration(server, &settings()).map(Self)
     }
 
@@ -128,7 +128,7 @@ impl<'a> AnnounceSettings<'a> {
 /// Fails if a server did not respond.
 pub(crate) fn redirect_by_ip<'a>(
     servers: impl Iterator<Item = &'a Server>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let mut commands = Vec::new();
     for server in servers {
@@ -149,7 +149,7 @@ pub(crate) struct AnnounceAddressStep<'a> {
     pub after: &'a AnnouncedAddress,
 }
 
-impl Condition for AnnounceAddressStep<'_> {
+impl StepBehavior for AnnounceAddressStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -175,7 +175,7 @@ impl AnnounceAddressStep<'_> {
     /// Configures the server to announce `wanted`, and waits until all others are connected to it
     /// there.
     fn announce(&self, wanted: &AnnouncedAddress, seen: &Observation) -> Assessment {
-        let (server, view) = (self.server, View::new(seen));
+        let (server, view) = (self.server, ObservationReader::new(seen));
         let landscape = &view.landscape(self.shards)?;
         let announced = AnnounceSettings::by(server, view)?;
         let Some(settings) = announced.settings(wanted) else {

@@ -4,7 +4,7 @@ use midships_engine::step::{Limits, Unanswered, Verdict};
 
 use crate::desired::Shard;
 use crate::query::Observation;
-use crate::view::{View, describe_failures};
+use crate::view::{ObservationReader, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// The time limit for changes that depend on the kubelet, such as volume expansion.
@@ -35,7 +35,7 @@ pub(crate) type Assessment = Result<Verdict<Command>, PendingReason>;
 
 /// The interface of one Redis step: how to observe, reach and undo a state of the release. The
 /// engine's `Step` trait documents the contract.
-pub(crate) trait Condition {
+pub(crate) trait StepBehavior {
     /// The shards whose servers are queried with `CLUSTER NODES`, in addition to `queries`.
     fn shards(&self) -> &[Shard] {
         &[]
@@ -68,7 +68,7 @@ pub(crate) trait Condition {
 
     /// By default nothing is undone, and the next plan continues from the current state.
     fn undo(&self, seen: &Observation) -> Assessment {
-        View::new(seen).landscape(self.shards())?;
+        ObservationReader::new(seen).landscape(self.shards())?;
         Ok(Verdict::Done)
     }
 

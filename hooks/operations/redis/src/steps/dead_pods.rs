@@ -7,11 +7,13 @@ use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, repair_limits};
-use crate::desired::{Desired, Server};
+use super::condition::{Assessment, StepBehavior, repair_limits};
+use crate::desired::{DesiredRelease, Server};
 use crate::guard;
 use crate::query::Observation;
-use crate::view::{ServerClusterView, View, ask_pods, ask_replication, ask_stateful_sets};
+use crate::view::{
+    ObservationReader, ServerClusterView, ask_pods, ask_replication, ask_stateful_sets,
+};
 use crate::vocabulary::{Command, Query};
 
 /// The section of `INFO` that reports whether a server is loading its data.
@@ -35,7 +37,7 @@ struct OutdatedPod<'a> {
 }
 
 impl ReleasePods {
-    pub(crate) fn of(desired: &Desired, is_scheduled: bool) -> Self {
+    pub(crate) fn of(desired: &DesiredRelease, is_scheduled: bool) -> Self {
         Self {
             cluster: desired.full_name.clone(),
             servers: desired.servers().cloned().collect(),
@@ -51,7 +53,7 @@ impl ReleasePods {
     fn outdated<'a>(
         &self,
         servers: &'a [Server],
-        view: View<'a>,
+        view: ObservationReader<'a>,
     ) -> Result<Vec<OutdatedPod<'a>>, Unanswered> {
         let (sets, pods) = (
             view.stateful_sets(&self.cluster)?,
@@ -80,7 +82,11 @@ impl ReleasePods {
 
     /// Whether the server of an unready pod serves no clients. Otherwise it is left to the rolling
     /// restart.
-    fn is_dead(&self, &OutdatedPod { server, pod, set }: &OutdatedPod<'_>, view: View<'_>) -> bool {
+    fn is_dead(
+        &self,
+        &OutdatedPod { server, pod, set }: &OutdatedPod<'_>,
+        view: ObservationReader<'_>,
+    ) -> bool {
         let loses_files = set.data == DataVolume::EmptyDir && pod.has_run;
         let is_failing = pod.phase != "Running" || pod.restarts > 0;
         let state = view.section(server, PERSISTENCE);
@@ -116,13 +122,13 @@ impl ReleasePods {
     }
 }
 
-impl Condition for ReleasePods {
+impl StepBehavior for ReleasePods {
     fn limits(&self) -> Limits {
         repair_limits()
     }
 
     fn queries(&self, seen: &Observation) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
         for OutdatedPod { server, pod, .. } in
             self.outdated(&self.servers, view).unwrap_or_default()
@@ -146,7 +152,7 @@ impl Condition for ReleasePods {
     /// Evicts the outdated pods that serve no clients. It does not wait for their replacements, so
     /// that no plan stays unfinished if those cannot start either.
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let mut dead = self.outdated(&self.servers, view)?;
         dead.retain(|one| !one.pod.ready && self.is_dead(one, view));
         let (running, failing): (Vec<_>, Vec<_>) = self

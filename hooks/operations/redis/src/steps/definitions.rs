@@ -10,10 +10,12 @@ use midships_client_redis::{self as redis, Request};
 use midships_engine::step::{Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{ClusterTopology, View, another, ask_nodes, ask_replication, describe_failures};
+use crate::view::{
+    ClusterTopology, ObservationReader, another, ask_nodes, ask_replication, describe_failures,
+};
 use crate::vocabulary::{Command, Query};
 
 /// Copies ACL users and functions to new servers.
@@ -22,13 +24,17 @@ pub(crate) struct CopyUsersAndFunctionsStep<'a> {
     pub is_cluster: bool,
 }
 
-impl Condition for CopyUsersAndFunctionsStep<'_> {
+impl StepBehavior for CopyUsersAndFunctionsStep<'_> {
     fn queries(&self, seen: &Observation) -> Vec<Query> {
-        queries(self.shards, self.is_cluster, View::new(seen))
+        queries(self.shards, self.is_cluster, ObservationReader::new(seen))
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(assess(self.shards, self.is_cluster, View::new(seen)))
+        Ok(assess(
+            self.shards,
+            self.is_cluster,
+            ObservationReader::new(seen),
+        ))
     }
 }
 
@@ -42,7 +48,11 @@ pub(crate) fn ask_users<'a>(
 }
 
 /// The queries that [`assess`] needs.
-pub(crate) fn queries(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(
+    shards: &[Shard],
+    is_cluster: bool,
+    view: ObservationReader<'_>,
+) -> Vec<Query> {
     let servers = || shards.iter().flat_map(|shard| &shard.servers);
     let mut queries: Vec<Query> = ask_users(servers()).collect();
     if !is_cluster {
@@ -59,7 +69,11 @@ pub(crate) fn queries(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Vec
 }
 
 /// Copies users and libraries to masters without slots, and users to replicas.
-pub(crate) fn assess(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Verdict<Command> {
+pub(crate) fn assess(
+    shards: &[Shard],
+    is_cluster: bool,
+    view: ObservationReader<'_>,
+) -> Verdict<Command> {
     let commands = || {
         let mut commands = Vec::new();
         for server in shards.iter().flat_map(|shard| &shard.servers) {
@@ -98,7 +112,7 @@ pub(crate) fn assess(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Verd
 pub(crate) fn restore_in_cluster(
     server: &Server,
     landscape: &ClusterTopology<'_>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Verdict<Command> {
     let shard = landscape
         .shards()
@@ -115,12 +129,12 @@ pub(crate) fn restore_in_cluster(
 pub(crate) fn restore_in_set(
     server: &Server,
     servers: &[Server],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Verdict<Command> {
     verdict(copy_users(master_of_set(servers, view).as_slice(), server, view).map(Vec::from_iter))
 }
 
-fn master_of_set<'a>(servers: &'a [Server], view: View<'_>) -> Option<&'a Server> {
+fn master_of_set<'a>(servers: &'a [Server], view: ObservationReader<'_>) -> Option<&'a Server> {
     servers.iter().find(|server| {
         view.replication(server)
             .is_ok_and(|state| state.text("role") == Some("master"))
@@ -141,7 +155,7 @@ fn owners<'a>(landscape: &ClusterTopology<'a>) -> Vec<&'a Server> {
 fn copy_users(
     sources: &[&Server],
     target: &Server,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Command>, Unanswered> {
     if !users(target, view)?.is_empty() {
         return Ok(None);
@@ -172,7 +186,7 @@ fn copy_users(
 fn copy_libraries(
     sources: &[&Server],
     target: &Server,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let present = libraries(target, view)?;
     let (mut decided, mut commands) = (BTreeSet::new(), Vec::new());
@@ -194,7 +208,10 @@ fn copy_libraries(
     Ok(commands)
 }
 
-fn users<'a>(server: &Server, view: View<'a>) -> Result<&'a BTreeSet<String>, Unanswered> {
+fn users<'a>(
+    server: &Server,
+    view: ObservationReader<'a>,
+) -> Result<&'a BTreeSet<String>, Unanswered> {
     match view.answer(server, Request::Users)? {
         redis::Answer::Users(names) | redis::Answer::DeclaredUsers { others: names, .. } => {
             Ok(names)
@@ -205,7 +222,7 @@ fn users<'a>(server: &Server, view: View<'a>) -> Result<&'a BTreeSet<String>, Un
 
 fn libraries<'a>(
     server: &Server,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<&'a BTreeMap<String, [u8; 32]>, Unanswered> {
     match view.answer(server, Request::Libraries)? {
         redis::Answer::Libraries(digests) => Ok(digests),

@@ -6,12 +6,14 @@ use midships_engine::step::{Limits, Memory, Problem, Progress, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
 use super::addresses;
-use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
+use super::condition::{Assessment, HANDING_OVER_SECONDS, StepBehavior, limits};
 use super::serving::serving;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
-use crate::view::{ClusterTopology, View, ask_health, ask_nodes, members, without_master};
+use crate::view::{
+    ClusterTopology, ObservationReader, ask_health, ask_nodes, members, without_master,
+};
 use crate::vocabulary::{Command, Query};
 use crate::waits::SINCE;
 
@@ -26,13 +28,13 @@ pub(crate) struct AssignSlotsStep<'a> {
     pub slots: &'a [ShardSlots],
 }
 
-impl Condition for AssignSlotsStep<'_> {
+impl StepBehavior for AssignSlotsStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let landscape = View::new(seen).landscape(self.shards)?;
+        let landscape = ObservationReader::new(seen).landscape(self.shards)?;
         let owned = landscape.owned();
         let mut commands = Vec::new();
         let mut lacking = 0;
@@ -63,13 +65,13 @@ impl Condition for AssignSlotsStep<'_> {
 /// Introduces the servers to each other.
 pub(crate) struct ClusterMeetStep<'a>(pub &'a [Shard]);
 
-impl Condition for ClusterMeetStep<'_> {
+impl StepBehavior for ClusterMeetStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(met(&View::new(seen).landscape(self.0)?, seen))
+        Ok(met(&ObservationReader::new(seen).landscape(self.0)?, seen))
     }
 }
 
@@ -149,7 +151,7 @@ fn meet(server: &Server, other: &Node) -> Command {
 /// Attaches the replicas to their masters.
 pub(crate) struct AttachReplicasStep<'a>(pub &'a [Shard]);
 
-impl Condition for AttachReplicasStep<'_> {
+impl StepBehavior for AttachReplicasStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }
@@ -159,7 +161,10 @@ impl Condition for AttachReplicasStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(attached(&View::new(seen).landscape(self.0)?, |_| false))
+        Ok(attached(
+            &ObservationReader::new(seen).landscape(self.0)?,
+            |_| false,
+        ))
     }
 }
 
@@ -233,7 +238,7 @@ pub(crate) struct ClusterForgetStep<'a> {
     pub leaving: &'a [Shard],
 }
 
-impl Condition for ClusterForgetStep<'_> {
+impl StepBehavior for ClusterForgetStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.staying
     }
@@ -248,7 +253,7 @@ impl Condition for ClusterForgetStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let landscape = &view.landscape(self.staying)?;
         let leaving = view.landscape(self.leaving)?;
         let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
@@ -334,7 +339,7 @@ fn copies(role: &Role, master: &NodeId) -> bool {
 /// Waits until the cluster is healthy.
 pub(crate) struct AwaitHealthyClusterStep<'a>(pub &'a [Shard]);
 
-impl Condition for AwaitHealthyClusterStep<'_> {
+impl StepBehavior for AwaitHealthyClusterStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.0
     }
@@ -348,7 +353,7 @@ impl Condition for AwaitHealthyClusterStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         Ok(serving(&view.landscape(self.0)?, view))
     }
 }

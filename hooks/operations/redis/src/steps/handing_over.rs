@@ -3,11 +3,11 @@
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 
-use super::condition::{Assessment, Condition, PendingReason, switchover_limits};
+use super::condition::{Assessment, PendingReason, StepBehavior, switchover_limits};
 use crate::desired::Shard;
 use crate::guard;
 use crate::query::Observation;
-use crate::view::{View, ask_health, without_master};
+use crate::view::{ObservationReader, ask_health, without_master};
 use crate::vocabulary::{Command, Query};
 
 /// The key under which the step remembers, between polls, that one of the servers being removed was
@@ -20,7 +20,7 @@ pub(crate) struct ScaleInSwitchoverStep<'a> {
     pub staying: &'a [Shard],
 }
 
-impl Condition for ScaleInSwitchoverStep<'_> {
+impl StepBehavior for ScaleInSwitchoverStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -38,7 +38,7 @@ impl Condition for ScaleInSwitchoverStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let landscape = &view.landscape(self.shards)?;
         let mut lacking = Vec::new();
         for shard in landscape.shards() {

@@ -12,13 +12,14 @@ use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
+use super::condition::{Assessment, HANDING_OVER_SECONDS, StepBehavior, limits};
 use crate::departure;
 use crate::desired::{Server, Watch};
 use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{
-    View, ask_configuration, ask_pods, ask_replication, ask_sentinels, describe_failures,
+    ObservationReader, ask_configuration, ask_pods, ask_replication, ask_sentinels,
+    describe_failures,
 };
 use crate::vocabulary::{Command, Query};
 
@@ -57,7 +58,7 @@ impl SentinelScaleIn {
 
     /// Leaves out the remaining servers and the Sentinels that are down, because they may need the
     /// new values to start.
-    pub(crate) fn without_down(mut self, view: View<'_>) -> Self {
+    pub(crate) fn without_down(mut self, view: ObservationReader<'_>) -> Self {
         let is_up = |server: &Server| {
             view.replication(server).is_ok() || !view.is_unready(&self.cluster, server)
         };
@@ -72,7 +73,7 @@ impl SentinelScaleIn {
     }
 
     /// Whether some server responds as the master.
-    pub(crate) fn has_master(&self, view: View<'_>) -> bool {
+    pub(crate) fn has_master(&self, view: ObservationReader<'_>) -> bool {
         self.servers().any(|server| {
             view.replication(server)
                 .is_ok_and(|state| state.text("role") == Some("master"))
@@ -80,7 +81,7 @@ impl SentinelScaleIn {
     }
 
     /// Whether there is no master and the removed servers are empty, as after a failed install.
-    pub(crate) fn has_nothing_to_hand_over(&self, view: View<'_>) -> bool {
+    pub(crate) fn has_nothing_to_hand_over(&self, view: ObservationReader<'_>) -> bool {
         let is_empty = |server| match view.keyspace(server) {
             Ok(databases) => databases.is_empty(),
             Err(_) => departure::never_served(&self.cluster, server, view),
@@ -95,7 +96,7 @@ impl SentinelScaleIn {
         servers: impl IntoIterator<Item = &'a Server>,
         name: &str,
         wanted: impl Fn(u32) -> Option<u32>,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Vec<Command>, Unanswered> {
         let mut commands = Vec::new();
         for server in servers {
@@ -122,7 +123,11 @@ impl SentinelScaleIn {
     }
 
     /// Allows the eviction of a removed master once the Sentinels would promote a remaining server.
-    fn clear(&self, master: &Server, view: View<'_>) -> Result<EvictionPermit, String> {
+    fn clear(
+        &self,
+        master: &Server,
+        view: ObservationReader<'_>,
+    ) -> Result<EvictionPermit, String> {
         let pods = view
             .pods(&self.cluster)
             .map_err(|one| describe_failures(&[one]))?;
@@ -141,7 +146,7 @@ impl SentinelScaleIn {
     }
 }
 
-impl Condition for SentinelScaleIn {
+impl StepBehavior for SentinelScaleIn {
     fn limits(&self) -> Limits {
         limits(HANDING_OVER_SECONDS)
     }
@@ -158,7 +163,7 @@ impl Condition for SentinelScaleIn {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let commands = self.setting_commands(
             &self.staying,
             LEAST,

@@ -6,11 +6,11 @@ use midships_engine::step::{Limits, Problem, Verdict};
 use midships_model::zones::{critical_zone, is_critical};
 use midships_operations_workloads::verdict::wait;
 
-use super::condition::{Assessment, Condition, switchover_limits};
+use super::condition::{Assessment, StepBehavior, switchover_limits};
 use super::serving::serving;
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::{View, ask_health, ask_nodes, describe_failures};
+use crate::view::{ObservationReader, ask_health, ask_nodes, describe_failures};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// A possible switchover: the zone of a master, and the zone of one of its replicas.
@@ -22,7 +22,7 @@ pub(crate) struct SpreadMastersStep<'a> {
     pub shards: &'a [Shard],
 }
 
-impl Condition for SpreadMastersStep<'_> {
+impl StepBehavior for SpreadMastersStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -55,7 +55,7 @@ fn evaluate(
     shards: &[Shard],
     seen: &Observation,
 ) -> Result<Verdict<Command>, String> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let landscape = view
         .landscape(shards)
         .map_err(|silent| describe_failures(&silent))?;

@@ -3,14 +3,14 @@
 //! Such a server comes back empty, under a new node ID, while the others still list the old ID. The order is: promote a surviving replica,
 //! attach the empty server, forget the old ID. The old ID goes last because it is the evidence that a repair is needed.
 
-use midships_client_redis::{Failover, Health, Link, Node, NodeId, Request, Slots};
+use midships_client_redis::{FailoverMode, Health, Link, Node, NodeId, Request, Slots};
 use midships_engine::step::{Limits, Problem, Verdict};
 use midships_operations_workloads::verdict::wait;
 
-use super::condition::{Assessment, Condition, repair_limits};
+use super::condition::{Assessment, StepBehavior, repair_limits};
 use crate::desired::Shard;
 use crate::query::Observation;
-use crate::view::{ClusterTopology, ServerClusterView, View, ask_replication};
+use crate::view::{ClusterTopology, ObservationReader, ServerClusterView, ask_replication};
 use crate::vocabulary::{Command, Query};
 
 /// Repairs the membership of a cluster.
@@ -19,7 +19,7 @@ pub(crate) struct RepairMembershipStep<'a> {
     pub discards_lost_slots: bool,
 }
 
-impl Condition for RepairMembershipStep<'_> {
+impl StepBehavior for RepairMembershipStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -29,18 +29,18 @@ impl Condition for RepairMembershipStep<'_> {
     }
 
     fn queries(&self, seen: &Observation) -> Vec<Query> {
-        queries(self.shards, View::new(seen))
+        queries(self.shards, ObservationReader::new(seen))
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         Ok(assess(self.shards, self.discards_lost_slots, view))
     }
 }
 
 /// The queries that are needed to choose which replica to promote when its master is gone. They
 /// depend on the `CLUSTER NODES` responses, so they are sent after those.
-pub(crate) fn queries(shards: &[Shard], view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(shards: &[Shard], view: ObservationReader<'_>) -> Vec<Query> {
     let landscape = view.answering(shards);
     let orphans = landscape
         .servers()
@@ -56,7 +56,7 @@ pub(crate) fn queries(shards: &[Shard], view: View<'_>) -> Vec<Query> {
 pub(crate) fn assess(
     shards: &[Shard],
     discards_lost_slots: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Verdict<Command> {
     let landscape = view.answering(shards);
     if landscape.assigned().is_empty() {
@@ -81,7 +81,7 @@ pub(crate) fn assess(
 pub(crate) fn rejoin(
     landscape: &ClusterTopology<'_>,
     is_complete: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Option<Verdict<Command>> {
     landscape.strangers().next()?;
     let shards = || landscape.shards().iter();
@@ -139,7 +139,7 @@ fn promote<'a>(
     shard: &'a Shard,
     landscape: &ClusterTopology<'a>,
     is_complete: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Option<Verdict<Command>> {
     // Promote a replica only if every pod of the shard responds and none is the old master. Only
     // that proves that the master's pod was replaced, and will not come back with newer data.
@@ -180,9 +180,9 @@ fn promote<'a>(
     let voters = heir.nodes.owners();
     let has_majority = 2 * voters.keys().filter(|id| landscape.has(id)).count() > voters.len();
     let failover = if has_majority {
-        Failover::Forced
+        FailoverMode::Forced
     } else {
-        is_complete.then_some(Failover::Takeover)?
+        is_complete.then_some(FailoverMode::Takeover)?
     };
     Some(act(
         &heir,

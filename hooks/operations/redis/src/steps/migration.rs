@@ -4,14 +4,15 @@
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::act;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::desired::Shard;
 use crate::flushing::{self, FsyncPolicies};
 use crate::imports::MasterSlotImports;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{
-    View, ask_cluster, ask_filled, ask_memory, ask_slot_migrations, describe_failures, members,
+    ObservationReader, ask_cluster, ask_filled, ask_memory, ask_slot_migrations, describe_failures,
+    members,
 };
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
@@ -40,7 +41,7 @@ pub(crate) struct MigrateSlotsStep<'a> {
     pub goal: SlotGoal<'a>,
 }
 
-impl Condition for MigrateSlotsStep<'_> {
+impl StepBehavior for MigrateSlotsStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -67,7 +68,7 @@ impl Condition for MigrateSlotsStep<'_> {
             wanted.extend(flushing::ask(self.shards));
         }
         if matches!(self.goal, SlotGoal::Repaired) {
-            wanted.extend(ask_filled(View::new(seen), self.shards));
+            wanted.extend(ask_filled(ObservationReader::new(seen), self.shards));
         }
         wanted
     }
@@ -95,7 +96,7 @@ impl Condition for MigrateSlotsStep<'_> {
     }
 
     fn relief(&self, seen: &Observation) -> Vec<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let restored = self.flushing.map(|one| one.taken_back(self.shards, seen));
         let mut commands = restored.unwrap_or_default();
         if let Some(imports) = MasterSlotImports::seen(&view.answering(self.shards), view) {
@@ -107,7 +108,7 @@ impl Condition for MigrateSlotsStep<'_> {
 
 impl MigrateSlotsStep<'_> {
     fn evaluate(&self, undoing: bool, seen: &Observation) -> Verdict<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let commands = moving::reopened(&view.answering(self.shards));
         if !commands.is_empty() {
             let why = "restoring ASK redirects after a failover during slot migration";

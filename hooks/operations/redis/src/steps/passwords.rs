@@ -5,10 +5,10 @@ use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::{remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
+use super::condition::{Assessment, KUBELET_SECONDS, StepBehavior, limits};
 use crate::desired::{ProvidedPasswords, Server, Watch};
 use crate::query::Observation;
-use crate::view::{View, ask_passwords, describe_failures};
+use crate::view::{ObservationReader, ask_passwords, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// How long HAProxy may take to read a changed Secret, in milliseconds. The kubelet updates the
@@ -57,7 +57,7 @@ impl RotationTargets {
 
     /// Returns the next action toward all servers and Sentinels accepting exactly the passwords in the Secret.
     pub(crate) fn assess(&self, shown: ProvidedPasswords, seen: &Observation) -> Verdict<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let (mut found, mut silent) = (Vec::new(), Vec::new());
         for (server, holder) in self.holders() {
             match view.passwords(server, &holder) {
@@ -139,7 +139,7 @@ pub(crate) struct RotatePasswordsStep<'a> {
     pub shown: ProvidedPasswords,
 }
 
-impl Condition for RotatePasswordsStep<'_> {
+impl StepBehavior for RotatePasswordsStep<'_> {
     /// The time limit allows for the kubelet, because HAProxy sees a new password only after the
     /// kubelet has updated the mounted Secret.
     fn limits(&self) -> Limits {

@@ -6,13 +6,13 @@
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::verdict::wait;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::definitions;
 use super::restart::{RestartStage, ServerRestart, evicting, stage, wait_for_confirmation};
 use crate::desired::{Server, Watch};
 use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
-use crate::view::{View, ask_replication, ask_sentinels};
+use crate::view::{ObservationReader, ask_replication, ask_sentinels};
 use crate::vocabulary::{Command, Query};
 
 /// Restarts one server that is not in a cluster.
@@ -22,7 +22,7 @@ pub(crate) struct RestartServerStep<'a> {
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for RestartServerStep<'_> {
+impl StepBehavior for RestartServerStep<'_> {
     fn limits(&self) -> Limits {
         self.renewal.limits()
     }
@@ -34,7 +34,7 @@ impl Condition for RestartServerStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let server = &self.renewal.server;
         Ok(match stage(self.renewal, seen)? {
             RestartStage::Waiting(verdict) => verdict,
@@ -58,7 +58,7 @@ pub(crate) struct RestartSentinelStep<'a> {
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for RestartSentinelStep<'_> {
+impl StepBehavior for RestartSentinelStep<'_> {
     fn limits(&self) -> Limits {
         self.renewal.limits()
     }
@@ -68,7 +68,7 @@ impl Condition for RestartSentinelStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let (watch, view) = (self.watch, View::new(seen));
+        let (watch, view) = (self.watch, ObservationReader::new(seen));
         let sentinel = &self.renewal.server;
         Ok(match stage(self.renewal, seen)? {
             RestartStage::Waiting(verdict) => verdict,
@@ -100,7 +100,7 @@ fn done(condition: Result<(), String>) -> Verdict<Command> {
 }
 
 /// Waits until a restarted server is in sync, and then restores its ACL users.
-fn renewed(servers: &[Server], server: &Server, view: View<'_>) -> Verdict<Command> {
+fn renewed(servers: &[Server], server: &Server, view: ObservationReader<'_>) -> Verdict<Command> {
     if servers.len() == 1 {
         return Verdict::Done;
     }

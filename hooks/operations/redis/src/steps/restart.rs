@@ -7,14 +7,14 @@ use midships_operations_workloads::restart;
 use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, limits};
+use super::condition::{Assessment, StepBehavior, limits};
 use super::definitions;
 use super::formation::{attached, met};
 use crate::desired::{Server, Shard};
 use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
 use crate::view::{
-    ClusterTopology, ServerClusterView, View, ask_health, ask_pods, ask_stateful_sets,
+    ClusterTopology, ObservationReader, ServerClusterView, ask_health, ask_pods, ask_stateful_sets,
     describe_failures, members, without_master,
 };
 use crate::vocabulary::{Command, Query};
@@ -72,7 +72,7 @@ pub(crate) fn stage<'a>(
     renewal: &ServerRestart,
     seen: &'a Observation,
 ) -> Result<RestartStage<'a>, Unanswered> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
     let sets = view.stateful_sets(&renewal.cluster)?;
@@ -119,7 +119,7 @@ pub(crate) struct RestartClusterNodeStep<'a> {
     pub renewal: &'a ServerRestart,
 }
 
-impl Condition for RestartClusterNodeStep<'_> {
+impl StepBehavior for RestartClusterNodeStep<'_> {
     fn shards(&self) -> &[Shard] {
         self.shards
     }
@@ -138,7 +138,7 @@ impl Condition for RestartClusterNodeStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let (renewal, view) = (self.renewal, View::new(seen));
+        let (renewal, view) = (self.renewal, ObservationReader::new(seen));
         let landscape = view.landscape(self.shards);
         Ok(match stage(renewal, seen)? {
             RestartStage::Waiting(verdict) => verdict,
@@ -173,7 +173,7 @@ fn outdated(
     renewal: &ServerRestart,
     pod: &Pod,
     pods: &[Pod],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Verdict<Command> {
     let server = &renewal.server;
     let Some(shard) = landscape
@@ -208,7 +208,7 @@ fn outdated(
 fn renewed(
     landscape: &ClusterTopology<'_>,
     renewal: &ServerRestart,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     seen: &Observation,
 ) -> Verdict<Command> {
     // Join the server to the cluster and attach it to its master if needed, because a server that

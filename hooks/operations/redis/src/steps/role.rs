@@ -2,7 +2,7 @@
 
 use midships_engine::step::Limits;
 
-use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
+use super::condition::{Assessment, HANDING_OVER_SECONDS, StepBehavior, limits};
 use crate::query::Observation;
 use crate::standby::{self, ReplicationSite};
 use crate::vocabulary::{Command, Query};
@@ -10,7 +10,7 @@ use crate::vocabulary::{Command, Query};
 /// Changes the replication role of a site.
 pub(crate) struct ChangeSiteRoleStep<'a>(pub &'a ReplicationSite);
 
-impl Condition for ChangeSiteRoleStep<'_> {
+impl StepBehavior for ChangeSiteRoleStep<'_> {
     fn limits(&self) -> Limits {
         limits(HANDING_OVER_SECONDS)
     }

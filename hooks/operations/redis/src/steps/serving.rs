@@ -4,11 +4,14 @@ use midships_client_redis::Node;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::wait;
 
-use crate::view::{ClusterTopology, View};
+use crate::view::{ClusterTopology, ObservationReader};
 use crate::vocabulary::Command;
 
 /// Done once every server reports `cluster_state:ok`, all agree on the slot owners and the replicas, and each replica is connected.
-pub(crate) fn serving(landscape: &ClusterTopology<'_>, view: View<'_>) -> Verdict<Command> {
+pub(crate) fn serving(
+    landscape: &ClusterTopology<'_>,
+    view: ObservationReader<'_>,
+) -> Verdict<Command> {
     let mut missing = Vec::new();
     let mut first_owners = None;
     for one in landscape.servers() {

@@ -7,11 +7,11 @@ use midships_engine::step::{Limits, Problem, Verdict};
 use midships_model::redis::settings::field;
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::desired::Server;
 use crate::query::Observation;
 use crate::spelling;
-use crate::view::{View, ask_configuration, describe_failures};
+use crate::view::{ObservationReader, ask_configuration, describe_failures};
 use crate::vocabulary::{Command, Query};
 
 /// The setting that bounds the memory for data.
@@ -65,7 +65,7 @@ pub(crate) struct ConfigureServersStep<'a> {
     pub settings: &'a BTreeMap<String, String>,
 }
 
-impl Condition for ConfigureServersStep<'_> {
+impl StepBehavior for ConfigureServersStep<'_> {
     /// The default limits are enough. More retries would not help, because a server that rejects a
     /// setting will reject it again.
     fn limits(&self) -> Limits {
@@ -79,7 +79,7 @@ impl Condition for ConfigureServersStep<'_> {
     fn assess(&self, seen: &Observation) -> Assessment {
         let Self { servers, settings } = *self;
         let names: Vec<String> = settings.keys().cloned().collect();
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let (mut commands, mut silent) = (Vec::new(), Vec::new());
         let (mut others, mut fields) = (0, Vec::new());
         for server in servers {

@@ -3,9 +3,9 @@
 use midships_engine::step::{Limits, Memory, Verdict};
 use midships_operations_workloads::verdict::{act, remembering, wait, wait_with};
 
-use super::condition::{Assessment, Condition, PendingReason, limits};
+use super::condition::{Assessment, PendingReason, StepBehavior, limits};
 use crate::query::Observation;
-use crate::standby::{self, Takeover};
+use crate::standby::{self, TakeoverMigration};
 use crate::vocabulary::{Command, Query};
 use crate::waits::SINCE;
 
@@ -29,7 +29,7 @@ fn urgent_limits() -> Limits {
 
 /// If the source is a midships release, waits until its pods have persisted that writes are blocked
 /// or unblocked, so that a restart keeps that state.
-fn await_record(takeover: &Takeover, seen: &Observation) -> Verdict<Command> {
+fn await_record(takeover: &TakeoverMigration, seen: &Observation) -> Verdict<Command> {
     let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
     let since = seen.memory.get(SINCE).copied().unwrap_or(now);
     if takeover.records_fence(seen) && now.abs_diff(since) < RECORDING {
@@ -41,9 +41,9 @@ fn await_record(takeover: &Takeover, seen: &Observation) -> Verdict<Command> {
 
 /// The step that blocks writes on the external master, and waits until the standby has all of its
 /// data.
-pub(crate) struct BlockSourceWritesStep<'a>(pub &'a Takeover);
+pub(crate) struct BlockSourceWritesStep<'a>(pub &'a TakeoverMigration);
 
-impl Condition for BlockSourceWritesStep<'_> {
+impl StepBehavior for BlockSourceWritesStep<'_> {
     fn limits(&self) -> Limits {
         urgent_limits()
     }
@@ -53,7 +53,7 @@ impl Condition for BlockSourceWritesStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let Takeover { master, fenced, .. } = self.0;
+        let TakeoverMigration { master, fenced, .. } = self.0;
         match self.0.set_fence(true, seen) {
             (_, Some(why)) => return Err(PendingReason(why)),
             (commands, _) if !commands.is_empty() => {
@@ -117,9 +117,9 @@ impl Condition for BlockSourceWritesStep<'_> {
 }
 
 /// The step that promotes one server of the standby to master.
-pub(crate) struct PromoteStandbyStep<'a>(pub &'a Takeover);
+pub(crate) struct PromoteStandbyStep<'a>(pub &'a TakeoverMigration);
 
-impl Condition for PromoteStandbyStep<'_> {
+impl StepBehavior for PromoteStandbyStep<'_> {
     fn limits(&self) -> Limits {
         urgent_limits()
     }

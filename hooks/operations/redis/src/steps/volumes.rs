@@ -4,9 +4,9 @@ use midships_client_kubernetes::growth::GrownClaim;
 use midships_engine::step::{Limits, Verdict};
 use midships_operations_workloads::{verdict, volumes};
 
-use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
+use super::condition::{Assessment, KUBELET_SECONDS, StepBehavior, limits};
 use crate::query::Observation;
-use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_claims, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
@@ -15,7 +15,7 @@ pub(crate) struct ExpandPvcsStep<'a> {
     pub claims: &'a [GrownClaim],
 }
 
-impl Condition for ExpandPvcsStep<'_> {
+impl StepBehavior for ExpandPvcsStep<'_> {
     fn limits(&self) -> Limits {
         limits(KUBELET_SECONDS)
     }
@@ -25,7 +25,7 @@ impl Condition for ExpandPvcsStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let pods = view.pods(self.cluster).ok();
         let is_down = |pod: &str| pods.is_some_and(|pods| volumes::is_down(pod, pods));
         let expansion = volumes::expand(self.claims, view.claims(self.cluster)?, is_down);
@@ -40,13 +40,13 @@ pub(crate) struct OrphanPodsStep<'a> {
     pub mebibytes: u64,
 }
 
-impl Condition for OrphanPodsStep<'_> {
+impl StepBehavior for OrphanPodsStep<'_> {
     fn queries(&self, _: &Observation) -> Vec<Query> {
         Vec::from([ask_pods, ask_claims, ask_stateful_sets].map(|ask| ask(self.cluster)))
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let sets = view.stateful_sets(self.cluster)?;
         let Some(set) = sets.iter().find(|set| set.name == self.stateful_set) else {
             return Ok(Verdict::Done);

@@ -6,11 +6,11 @@ use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::{reset, verdict};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, repair_limits};
+use super::condition::{Assessment, StepBehavior, repair_limits};
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{Server, Shard};
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// A change to the StatefulSets of a release.
@@ -54,7 +54,7 @@ impl StatefulSetChange {
     pub(crate) fn assess(
         &self,
         cluster: &str,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Verdict<Command>, Unanswered> {
         let inventory = view.inventory(cluster)?;
         let verdict = match self {
@@ -92,7 +92,7 @@ pub(crate) struct ChangeStatefulSetsStep<'a> {
     pub adjustment: &'a StatefulSetChange,
 }
 
-impl Condition for ChangeStatefulSetsStep<'_> {
+impl StepBehavior for ChangeStatefulSetsStep<'_> {
     fn limits(&self) -> Limits {
         repair_limits()
     }
@@ -102,6 +102,8 @@ impl Condition for ChangeStatefulSetsStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(self.adjustment.assess(self.cluster, View::new(seen))?)
+        Ok(self
+            .adjustment
+            .assess(self.cluster, ObservationReader::new(seen))?)
     }
 }

@@ -3,28 +3,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::migration::Task;
-use midships_client_redis::{Failover, PasswordHolder, Request, Slots};
-use midships_engine::report::{Outcome, Report};
+use midships_client_redis::migration::SlotMigrationTask;
+use midships_client_redis::{FailoverMode, PasswordHolder, Request, Slots};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Moment, Operation, Phase, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::change_replicas::ChangeReplicas;
 use midships_operations_redis::configure_servers::ConfigureServers;
 use midships_operations_redis::create_cluster::CreateCluster;
 use midships_operations_redis::grow_volumes::GrowVolumes;
-use midships_operations_redis::place_slots::{MigrationPurpose, PlaceSlots};
+use midships_operations_redis::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use midships_operations_redis::repair_slots::RepairSlots;
 use midships_operations_redis::restart_nodes::RestartNodes;
 use midships_operations_redis::restart_servers::RestartServers;
 use midships_operations_redis::rotate_passwords::RotatePasswords;
-use midships_operations_redis::simulation::{Cluster, desired, watched};
+use midships_operations_redis::simulation::{SimulatedCluster, desired, watched};
 use midships_operations_redis::steps::RedisStep;
-use midships_operations_redis::{Answer, Command, Desired, ProvidedPasswords, Query};
+use midships_operations_redis::{Answer, Command, DesiredRelease, ProvidedPasswords, Query};
 
 use crate::recorded::{Part, Refusal, refusals};
 use crate::{LAST, at_nodes, left_open, of_set};
@@ -374,7 +374,7 @@ fn examples() -> Vec<Request> {
         },
         Request::Replicate(id()),
         Request::Forget(id()),
-        Request::Failover(Failover::Agreed),
+        Request::Failover(FailoverMode::Agreed),
         Request::Open {
             slots: slots.clone(),
             to: id(),
@@ -413,7 +413,12 @@ struct Fault {
 
 impl Fault {
     /// Whether a request meets it that is sent for a step.
-    fn strikes(&mut self, spot: &str, sent: &Sent<'_>, ground: &SharedState<Cluster>) -> bool {
+    fn strikes(
+        &mut self,
+        spot: &str,
+        sent: &Sent<'_>,
+        ground: &SharedState<SimulatedCluster>,
+    ) -> bool {
         if sent.request != self.request {
             return false;
         }
@@ -446,8 +451,8 @@ fn pod(address: &str) -> &str {
 
 /// The simulated world with a server that refuses something.
 struct Refusing<'a> {
-    world: SimulatedWorld<'a, Cluster>,
-    ground: Arc<Mutex<SharedState<Cluster>>>,
+    world: SimulatedWorld<'a, SimulatedCluster>,
+    ground: Arc<Mutex<SharedState<SimulatedCluster>>>,
     /// The step that is at work, or else the operation.
     spot: String,
     /// What was sent, and by whom.
@@ -465,7 +470,7 @@ impl Refusing<'_> {
     }
 
     /// What becomes of a move: it is refused when slots are on their way and some keys have arrived.
-    fn moves(&mut self, tasks: &[Task]) -> Option<CommandFault> {
+    fn moves(&mut self, tasks: &[SlotMigrationTask]) -> Option<CommandFault> {
         for task in tasks {
             let part = self
                 .fault
@@ -502,7 +507,7 @@ impl Refusing<'_> {
     }
 }
 
-impl World for Refusing<'_> {
+impl RunnerIo for Refusing<'_> {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -582,10 +587,10 @@ impl World for Refusing<'_> {
         self.world.write_lease(lease)
     }
 
-    fn report(&mut self, report: &Report) {
+    fn report(&mut self, report: &ProgressMessage) {
         match report {
-            Report::SurveyStarted { operation, .. } => self.spot.clone_from(operation),
-            Report::StepStarted(place) => {
+            ProgressMessage::SurveyStarted { operation, .. } => self.spot.clone_from(operation),
+            ProgressMessage::StepStarted(place) => {
                 let name = place.name.split('/').next();
                 name.unwrap_or_default().clone_into(&mut self.spot);
             }
@@ -598,14 +603,14 @@ impl World for Refusing<'_> {
 /// An operation, and a cluster at which it has something to do.
 struct Scenario {
     name: &'static str,
-    start: Cluster,
+    start: SimulatedCluster,
     operation: Box<dyn Operation<Step = RedisStep> + Send + Sync>,
 }
 
 impl Scenario {
     fn new(
         name: &'static str,
-        start: Cluster,
+        start: SimulatedCluster,
         operation: impl Operation<Step = RedisStep> + Send + Sync + 'static,
     ) -> Self {
         Self {
@@ -619,18 +624,18 @@ impl Scenario {
 /// Scenarios with each operation, and with each step at which it commands something.
 fn scenarios() -> Vec<Scenario> {
     let (two, three, after) = (desired(2, 1), desired(3, 1), Phase::After);
-    let with = |mut wanted: Desired, change: &dyn Fn(&mut Desired)| {
+    let with = |mut wanted: DesiredRelease, change: &dyn Fn(&mut DesiredRelease)| {
         change(&mut wanted);
         wanted
     };
     let beside = two.clone().showing(ProvidedPasswords::WithPrevious);
     let first = two.servers().next().unwrap().pod.clone();
-    let standing = Cluster::standing(&two);
+    let standing = SimulatedCluster::standing(&two);
     let larger = with(two.clone(), &|wanted| wanted.volume_mebibytes = Some(2_048));
     vec![
         Scenario::new(
             "creation",
-            Cluster::fresh(&two),
+            SimulatedCluster::fresh(&two),
             CreateCluster::new(two.clone(), after),
         ),
         Scenario::new(
@@ -640,29 +645,29 @@ fn scenarios() -> Vec<Scenario> {
         ),
         Scenario::new(
             "rebalance",
-            Cluster::standing(&three).with_owners(&two),
-            PlaceSlots::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
+            SimulatedCluster::standing(&three).with_owners(&two),
+            MigrateSlotsOperation::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
         ),
         Scenario::new(
             "rebalance by servers",
-            Cluster::standing(&three)
+            SimulatedCluster::standing(&three)
                 .with_owners(&two)
                 .with_slot_migrations(0),
-            PlaceSlots::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
+            MigrateSlotsOperation::new(three.clone(), MigrationPurpose::RebalanceSlots, after),
         ),
         Scenario::new(
             "drain",
-            Cluster::standing(&three),
-            PlaceSlots::new(two.clone(), MigrationPurpose::DrainShards, Phase::Before),
+            SimulatedCluster::standing(&three),
+            MigrateSlotsOperation::new(two.clone(), MigrationPurpose::DrainShards, Phase::Before),
         ),
         Scenario::new(
             "fewer replicas",
-            Cluster::standing(&desired(2, 2)).with_successor(LAST),
+            SimulatedCluster::standing(&desired(2, 2)).with_successor(LAST),
             ChangeReplicas::new(two.clone(), Phase::Before),
         ),
         Scenario::new(
             "fewer replicas of a set",
-            Cluster::standing(&watched(3)).with_successor(&of_set(3)),
+            SimulatedCluster::standing(&watched(3)).with_successor(&of_set(3)),
             ChangeReplicas::new(watched(2), Phase::Before),
         ),
         Scenario::new(
@@ -672,7 +677,7 @@ fn scenarios() -> Vec<Scenario> {
         ),
         Scenario::new(
             "restart of a set",
-            Cluster::standing(&watched(2)).with_new_template(),
+            SimulatedCluster::standing(&watched(2)).with_new_template(),
             RestartServers::new(watched(2), after),
         ),
         Scenario::new(
@@ -684,7 +689,7 @@ fn scenarios() -> Vec<Scenario> {
         ),
         Scenario::new(
             "passwords beside",
-            Cluster::standing(&beside).with_former_password(),
+            SimulatedCluster::standing(&beside).with_former_password(),
             RotatePasswords::new(beside, after),
         ),
         Scenario::new(
@@ -708,14 +713,14 @@ fn scenarios() -> Vec<Scenario> {
 /// A run of an operation, and what it left.
 struct Run {
     outcome: Outcome,
-    ground: Arc<Mutex<SharedState<Cluster>>>,
+    ground: Arc<Mutex<SharedState<SimulatedCluster>>>,
     sent: BTreeSet<(String, &'static str)>,
     /// The server that refused something.
     struck: Option<String>,
 }
 
 fn run(
-    ground: &Arc<Mutex<SharedState<Cluster>>>,
+    ground: &Arc<Mutex<SharedState<SimulatedCluster>>>,
     operation: &dyn Operation<Step = RedisStep>,
     fault: Option<Fault>,
 ) -> Run {

@@ -8,7 +8,7 @@ use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Memory, Phase, Responses, Step, Verdict};
 use midships_operations_redis::create_cluster::CreateCluster;
-use midships_operations_redis::simulation::{Cluster, desired};
+use midships_operations_redis::simulation::{SimulatedCluster, desired};
 use midships_operations_redis::steps::RedisStep;
 use midships_operations_redis::{Answer, Query};
 
@@ -17,7 +17,7 @@ use crate::{run_operations, try_out};
 #[test]
 fn a_cluster_is_made() {
     let wanted = desired(2, 1);
-    let start = Cluster::fresh(&wanted);
+    let start = SimulatedCluster::fresh(&wanted);
     let steps = [
         "slots_assigned",
         "nodes_met",
@@ -37,7 +37,9 @@ fn a_cluster_is_made() {
 fn only_a_small_cluster_is_introduced_without_gossip() {
     let commands = |shards| {
         let wanted = desired(shards, 1);
-        let ground = Arc::new(Mutex::new(SharedState::new(Cluster::fresh(&wanted))));
+        let ground = Arc::new(Mutex::new(SharedState::new(SimulatedCluster::fresh(
+            &wanted,
+        ))));
         let operation = CreateCluster::new(wanted, Phase::After);
         let outcome = runner::run(
             &mut SimulatedWorld::new(&ground, "only"),
@@ -60,7 +62,7 @@ fn shards_and_replicas_join() {
         ("more-shards", desired(3, 1)),
         ("more-replicas", desired(2, 2)),
     ] {
-        let start = Cluster::standing(&before).applied(&after);
+        let start = SimulatedCluster::standing(&before).applied(&after);
         let steps = ["nodes_met", "replicas_attached", "cluster_serving"];
         let counts = try_out(
             name,
@@ -76,7 +78,9 @@ fn shards_and_replicas_join() {
 fn operations_that_find_nothing_to_do_share_a_pause() {
     let wanted = desired(3, 1);
     for phase in [Phase::Before, Phase::After] {
-        let ground = Arc::new(Mutex::new(SharedState::new(Cluster::standing(&wanted))));
+        let ground = Arc::new(Mutex::new(SharedState::new(SimulatedCluster::standing(
+            &wanted,
+        ))));
         let begun = locked(&ground).clock;
         let (outcome, told) = run_operations(&ground, &wanted, phase);
         assert_eq!(outcome, Outcome::Done { changed: false }, "{told:#?}");
@@ -86,7 +90,7 @@ fn operations_that_find_nothing_to_do_share_a_pause() {
 }
 
 /// Runs the operation once; returns what became of it and what was told.
-fn run(start: Cluster, shards: u32, replicas: u32) -> (Outcome, Vec<String>) {
+fn run(start: SimulatedCluster, shards: u32, replicas: u32) -> (Outcome, Vec<String>) {
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operation = CreateCluster::new(desired(shards, replicas), Phase::After);
@@ -99,7 +103,7 @@ fn run(start: Cluster, shards: u32, replicas: u32) -> (Outcome, Vec<String>) {
 #[test]
 fn a_pod_that_comes_late_is_waited_for_and_named() {
     let wanted = desired(3, 1);
-    let start = Cluster::fresh(&wanted).with_late("shop-redis-cluster-shard-1-0", 180_000);
+    let start = SimulatedCluster::fresh(&wanted).with_late("shop-redis-cluster-shard-1-0", 180_000);
     let (outcome, told) = run(start, 3, 1);
     assert_eq!(outcome, Outcome::Done { changed: true });
     assert!(
@@ -112,7 +116,7 @@ fn a_pod_that_comes_late_is_waited_for_and_named() {
 #[test]
 fn what_stands_is_left_as_it_is() {
     let wanted = desired(3, 1);
-    let (outcome, _) = run(Cluster::standing(&wanted), 3, 1);
+    let (outcome, _) = run(SimulatedCluster::standing(&wanted), 3, 1);
     assert_eq!(outcome, Outcome::Done { changed: false });
 }
 
@@ -120,11 +124,16 @@ fn what_stands_is_left_as_it_is() {
 fn a_cluster_is_never_made_over_data() {
     let wanted = desired(3, 1);
     let slots = "0-99".parse().unwrap();
-    let lost = Cluster::standing(&wanted).without_slots("shop-redis-cluster-shard-0-0", &slots);
-    let filled =
-        Cluster::fresh(&wanted).with_keys("shop-redis-cluster-shard-2-1", 0.try_into().unwrap(), 7);
+    let lost =
+        SimulatedCluster::standing(&wanted).without_slots("shop-redis-cluster-shard-0-0", &slots);
+    let filled = SimulatedCluster::fresh(&wanted).with_keys(
+        "shop-redis-cluster-shard-2-1",
+        0.try_into().unwrap(),
+        7,
+    );
     let id = "00000000000000000000000000000000000000ff".parse().unwrap();
-    let foreign = Cluster::fresh(&wanted).with_stranger("shop-redis-cluster-shard-1-1", &id);
+    let foreign =
+        SimulatedCluster::fresh(&wanted).with_stranger("shop-redis-cluster-shard-1-1", &id);
     for (start, expected) in [
         (lost, "slots 0-99 are unassigned"),
         (filled, "this server has 7 keys"),

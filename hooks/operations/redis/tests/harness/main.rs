@@ -26,9 +26,9 @@ use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Operation, Phase};
 use midships_operations_redis::release;
-use midships_operations_redis::simulation::{Cluster, desired};
+use midships_operations_redis::simulation::{SimulatedCluster, desired};
 use midships_operations_redis::steps::RedisStep;
-use midships_operations_redis::{Desired, ExternalAccess};
+use midships_operations_redis::{DesiredRelease, ExternalAccess};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -41,7 +41,7 @@ const SECOND: &str = "shop-redis-cluster-shard-1-0";
 const WAITING: [&str; 1] = ["cluster_serving"];
 
 /// Tries an operation whose plan has these steps, of which none is undone.
-fn try_out<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> CaseCounts
+fn try_out<O>(name: &str, start: SimulatedCluster, operation: &O, steps: &[&str]) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -49,7 +49,12 @@ where
 }
 
 /// The same where the slots that were moved are moved back.
-fn try_out_undoing<O>(name: &str, start: Cluster, operation: &O, steps: &[&str]) -> CaseCounts
+fn try_out_undoing<O>(
+    name: &str,
+    start: SimulatedCluster,
+    operation: &O,
+    steps: &[&str],
+) -> CaseCounts
 where
     O: Operation<Step = RedisStep> + Sync,
 {
@@ -63,7 +68,7 @@ where
 
 fn exercised<O>(
     name: &str,
-    start: Cluster,
+    start: SimulatedCluster,
     operation: &O,
     steps: &[&str],
     forward: &[&str],
@@ -81,7 +86,7 @@ where
 
 fn exercised_waiting<O>(
     name: &str,
-    start: Cluster,
+    start: SimulatedCluster,
     operation: &O,
     waiting: &[&str],
     forward: &[&str],
@@ -108,14 +113,14 @@ where
 }
 
 /// A cluster in which somebody was killed who moved slots.
-fn left_open() -> Cluster {
+fn left_open() -> SimulatedCluster {
     let slots = "0-1499".parse().unwrap();
-    Cluster::standing(&desired(3, 0)).with_open(FIRST, SECOND, &slots)
+    SimulatedCluster::standing(&desired(3, 0)).with_open(FIRST, SECOND, &slots)
 }
 
 /// Runs all operations of a phase for shards without replicas; returns what became of them, and what was told.
 fn run_phase(
-    ground: &Arc<Mutex<SharedState<Cluster>>>,
+    ground: &Arc<Mutex<SharedState<SimulatedCluster>>>,
     shards: u32,
     phase: Phase,
 ) -> (Outcome, Vec<String>) {
@@ -124,8 +129,8 @@ fn run_phase(
 
 /// The same for what is desired.
 fn run_operations(
-    ground: &Arc<Mutex<SharedState<Cluster>>>,
-    wanted: &Desired,
+    ground: &Arc<Mutex<SharedState<SimulatedCluster>>>,
+    wanted: &DesiredRelease,
     phase: Phase,
 ) -> (Outcome, Vec<String>) {
     let mut world = SimulatedWorld::new(ground, "only");
@@ -138,11 +143,19 @@ fn run_operations(
 }
 
 /// The same on a cluster that is given; returns that, too.
-fn run_release(start: Cluster, shards: u32, phase: Phase) -> (Outcome, Vec<String>, Cluster) {
+fn run_release(
+    start: SimulatedCluster,
+    shards: u32,
+    phase: Phase,
+) -> (Outcome, Vec<String>, SimulatedCluster) {
     run_desired(start, &desired(shards, 0), phase)
 }
 
-fn run_desired(start: Cluster, wanted: &Desired, phase: Phase) -> (Outcome, Vec<String>, Cluster) {
+fn run_desired(
+    start: SimulatedCluster,
+    wanted: &DesiredRelease,
+    phase: Phase,
+) -> (Outcome, Vec<String>, SimulatedCluster) {
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let (outcome, told) = run_operations(&ground, wanted, phase);
     let ground = locked(&ground);
@@ -151,7 +164,10 @@ fn run_desired(start: Cluster, wanted: &Desired, phase: Phase) -> (Outcome, Vec<
 }
 
 /// What one operation makes of a cluster, so that no other one mends what it leaves.
-fn run_alone(start: Cluster, operation: &impl Operation<Step = RedisStep>) -> (Outcome, Cluster) {
+fn run_alone(
+    start: SimulatedCluster,
+    operation: &impl Operation<Step = RedisStep>,
+) -> (Outcome, SimulatedCluster) {
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, operation, "only").unwrap();
@@ -169,7 +185,7 @@ const LAST: &str = "shop-redis-cluster-shard-0-2";
 const LAST_OF_SECOND: &str = "shop-redis-cluster-shard-1-2";
 
 /// A cluster whose servers have ports of nodes from these on.
-fn at_nodes(first: u16) -> Desired {
+fn at_nodes(first: u16) -> DesiredRelease {
     let mut wanted = desired(2, 1);
     wanted.outside = ExternalAccess::NodePorts(BTreeMap::from([
         ("cluster-announce-bus-port", first + 800),

@@ -4,8 +4,8 @@ use midships_engine::report::Outcome;
 use midships_engine::step::Phase;
 use midships_model::redis::version::Version;
 use midships_operations_redis::rotate_passwords::RotatePasswords;
-use midships_operations_redis::simulation::{Cluster, desired, watched};
-use midships_operations_redis::{Desired, ProvidedPasswords};
+use midships_operations_redis::simulation::{SimulatedCluster, desired, watched};
+use midships_operations_redis::{DesiredRelease, ProvidedPasswords};
 
 use crate::{run_desired, try_out};
 
@@ -17,12 +17,12 @@ fn servers_take_a_new_password_and_leave_the_previous_one_off() {
     for (name, start, wanted) in [
         (
             "password-beside",
-            Cluster::standing(&beside).with_former_password(),
+            SimulatedCluster::standing(&beside).with_former_password(),
             &beside,
         ),
         (
             "password-alone",
-            Cluster::standing(&alone).with_password_left(&first),
+            SimulatedCluster::standing(&alone).with_password_left(&first),
             &alone,
         ),
     ] {
@@ -35,7 +35,7 @@ fn servers_take_a_new_password_and_leave_the_previous_one_off() {
 }
 
 /// A set that Sentinels watch, whose clients may come by HAProxy.
-fn passed_on() -> Desired {
+fn passed_on() -> DesiredRelease {
     let mut desired = watched(2);
     desired.has_haproxy = true;
     desired
@@ -45,7 +45,7 @@ fn passed_on() -> Desired {
 fn sentinels_take_a_new_password_with_their_servers() {
     for (name, wanted) in [("watched", watched(2)), ("passed-on", passed_on())] {
         let wanted = wanted.showing(ProvidedPasswords::WithPrevious);
-        let start = Cluster::standing(&wanted).with_former_password();
+        let start = SimulatedCluster::standing(&wanted).with_former_password();
         let operation = RotatePasswords::new(wanted, Phase::Before);
         let name = format!("password-beside-{name}");
         let counts = try_out(&name, start, &operation, &["passwords_rotated"]);
@@ -57,7 +57,7 @@ fn sentinels_take_a_new_password_with_their_servers() {
 fn clients_of_both_passwords_are_served_until_one_is_gone_from_the_secret() {
     for (alone, number) in [(desired(2, 1), 4), (watched(2), 6), (passed_on(), 6)] {
         let beside = alone.clone().showing(ProvidedPasswords::WithPrevious);
-        let start = Cluster::standing(&beside).with_former_password();
+        let start = SimulatedCluster::standing(&beside).with_former_password();
         let (outcome, told, cluster) = run_desired(start, &beside, Phase::After);
         assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
         assert_eq!(cluster.taking_former_password(), number);
@@ -78,7 +78,8 @@ fn two_passwords_are_refused_where_servers_or_sentinels_take_one() {
         (older, "servers of Redis 5.0.6"),
         (watched, "Sentinels of Redis 6.0"),
     ] {
-        let (outcome, _, _) = run_desired(Cluster::standing(&wanted), &wanted, Phase::Before);
+        let (outcome, _, _) =
+            run_desired(SimulatedCluster::standing(&wanted), &wanted, Phase::Before);
         let Outcome::Refused(problem) = outcome else {
             panic!("{outcome:?}");
         };

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use midships_client_redis::migration::{LiveProgress, MigrationPeer, Task, carry};
+use midships_client_redis::migration::{LiveProgress, MigrationPeer, SlotMigrationTask, carry};
 use midships_client_redis::{Client, Credentials, Request, Slots};
 use midships_engine::simulation::locked;
 use serde::Deserialize;
@@ -229,7 +229,7 @@ async fn moved(refused: &BTreeMap<String, String>) -> io::Result<Vec<Refusal>> {
                 addresses.push(address);
                 servers.push(server);
             }
-            let task = Task {
+            let task = SlotMigrationTask {
                 from: party(&addresses[Part::Source as usize]),
                 to: party(&addresses[Part::Target as usize]),
                 slots: slots.clone(),
@@ -259,7 +259,7 @@ async fn sources_take_turns_at_a_target() {
     let mut tasks = Vec::new();
     for slots in ["1", "2", "3"] {
         let (from, _) = Replay::listen(&nothing).await.unwrap();
-        tasks.push(Task {
+        tasks.push(SlotMigrationTask {
             from: party(&from),
             to: party(&to),
             slots: slots.parse().unwrap(),

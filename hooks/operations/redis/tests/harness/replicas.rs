@@ -3,7 +3,7 @@
 use midships_engine::report::Outcome;
 use midships_engine::step::Phase;
 use midships_operations_redis::change_replicas::ChangeReplicas;
-use midships_operations_redis::simulation::{Cluster, desired, watched, watched_waiting};
+use midships_operations_redis::simulation::{SimulatedCluster, desired, watched, watched_waiting};
 
 use crate::{
     FIRST, LAST, LAST_OF_SECOND, SECOND, exercised, exercised_waiting, of_set, run_desired,
@@ -12,7 +12,7 @@ use crate::{
 #[test]
 fn the_master_of_a_set_stays_when_servers_leave() {
     let (before, wanted) = (watched_waiting(4, 3), watched_waiting(2, 1));
-    let standing = Cluster::standing(&before);
+    let standing = SimulatedCluster::standing(&before);
     for (name, start, stays) in [
         ("leave-watched", standing.clone(), true),
         (
@@ -49,7 +49,7 @@ fn the_master_of_a_set_stays_when_servers_leave() {
 
 #[test]
 fn a_server_that_does_not_answer_may_leave() {
-    let start = Cluster::standing(&watched(2)).with_late(&of_set(2), 10_000_000);
+    let start = SimulatedCluster::standing(&watched(2)).with_late(&of_set(2), 10_000_000);
     let (outcome, told, set) = run_desired(start, &watched(1), Phase::Before);
     assert!(matches!(outcome, Outcome::Done { .. }), "{told:#?}");
     assert_eq!(set.masters(), [of_set(0)]);
@@ -58,7 +58,7 @@ fn a_server_that_does_not_answer_may_leave() {
 #[test]
 fn replicas_leave() {
     let wanted = desired(2, 1);
-    let standing = Cluster::standing(&desired(2, 2));
+    let standing = SimulatedCluster::standing(&desired(2, 2));
     let succeeded = standing.clone().with_successor(LAST);
     let late = succeeded
         .clone()
@@ -78,7 +78,7 @@ fn replicas_leave() {
 
 #[test]
 fn all_replicas_leave_whoever_is_the_master() {
-    let start = Cluster::standing(&desired(3, 2))
+    let start = SimulatedCluster::standing(&desired(3, 2))
         .with_successor(LAST)
         .with_successor(LAST_OF_SECOND);
     let (outcome, told, cluster) = run_desired(start, &desired(3, 0), Phase::Before);
@@ -95,7 +95,7 @@ fn all_replicas_leave_whoever_is_the_master() {
 
 #[test]
 fn none_leaves_as_long_as_who_stays_lacks_data() {
-    let start = Cluster::standing(&desired(3, 1))
+    let start = SimulatedCluster::standing(&desired(3, 1))
         .with_successor("shop-redis-cluster-shard-0-1")
         .with_late_copy(FIRST, 10_000_000);
     let (outcome, told, cluster) = run_desired(start, &desired(3, 0), Phase::Before);

@@ -8,14 +8,14 @@ use midships_engine::simulation::{SharedState, SimulatedWorld};
 use midships_engine::step::{Phase, Step};
 use midships_operations_redis::restart_nodes::RestartNodes;
 use midships_operations_redis::restart_servers::RestartServers;
-use midships_operations_redis::simulation::{Cluster, desired, single, watched};
+use midships_operations_redis::simulation::{SimulatedCluster, desired, single, watched};
 
 use crate::{exercised, of_set, run_desired};
 
 #[test]
 fn servers_take_a_new_template_one_at_a_time() {
     let wanted = desired(2, 1);
-    let start = Cluster::standing(&wanted).with_new_template();
+    let start = SimulatedCluster::standing(&wanted).with_new_template();
     let operation = RestartNodes::new(wanted, Phase::After);
     // Replicas first.
     let steps = [(0, 1), (1, 1), (0, 0), (1, 0)]
@@ -27,7 +27,7 @@ fn servers_take_a_new_template_one_at_a_time() {
 
 #[test]
 fn a_single_server_takes_a_new_template() {
-    let start = Cluster::standing(&single()).with_new_template();
+    let start = SimulatedCluster::standing(&single()).with_new_template();
     let operation = RestartServers::new(single(), Phase::After);
     let steps = ["server_restarted/shop-redis-server-0"];
     let counts = exercised(
@@ -42,7 +42,7 @@ fn a_single_server_takes_a_new_template() {
 
 #[test]
 fn a_master_is_renewed_after_its_replicas_and_before_the_sentinels() {
-    let standing = Cluster::standing(&watched(2)).with_new_template();
+    let standing = SimulatedCluster::standing(&watched(2)).with_new_template();
     let late = standing.clone().with_late_copy(&of_set(1), 30_000);
     let succeeded = standing.clone().with_successor(&of_set(1));
     for (name, start, order) in [
@@ -67,7 +67,7 @@ fn a_master_is_renewed_after_its_replicas_and_before_the_sentinels() {
 
 #[test]
 fn a_replica_that_does_not_serve_is_renewed_first() {
-    let start = Cluster::standing(&watched(2))
+    let start = SimulatedCluster::standing(&watched(2))
         .with_new_template()
         .with_late(&of_set(2), 10_000_000);
     let (outcome, told, _) = run_desired(start, &watched(2), Phase::After);
@@ -85,7 +85,7 @@ fn the_rolling_restart_of_the_largest_cluster_fits_the_journal_in_parts() {
 
     let wanted = desired(64, 4);
     let ground = Arc::new(Mutex::new(SharedState::new(
-        Cluster::standing(&wanted).with_new_template(),
+        SimulatedCluster::standing(&wanted).with_new_template(),
     )));
     let operation = RestartNodes::new(wanted, Phase::After);
     let Ok(PlanningOutcome::Steps(steps)) =

@@ -7,7 +7,7 @@ use midships_operations_redis::ExternalAccess;
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::configure_servers::ConfigureServers;
 use midships_operations_redis::grow_volumes::GrowVolumes;
-use midships_operations_redis::simulation::{Cluster, desired, single, watched};
+use midships_operations_redis::simulation::{SimulatedCluster, desired, single, watched};
 
 use crate::{FIRST, at_nodes, exercised_waiting, of_set, run_desired, try_out};
 
@@ -15,7 +15,8 @@ use crate::{FIRST, at_nodes, exercised_waiting, of_set, run_desired, try_out};
 fn what_stands_outside_of_a_cluster_is_left_as_it_is() {
     for wanted in [single(), watched(2)] {
         for phase in [Phase::Before, Phase::After] {
-            let (outcome, told, _) = run_desired(Cluster::standing(&wanted), &wanted, phase);
+            let (outcome, told, _) =
+                run_desired(SimulatedCluster::standing(&wanted), &wanted, phase);
             assert_eq!(outcome, Outcome::Done { changed: false }, "{told:#?}");
         }
     }
@@ -24,14 +25,16 @@ fn what_stands_outside_of_a_cluster_is_left_as_it_is() {
 #[test]
 fn settings_and_volumes_change_outside_of_a_cluster_too() {
     for mut wanted in [single(), watched(1)] {
-        let start = Cluster::standing(&wanted).with_setting("maxmemory-policy", "allkeys-lru");
+        let start =
+            SimulatedCluster::standing(&wanted).with_setting("maxmemory-policy", "allkeys-lru");
         let pod = wanted.shards[0].servers[0].pod.clone();
         wanted.volume_mebibytes = Some(2_048);
         let (outcome, told, cluster) = run_desired(start, &wanted, Phase::Before);
         assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
         assert_eq!(cluster.claim_of(&pod), Some(2_048));
         wanted.volume_mebibytes = Some(1_024);
-        let start = Cluster::standing(&wanted).with_setting("maxmemory-policy", "allkeys-lru");
+        let start =
+            SimulatedCluster::standing(&wanted).with_setting("maxmemory-policy", "allkeys-lru");
         let (outcome, told, cluster) = run_desired(start, &wanted, Phase::After);
         assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
         assert_eq!(
@@ -44,7 +47,7 @@ fn settings_and_volumes_change_outside_of_a_cluster_too() {
 #[test]
 fn an_aof_that_was_turned_off_by_hand_is_turned_on_again() {
     let wanted = single();
-    let start = Cluster::standing(&wanted).with_setting("appendonly", "no");
+    let start = SimulatedCluster::standing(&wanted).with_setting("appendonly", "no");
     let (outcome, told, cluster) = run_desired(start, &wanted, Phase::After);
     assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
     let pod = &wanted.shards[0].servers[0].pod;
@@ -53,7 +56,7 @@ fn an_aof_that_was_turned_off_by_hand_is_turned_on_again() {
 
 #[test]
 fn volumes_grow_while_their_pods_go_on() {
-    let standing = Cluster::standing(&desired(2, 1));
+    let standing = SimulatedCluster::standing(&desired(2, 1));
     let mut wanted = desired(2, 1);
     wanted.volume_mebibytes = Some(2_048);
     let operation = GrowVolumes::new(wanted, Phase::Before);
@@ -69,7 +72,7 @@ fn volumes_grow_while_their_pods_go_on() {
 
 #[test]
 fn volumes_of_sentinels_grow_with_those_of_their_servers() {
-    let standing = Cluster::standing(&watched(2));
+    let standing = SimulatedCluster::standing(&watched(2));
     let mut wanted = watched(2);
     wanted.sentinel_mebibytes = Some(128);
     let of_sentinels = "room_made/shop-redis-sentinel-sentinel";
@@ -106,15 +109,22 @@ fn volumes_of_sentinels_grow_with_those_of_their_servers() {
 fn smaller_volumes_are_refused_but_for_a_rollback() {
     let mut wanted = desired(3, 1);
     wanted.volume_mebibytes = Some(512);
-    let (outcome, _, _) = run_desired(Cluster::standing(&desired(3, 1)), &wanted, Phase::Before);
+    let (outcome, _, _) = run_desired(
+        SimulatedCluster::standing(&desired(3, 1)),
+        &wanted,
+        Phase::Before,
+    );
     let Outcome::Refused(problem) = outcome else {
         panic!("{outcome:?}");
     };
     assert_eq!(problem.object, "persistence.storage.size");
     assert!(problem.why.contains("cannot become smaller"), "{problem:?}");
     wanted.revision = Some(0);
-    let (outcome, _, cluster) =
-        run_desired(Cluster::standing(&desired(3, 1)), &wanted, Phase::Before);
+    let (outcome, _, cluster) = run_desired(
+        SimulatedCluster::standing(&desired(3, 1)),
+        &wanted,
+        Phase::Before,
+    );
     assert_eq!(outcome, Outcome::Done { changed: true });
     assert!(
         cluster
@@ -126,7 +136,7 @@ fn smaller_volumes_are_refused_but_for_a_rollback() {
 #[test]
 fn running_servers_take_other_settings() {
     let wanted = desired(2, 1);
-    let start = Cluster::standing(&wanted)
+    let start = SimulatedCluster::standing(&wanted)
         .with_setting("maxmemory-policy", "allkeys-lru")
         .with_setting("maxmemory", "0");
     let operation = ConfigureServers::new(wanted, Phase::After);
@@ -137,7 +147,7 @@ fn running_servers_take_other_settings() {
 #[test]
 fn a_setting_that_no_server_knows_is_refused_by_its_field() {
     let mut wanted = desired(3, 1);
-    let start = Cluster::standing(&wanted);
+    let start = SimulatedCluster::standing(&wanted);
     for (named, expected) in [
         (&["hz"][..], None),
         (
@@ -174,7 +184,7 @@ fn servers_announce_where_they_are_reached_one_at_a_time() {
         ("balanced", &inside, &balanced, Phase::After),
         ("not-balanced", &balanced, &inside, Phase::Before),
     ] {
-        let standing = Cluster::standing(before);
+        let standing = SimulatedCluster::standing(before);
         let start = match phase {
             Phase::Before => standing,
             Phase::After => standing.applied(after),
@@ -192,7 +202,7 @@ fn what_servers_are_known_by_changes_while_both_ways_work() {
         balanced.outside = ExternalAccess::Balanced;
         [desired(2, 1), balanced, at_nodes(30_000), at_nodes(31_000)]
     };
-    let port = |cluster: &Cluster| {
+    let port = |cluster: &SimulatedCluster| {
         let port = cluster.setting_of("shop-redis-cluster-shard-1-1", "cluster-announce-bus-port");
         port.map(ToOwned::to_owned)
     };
@@ -200,17 +210,17 @@ fn what_servers_are_known_by_changes_while_both_ways_work() {
         for after in kinds() {
             let is_other = before.outside != after.outside;
             let leaves = is_other && before.outside != ExternalAccess::Closed;
-            let start = Cluster::standing(&before);
+            let start = SimulatedCluster::standing(&before);
             let (outcome, told, cluster) = run_desired(start, &after, Phase::Before);
             assert_eq!(outcome, Outcome::Done { changed: leaves }, "{told:#?}");
             let comes = is_other && after.outside != ExternalAccess::Closed;
             let start = cluster.applied(&after);
             let (outcome, told, cluster) = run_desired(start, &after, Phase::After);
             assert_eq!(outcome, Outcome::Done { changed: comes }, "{told:#?}");
-            assert_eq!(port(&cluster), port(&Cluster::standing(&after)));
+            assert_eq!(port(&cluster), port(&SimulatedCluster::standing(&after)));
         }
     }
-    let last = port(&Cluster::standing(&at_nodes(30_000)));
+    let last = port(&SimulatedCluster::standing(&at_nodes(30_000)));
     assert_eq!(last.as_deref(), Some("30806"));
 }
 
@@ -224,7 +234,7 @@ fn only_the_removed_servers_stop_redirecting_by_name() {
     let before = named(4, 2);
     for after in [named(3, 2), named(4, 1)] {
         let (outcome, told, cluster) =
-            run_desired(Cluster::standing(&before), &after, Phase::Before);
+            run_desired(SimulatedCluster::standing(&before), &after, Phase::Before);
         assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
         for server in before.servers() {
             let stays = after.servers().any(|other| other == server);
@@ -238,7 +248,7 @@ fn only_the_removed_servers_stop_redirecting_by_name() {
 #[test]
 fn old_servers_keep_the_ports_of_nodes_that_they_announce() {
     let before = at_nodes(30_000);
-    let start = Cluster::standing(&before).without_setting("cluster-announce-hostname");
+    let start = SimulatedCluster::standing(&before).without_setting("cluster-announce-hostname");
     for (mut after, is_refused) in [
         (desired(2, 1), true),
         (at_nodes(30_001), true),
@@ -258,14 +268,14 @@ fn old_servers_keep_the_ports_of_nodes_that_they_announce() {
 fn a_server_that_is_renewed_reads_its_settings_itself() {
     let wanted = desired(3, 1);
     // As servers of an older version: they know fewer settings, and their pods are about to be renewed.
-    let start = Cluster::standing(&wanted)
+    let start = SimulatedCluster::standing(&wanted)
         .without_setting("lazyfree-lazy-user-flush")
         .with_new_template();
     let (outcome, told, cluster) = run_desired(start, &wanted, Phase::After);
     assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
     let has = cluster.setting_of(FIRST, "lazyfree-lazy-user-flush");
     assert_eq!(has, Some("yes"));
-    let start = Cluster::standing(&wanted).without_setting("lazyfree-lazy-user-flush");
+    let start = SimulatedCluster::standing(&wanted).without_setting("lazyfree-lazy-user-flush");
     let (outcome, _, _) = run_desired(start, &wanted, Phase::After);
     let Outcome::Refused(problem) = outcome else {
         panic!("{outcome:?}");

@@ -17,7 +17,7 @@ use midships_operations_redis::cluster_standby::{self, SiteStep};
 use midships_operations_redis::configure_servers::enforced_settings;
 use midships_operations_redis::simulation::desired;
 use midships_operations_redis::steps::Observation;
-use midships_operations_redis::{Desired, Query, layout};
+use midships_operations_redis::{DesiredRelease, Query, layout};
 
 use self::simulator::{CHAIN, Site};
 
@@ -26,7 +26,7 @@ const OWN: [&str; 3] = ["change_site_role", "form_promoted_cluster", "await_stan
 /// The values of an upgrade.
 #[derive(Clone, Debug)]
 struct Values {
-    desired: Desired,
+    desired: DesiredRelease,
     replication: ClusterReplication,
 }
 

@@ -8,9 +8,9 @@ use midships_engine::runner;
 use midships_engine::simulation::{PermanentFault, SharedState, SimulatedWorld, locked};
 use midships_engine::step::{Direction, Phase};
 use midships_operations_redis::flushing::SETTING;
-use midships_operations_redis::place_slots::{MigrationPurpose, PlaceSlots};
+use midships_operations_redis::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use midships_operations_redis::repair_slots::RepairSlots;
-use midships_operations_redis::simulation::{Cluster, desired};
+use midships_operations_redis::simulation::{SimulatedCluster, desired};
 
 use crate::{
     FIRST, SECOND, left_open, run_alone, run_phase, run_release, try_out, try_out_undoing,
@@ -20,8 +20,9 @@ use crate::{
 fn slots_move_to_shards_that_are_new() {
     let before = desired(2, 0);
     let after = desired(3, 0);
-    let joined = Cluster::standing(&after).with_owners(&before);
-    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let joined = SimulatedCluster::standing(&after).with_owners(&before);
+    let operation =
+        MigrateSlotsOperation::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     for (name, start) in [
         ("rebalance", joined.clone()),
         ("rebalance-cut", joined.with_cuts(1)),
@@ -35,8 +36,8 @@ fn slots_move_to_shards_that_are_new() {
 fn slots_leave_shards_that_go() {
     let before = desired(3, 1);
     let after = desired(2, 1);
-    let standing = Cluster::standing(&before);
-    let operation = PlaceSlots::new(after, MigrationPurpose::DrainShards, Phase::Before);
+    let standing = SimulatedCluster::standing(&before);
+    let operation = MigrateSlotsOperation::new(after, MigrationPurpose::DrainShards, Phase::Before);
     for (name, start) in [
         ("drain", standing.clone()),
         ("drain-cut", standing.with_cuts(1)),
@@ -50,10 +51,11 @@ fn slots_leave_shards_that_go() {
 #[test]
 fn masters_that_can_move_slots_by_themselves_do() {
     let (before, after) = (desired(2, 0), desired(3, 0));
-    let joined = Cluster::standing(&after).with_owners(&before);
+    let joined = SimulatedCluster::standing(&after).with_owners(&before);
     let third = "shop-redis-cluster-shard-2-0";
     let slots = "0-99".parse().unwrap();
-    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let operation =
+        MigrateSlotsOperation::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let migrating = joined.with_slot_migrations(0);
     for (name, start) in [
         ("rebalance-atomic", migrating.clone()),
@@ -69,8 +71,9 @@ fn masters_that_can_move_slots_by_themselves_do() {
         let counts = try_out(name, start, &operation, &["slots_placed"]);
         assert_eq!(counts.steps, ["slots_placed"]);
     }
-    let operation = PlaceSlots::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
-    let start = Cluster::standing(&desired(3, 1)).with_slot_migrations(0);
+    let operation =
+        MigrateSlotsOperation::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
+    let start = SimulatedCluster::standing(&desired(3, 1)).with_slot_migrations(0);
     let steps = ["slots_placed", "shards_emptied", "nodes_forgotten"];
     let counts = try_out_undoing("drain-atomic", start, &operation, &steps);
     assert_eq!(counts.steps, steps);
@@ -79,7 +82,7 @@ fn masters_that_can_move_slots_by_themselves_do() {
 #[test]
 fn slots_that_a_master_moves_by_itself_are_not_moved_by_others() {
     let slots = "0-99".parse().unwrap();
-    let start = Cluster::standing(&desired(3, 0))
+    let start = SimulatedCluster::standing(&desired(3, 0))
         .with_slot_migrations(0)
         .with_migrating(FIRST, SECOND, &slots);
     let begun = start.migrated();
@@ -94,8 +97,8 @@ fn slots_that_a_master_moves_by_itself_are_not_moved_by_others() {
 }
 
 /// A cluster that has got a third shard, whose masters move slots by themselves.
-fn migrating(failing: u32) -> Cluster {
-    let joined = Cluster::standing(&desired(3, 0)).with_owners(&desired(2, 0));
+fn migrating(failing: u32) -> SimulatedCluster {
+    let joined = SimulatedCluster::standing(&desired(3, 0)).with_owners(&desired(2, 0));
     joined.with_slot_migrations(failing)
 }
 
@@ -144,7 +147,7 @@ fn a_slot_migration_that_fails_is_told_in_the_words_of_the_server() {
 fn shards_leave_only_if_their_keys_fit_into_the_others() {
     let (before, after) = (desired(3, 0), desired(2, 0));
     let slot = 12_000.try_into().unwrap();
-    let full = Cluster::standing(&before)
+    let full = SimulatedCluster::standing(&before)
         .with_keys("shop-redis-cluster-shard-2-0", slot, 100)
         .with_setting("maxmemory", "40000");
     let (outcome, _, cluster) = run_release(full.clone(), 2, Phase::Before);
@@ -156,7 +159,7 @@ fn shards_leave_only_if_their_keys_fit_into_the_others() {
     assert_eq!(cluster.slots_of(leaving), full.slots_of(leaving));
     for (name, value) in [("maxmemory", "120000"), ("maxmemory-policy", "allkeys-lru")] {
         let operation =
-            PlaceSlots::new(after.clone(), MigrationPurpose::DrainShards, Phase::Before);
+            MigrateSlotsOperation::new(after.clone(), MigrationPurpose::DrainShards, Phase::Before);
         let ground = Arc::new(Mutex::new(SharedState::new(
             full.clone().with_setting(name, value),
         )));
@@ -188,7 +191,7 @@ fn slots_left_open_arrive() {
 fn slots_left_open_by_a_master_that_was_replaced_arrive() {
     let wanted = desired(3, 1);
     let slots = "0-1499".parse().unwrap();
-    let start = Cluster::standing(&wanted)
+    let start = SimulatedCluster::standing(&wanted)
         .with_open(FIRST, SECOND, &slots)
         .with_successor("shop-redis-cluster-shard-0-1");
     let operation = RepairSlots::new(wanted, Phase::After);
@@ -200,17 +203,18 @@ fn slots_left_open_by_a_master_that_was_replaced_arrive() {
 fn slots_on_their_way_from_an_oblivious_source_move_on() {
     let (before, after) = (desired(2, 0), desired(3, 0));
     let slots = "0-1499".parse().unwrap();
-    let start = Cluster::standing(&after)
+    let start = SimulatedCluster::standing(&after)
         .with_owners(&before)
         .with_open(FIRST, SECOND, &slots)
         .with_oblivious(FIRST);
-    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let operation =
+        MigrateSlotsOperation::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let counts = try_out("rebalance-oblivious", start, &operation, &["slots_placed"]);
     assert_eq!(counts.steps, ["slots_placed"]);
 }
 
 /// When the servers of a release flush their files now.
-fn flushes_of(cluster: &Cluster) -> BTreeSet<&str> {
+fn flushes_of(cluster: &SimulatedCluster) -> BTreeSet<&str> {
     let shards = cluster.desired().shards.iter();
     let servers = shards.flat_map(|shard| &shard.servers);
     servers
@@ -231,13 +235,14 @@ fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
             wanted.settings.insert(SETTING.to_owned(), usual.to_owned());
             wanted
         };
-        let standing = Cluster::standing(&of(3));
+        let standing = SimulatedCluster::standing(&of(3));
         let joined = standing.clone().with_owners(&of(2));
         let open = standing
             .clone()
             .with_open(FIRST, SECOND, &"0-99".parse().unwrap());
-        let rebalance = PlaceSlots::new(of(3), MigrationPurpose::RebalanceSlots, Phase::After);
-        let drain = PlaceSlots::new(of(2), MigrationPurpose::DrainShards, Phase::Before);
+        let rebalance =
+            MigrateSlotsOperation::new(of(3), MigrationPurpose::RebalanceSlots, Phase::After);
+        let drain = MigrateSlotsOperation::new(of(2), MigrationPurpose::DrainShards, Phase::Before);
         for (outcome, cluster) in [
             run_alone(joined.clone(), &rebalance),
             run_alone(joined.with_slot_migrations(0), &rebalance),
@@ -253,7 +258,7 @@ fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
 
 #[test]
 fn masters_flush_as_before_when_slots_cannot_move() {
-    let operation = PlaceSlots::new(
+    let operation = MigrateSlotsOperation::new(
         desired(3, 0),
         MigrationPurpose::RebalanceSlots,
         Phase::After,
@@ -289,11 +294,12 @@ fn of_a_key_with_two_contents_both_are_kept() {
 #[test]
 fn masters_that_are_lost_in_the_middle_are_replaced_without_a_wait_for_them() {
     let (before, after) = (desired(2, 1), desired(3, 1));
-    let start = Cluster::standing(&after)
+    let start = SimulatedCluster::standing(&after)
         .with_owners(&before)
         .with_cuts(1)
         .with_losses();
-    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let operation =
+        MigrateSlotsOperation::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
@@ -315,11 +321,12 @@ fn shards_leave_after_what_was_left_open_has_arrived() {
 
 #[test]
 fn a_server_that_stays_gives_up_a_master_that_leaves() {
-    let start = Cluster::standing(&desired(3, 1)).with_copying(
+    let start = SimulatedCluster::standing(&desired(3, 1)).with_copying(
         "shop-redis-cluster-shard-0-1",
         "shop-redis-cluster-shard-2-0",
     );
-    let operation = PlaceSlots::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
+    let operation =
+        MigrateSlotsOperation::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before);
     let steps = ["slots_placed", "shards_emptied", "nodes_forgotten"];
     let counts = try_out_undoing("drain-copying", start, &operation, &steps);
     assert_eq!(counts.steps, steps);
@@ -328,7 +335,7 @@ fn a_server_that_stays_gives_up_a_master_that_leaves() {
 #[test]
 fn a_plan_that_is_open_is_carried_on_in_the_other_phase() {
     let (before, after) = (desired(2, 0), desired(3, 0));
-    let start = Cluster::standing(&after).with_owners(&before);
+    let start = SimulatedCluster::standing(&after).with_owners(&before);
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let obstacle = ((Direction::Doing, 0), PermanentFault::Declined { after: 1 });
     locked(&ground).obstacles.push(obstacle);
@@ -345,12 +352,13 @@ fn a_plan_that_is_open_is_carried_on_in_the_other_phase() {
 #[test]
 fn goes_that_fail_in_a_row_are_given_up() {
     let (before, after) = (desired(2, 0), desired(3, 0));
-    let start = Cluster::standing(&after).with_owners(&before);
+    let start = SimulatedCluster::standing(&after).with_owners(&before);
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
     let obstacle = ((Direction::Doing, 0), PermanentFault::Declined { after: 1 });
     locked(&ground).obstacles.push(obstacle);
     let mut world = SimulatedWorld::new(&ground, "only");
-    let operation = PlaceSlots::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
+    let operation =
+        MigrateSlotsOperation::new(after, MigrationPurpose::RebalanceSlots, Phase::After);
     let outcome = runner::run(&mut world, &operation, "only").unwrap();
     let Outcome::Stuck(problem) = outcome else {
         panic!("{outcome:?}");

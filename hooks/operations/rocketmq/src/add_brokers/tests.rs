@@ -3,13 +3,13 @@
 use midships_client_rocketmq::{Request, SubscriptionGroup, TopicConfiguration};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::PlanningOutcome;
-use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
+use midships_model::rocketmq::{OrderedTopicPolicy, RetainedPvcPolicy};
 use serde_json::{Map, json};
 
 use super::AddBrokers;
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::metadata::MARK;
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, version, with_setting};
 use crate::steps::RocketmqStep;
 use crate::surveying::{names, nothing, refusal, surveyed};
@@ -21,31 +21,34 @@ const MASTERS: [&str; 3] = [
     "shop-rocketmq-broker-2-master-0",
 ];
 
-fn survey(wanted: &Desired, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep> {
+fn survey(
+    wanted: &DesiredRelease,
+    cluster: &mut SimulatedCluster,
+) -> PlanningOutcome<RocketmqStep> {
     survey_in(Phase::After, wanted, cluster)
 }
 
 fn survey_in(
     phase: Phase,
-    wanted: &Desired,
-    cluster: &mut Cluster,
+    wanted: &DesiredRelease,
+    cluster: &mut SimulatedCluster,
 ) -> PlanningOutcome<RocketmqStep> {
     let operation = AddBrokers::new(wanted.clone(), phase);
     surveyed(&operation, cluster)
 }
 
-fn standing(groups: u32) -> Cluster {
-    Cluster::standing(&desired(2, groups, 0, true), version("5.4.0"))
+fn standing(groups: u32) -> SimulatedCluster {
+    SimulatedCluster::standing(&desired(2, groups, 0, true), version("5.4.0"))
 }
 
 /// The cluster once Helm has made the groups that it lacks and they serve.
-fn grown(cluster: Cluster, wanted: &Desired) -> Cluster {
+fn grown(cluster: SimulatedCluster, wanted: &DesiredRelease) -> SimulatedCluster {
     let mut cluster = cluster.applied(wanted);
     cluster.advance(cluster.now() + 60_000);
     cluster
 }
 
-fn tell(cluster: &mut Cluster, wanted: &Desired, pod: &str, request: Request) {
+fn tell(cluster: &mut SimulatedCluster, wanted: &DesiredRelease, pod: &str, request: Request) {
     let broker = wanted.brokers.iter().find(|broker| broker.pod == pod);
     let command = Command::Rocketmq {
         address: broker.unwrap().address.clone(),
@@ -84,7 +87,7 @@ fn a_group_that_has_only_stored_messages_is_not_new() {
 fn a_new_group_to_which_clients_have_sent_traces_is_new() {
     let (setting, traces) = ("msgTraceTopicName", "RMQ_SYS_TRACE_TOPIC");
     let wanted = with_setting(desired(2, 2, 0, true), setting, traces);
-    let cluster = Cluster::standing(&wanted, version("5.4.0"));
+    let cluster = SimulatedCluster::standing(&wanted, version("5.4.0"));
     let cluster = cluster.with_nothing_but_messages(MASTERS[1]);
     let planning = survey(&wanted, &mut cluster.with_topic_at(MASTERS[1], traces));
     assert!(
@@ -214,7 +217,7 @@ fn name_servers_that_disagree_about_the_order_are_refused_where_it_is_spread() {
         );
     let mut cluster = grown(start, &wanted);
     assert_eq!(names(&survey(&wanted, &mut cluster)).len(), 7);
-    wanted.ordered_topics = OrderedTopics::Spread;
+    wanted.ordered_topics = OrderedTopicPolicy::Spread;
     let told = refusal(&survey(&wanted, &mut cluster));
     assert!(told.contains("orders") && told.contains(":4"), "{told}");
 }
@@ -222,10 +225,11 @@ fn name_servers_that_disagree_about_the_order_are_refused_where_it_is_spread() {
 #[test]
 fn a_kept_volume_is_refused_unless_it_may_be_used_again() {
     let (fewer, mut more) = (desired(2, 1, 1, true), desired(2, 2, 1, true));
-    let before =
-        |wanted: &Desired, cluster: &mut Cluster| survey_in(Phase::Before, wanted, cluster);
+    let before = |wanted: &DesiredRelease, cluster: &mut SimulatedCluster| {
+        survey_in(Phase::Before, wanted, cluster)
+    };
     // Without a volume there is nothing to come back.
-    let standing = Cluster::standing(&more, version("5.4.0"));
+    let standing = SimulatedCluster::standing(&more, version("5.4.0"));
     let fresh = before(&more, &mut standing.clone().applied(&fewer));
     assert!(
         matches!(fresh, PlanningOutcome::Nothing { .. }),
@@ -243,7 +247,7 @@ fn a_kept_volume_is_refused_unless_it_may_be_used_again() {
     assert!(!told.contains("broker-0"), "{told}");
     let same = before(&fewer, &mut kept);
     assert!(matches!(same, PlanningOutcome::Nothing { .. }), "{same:?}");
-    more.kept_volumes = KeptVolumes::Reuse;
+    more.kept_volumes = RetainedPvcPolicy::Reuse;
     let reused = before(&more, &mut kept);
     assert!(
         matches!(reused, PlanningOutcome::Nothing { .. }),

@@ -11,17 +11,17 @@ use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locke
 use midships_engine::step::{Direction, Memory, PlanningOutcome, Responses, Step, Verdict};
 
 use super::ChangeNameServers;
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::fixed;
 use crate::scene::PlanContext;
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, version};
 use crate::steps::{RestartReason, RocketmqStep};
 use crate::surveying::{names, surveyed};
 use crate::vocabulary::Command;
 
 fn plan(
-    cluster: &mut Cluster,
+    cluster: &mut SimulatedCluster,
     name_servers: u32,
     phase: Phase,
     restart: bool,
@@ -30,8 +30,8 @@ fn plan(
     surveyed(&ChangeNameServers::new(desired, phase), cluster)
 }
 
-fn standing(name_servers: u32, version: ProductVersion) -> Cluster {
-    Cluster::standing(&desired(name_servers, 2, 1, true), version)
+fn standing(name_servers: u32, version: ProductVersion) -> SimulatedCluster {
+    SimulatedCluster::standing(&desired(name_servers, 2, 1, true), version)
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn brokers_of_others_keep_their_name_server() {
 fn order_configuration_that_disagrees_is_refused() {
     let before = desired(2, 2, 1, true);
     let [first, second] = [&before.name_servers[0], &before.name_servers[1]];
-    let cluster = Cluster::standing(&before, version("5.4.0"))
+    let cluster = SimulatedCluster::standing(&before, version("5.4.0"))
         .with_order_configuration(first, "orders", "a:8")
         .with_order_configuration(second, "orders", "a:4");
     let mut applied = cluster.applied(&desired(3, 2, 1, true));
@@ -197,7 +197,7 @@ fn name_servers_that_have_none_in_common_with_the_old_ones_are_refused() {
         desired
     };
     for release in ["4.9.3", "5.4.0"] {
-        let mut cluster = Cluster::standing(&elsewhere(&["a"]), version(release));
+        let mut cluster = SimulatedCluster::standing(&elsewhere(&["a"]), version(release));
         let other = ChangeNameServers::new(elsewhere(&["b"]), Phase::Before);
         let planning = surveyed(&other, &mut cluster);
         assert!(
@@ -219,7 +219,7 @@ fn what_others_have_set_on_their_name_servers_stays() {
     before.own_name_servers.clear();
     let mut after = before.clone();
     after.name_servers.push("theirs:9876".to_owned());
-    let cluster = Cluster::standing(&before, version("5.4.0"))
+    let cluster = SimulatedCluster::standing(&before, version("5.4.0"))
         .with_order_configuration(&before.name_servers[0], "orders", "a:8")
         .applied(&after);
     for (key, agrees) in [("payments", true), ("orders", false)] {
@@ -284,14 +284,14 @@ fn a_preview_that_says_the_ordinal_of_a_release_is_refused() {
 /// The plan of the largest release with the longest names must fit into the journal.
 #[test]
 fn the_largest_release_has_room_in_the_journal() {
-    let long = |desired: Desired| -> Desired {
+    let long = |desired: DesiredRelease| -> DesiredRelease {
         let text = serde_json::to_string(&desired)
             .unwrap()
             .replace("shop-rocketmq", &"r".repeat(40))
             .replace("test.svc", &format!("{}.svc", "n".repeat(63)));
         serde_json::from_str(&text).unwrap()
     };
-    let cluster = Cluster::standing(&long(desired(8, 32, 4, true)), version("4.9.3"));
+    let cluster = SimulatedCluster::standing(&long(desired(8, 32, 4, true)), version("4.9.3"));
     let after = long(desired(9, 32, 4, true));
     let mut applied = cluster.applied(&after);
     applied.advance(applied.now() + 10_000);
@@ -398,7 +398,7 @@ fn ports_of_nodes_stay_and_the_remedy_is_what_they_were() {
         let told = ("MIDSHIPS_PORT".to_owned(), "30004".to_owned());
         set.environment.extend([told]);
     });
-    let remedy = |desired: &Desired| fixed::changed(desired, &stands, None).unwrap().remedy;
+    let remedy = |desired: &DesiredRelease| fixed::changed(desired, &stands, None).unwrap().remedy;
     let mut desired = desired(1, 1, 0, true);
     assert!(remedy(&desired).contains("set `outside.nodePorts` back to true"));
     desired.fixed.first_node_port = 31_000;
@@ -409,7 +409,7 @@ fn ports_of_nodes_stay_and_the_remedy_is_what_they_were() {
 const MASTER: &str = "shop-rocketmq-broker-0-master-0";
 
 /// What the step that restarts the first master concludes, once it has believed what it sees.
-fn judged(cluster: &mut Cluster, memory: &Memory) -> Verdict<Command> {
+fn judged(cluster: &mut SimulatedCluster, memory: &Memory) -> Verdict<Command> {
     let wanted = desired(2, 2, 1, true);
     let scene = PlanContext::of(&wanted, wanted.name_servers[..1].to_vec());
     let step = RocketmqStep::BrokerRestarted {
@@ -436,7 +436,7 @@ fn believed() -> Memory {
 }
 
 /// A cluster of 4.9.3 to which Helm has applied a second name server.
-fn applied() -> Cluster {
+fn applied() -> SimulatedCluster {
     let mut cluster = standing(1, version("4.9.3")).applied(&desired(2, 2, 1, true));
     cluster.advance(cluster.now() + 10_000);
     cluster
@@ -529,7 +529,7 @@ fn a_closed_master_is_opened_again_when_another_broker_goes_away() {
 #[test]
 fn a_master_that_cannot_be_restarted_takes_messages_again() {
     let operation = ChangeNameServers::new(desired(2, 2, 0, true), Phase::After);
-    let start = Cluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
+    let start = SimulatedCluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
         .applied(&desired(2, 2, 0, true))
         .without_evictions();
     let ground = Arc::new(Mutex::new(SharedState::new(start)));
@@ -550,7 +550,7 @@ fn a_master_that_cannot_be_restarted_takes_messages_again() {
 #[test]
 fn a_master_whose_topic_is_nowhere_else_is_not_closed_first() {
     let operation = ChangeNameServers::new(desired(2, 2, 0, true), Phase::After);
-    let start = Cluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
+    let start = SimulatedCluster::standing(&desired(1, 2, 0, true), version("4.9.3"))
         .with_topic_at("shop-rocketmq-broker-0-master-0", "only-here")
         .applied(&desired(2, 2, 0, true));
     let ground = Arc::new(Mutex::new(SharedState::new(start)));

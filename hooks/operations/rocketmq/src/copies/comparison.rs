@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A kind of difference, classified by how it can be resolved.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
-pub enum Mismatch {
+pub enum ReplicaMismatchKind {
     /// The replica lacks something that it will fetch from the master within a minute.
     Lagging,
     /// The replica needs the master's files.
@@ -21,14 +21,17 @@ pub enum Mismatch {
     Unreplicated,
 }
 
+/// The former name of [`ReplicaMismatchKind`].
+pub use self::ReplicaMismatchKind as Mismatch;
+
 /// The differences between one replica and its master.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Comparison {
+pub struct ReplicaComparison {
     /// The differences, keyed by whether they are latent (clients would notice them only later) and
     /// by kind. Each value is the description of the first such difference, and their count.
-    found: BTreeMap<(bool, Mismatch), (String, usize)>,
-    /// The directories of the [`Mismatch::Leftover`] queues, as `TOPIC/ID`.
+    found: BTreeMap<(bool, ReplicaMismatchKind), (String, usize)>,
+    /// The directories of the [`ReplicaMismatchKind::Leftover`] queues, as `TOPIC/ID`.
     pub leftovers: BTreeSet<String>,
     /// Why the volumes could not be listed, so that only the brokers' responses were compared.
     pub unlisted: Option<String>,
@@ -40,20 +43,23 @@ pub struct Comparison {
     pub is_fetching: bool,
 }
 
-impl Comparison {
+/// The former name of [`ReplicaComparison`].
+pub use self::ReplicaComparison as Comparison;
+
+impl ReplicaComparison {
     /// Adds a difference. `text` describes it, and is worded to follow the replica's name in a
     /// message.
-    pub fn add(&mut self, kind: Mismatch, text: String) {
+    pub fn add(&mut self, kind: ReplicaMismatchKind, text: String) {
         self.add_latent(false, kind, text);
     }
 
     /// Adds a difference that may be latent: clients would notice it only later, such as after a
     /// deleted topic is created again.
-    pub fn add_latent(&mut self, is_latent: bool, kind: Mismatch, text: String) {
+    pub fn add_latent(&mut self, is_latent: bool, kind: ReplicaMismatchKind, text: String) {
         self.found.entry((is_latent, kind)).or_insert((text, 0)).1 += 1;
     }
 
-    fn summarize(&self, kinds: &[Mismatch], with_latent: bool) -> Option<String> {
+    fn summarize(&self, kinds: &[ReplicaMismatchKind], with_latent: bool) -> Option<String> {
         let mut found = self
             .found
             .iter()
@@ -69,14 +75,17 @@ impl Comparison {
 
     /// Describes the differences of one kind, if there are any.
     #[must_use]
-    pub fn describe(&self, kind: Mismatch) -> Option<String> {
+    pub fn describe(&self, kind: ReplicaMismatchKind) -> Option<String> {
         self.summarize(&[kind], true)
     }
 
     /// Describes the differences that copying the master's files to the replica would repair.
     #[must_use]
     pub fn repairable(&self, with_latent: bool) -> Option<String> {
-        self.summarize(&[Mismatch::Stale, Mismatch::Leftover], with_latent)
+        self.summarize(
+            &[ReplicaMismatchKind::Stale, ReplicaMismatchKind::Leftover],
+            with_latent,
+        )
     }
 
     /// Describes why the replica cannot take the place of its master, even after it has fetched the
@@ -89,6 +98,6 @@ impl Comparison {
             return Some(format!("cannot be compared with its master: {why}"));
         }
         self.repairable(true)
-            .or_else(|| self.describe(Mismatch::Unproven))
+            .or_else(|| self.describe(ReplicaMismatchKind::Unproven))
     }
 }

@@ -8,7 +8,7 @@ use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::{act, remembering};
 
-use super::vocabulary::{Assessment, Command, CopyView, MissingInput, available};
+use super::vocabulary::{Assessment, Command, CopyObservationReader, MissingInput, available};
 use crate::desired::Broker;
 
 const CLOSED_SINCE: &str = "closedSince";
@@ -16,7 +16,10 @@ const CLOSED_SINCE: &str = "closedSince";
 /// Whether a broker of the group may still have a fixed role and need conversion to controller
 /// mode. A broker that does not respond counts too; the caller then decides from the controllers'
 /// record.
-pub(super) fn is_due(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
+pub(super) fn is_due(
+    group: &[&Broker],
+    facts: CopyObservationReader<'_>,
+) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_none_or(|it| it.has_fixed_role) {
             return Ok(true);
@@ -27,7 +30,10 @@ pub(super) fn is_due(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, Mis
 
 /// Whether any volume of the group has been converted to controller mode. Its broker cannot start
 /// without controllers, so no check may block an upgrade that enables them again.
-pub(super) fn has_begun(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, MissingInput> {
+pub(super) fn has_begun(
+    group: &[&Broker],
+    facts: CopyObservationReader<'_>,
+) -> Result<bool, MissingInput> {
     for broker in group {
         if available(facts.volume(broker))?.is_some_and(|it| !it.has_fixed_role) {
             return Ok(true);
@@ -42,7 +48,7 @@ pub(super) fn has_begun(group: &[&Broker], facts: CopyView<'_>) -> Result<bool, 
 pub(super) fn other_version(
     group: &[&Broker],
     tag: &str,
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<Problem>, MissingInput> {
     for broker in group {
         let volume = facts.volume(broker)?;
@@ -73,7 +79,7 @@ pub(super) fn other_version(
 /// controller mode has not begun.
 pub(super) fn irreversible(
     broker: &Broker,
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<Problem>, MissingInput> {
     let volume = facts.volume(broker)?;
     let state = if volume.has_fixed_role {
@@ -96,7 +102,7 @@ pub(super) fn irreversible(
 /// restore the master.
 pub(super) fn needed_for_restore<'a>(
     group: &[&'a Broker],
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Vec<&'a Broker>, MissingInput> {
     let mut held = Vec::new();
     for broker in group {
@@ -114,7 +120,7 @@ pub(super) fn needed_for_restore<'a>(
 }
 
 /// Lets a broker that was kept stopped for the conversion start again with its fixed role.
-pub(super) fn cancel_hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
+pub(super) fn cancel_hold(broker: &Broker, facts: CopyObservationReader<'_>) -> Assessment {
     let volume = facts.volume(broker)?;
     if volume.held.is_none() || !volume.has_fixed_role {
         return Ok(Verdict::Done);
@@ -129,7 +135,7 @@ pub(super) fn cancel_hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
 }
 
 /// Makes a master read-only, and gives producers `seconds` to move to other groups.
-pub(super) fn drain(master: &Broker, seconds: u64, facts: CopyView<'_>) -> Assessment {
+pub(super) fn drain(master: &Broker, seconds: u64, facts: CopyObservationReader<'_>) -> Assessment {
     if facts.volume(master)?.held.is_some() {
         return Ok(Verdict::Done);
     }

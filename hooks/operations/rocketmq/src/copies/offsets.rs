@@ -5,10 +5,10 @@
 
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, CopyView};
+use super::vocabulary::{Assessment, Command, CopyObservationReader};
 use crate::desired::Broker;
 
-pub(super) fn rewind(master: &Broker, facts: CopyView<'_>) -> Assessment {
+pub(super) fn rewind(master: &Broker, facts: CopyObservationReader<'_>) -> Assessment {
     let beyond = facts
         .positions(master)?
         .iter()

@@ -6,9 +6,9 @@ use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Verdict
 use midships_model::rocketmq::DRAIN_MARGIN_SECONDS;
 
 use super::step::{CopyStep, ROUNDS, StepGoal};
-use super::vocabulary::{CopyView, MissingInput, Observation, Query, available};
+use super::vocabulary::{CopyObservationReader, MissingInput, Observation, Query, available};
 use super::{conversion, registration, seed};
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::restore_masters::restorable;
 
 /// The condition that a copy operation establishes.
@@ -49,13 +49,18 @@ pub enum CopyTask {
 #[derive(Clone, Debug)]
 pub struct CopyOperation {
     task: CopyTask,
-    desired: Desired,
+    desired: DesiredRelease,
 }
 
 type PlanResult = Result<Result<Vec<CopyStep>, Problem>, MissingInput>;
 
 /// Plans the copy of a donor broker's files to a replica, unless that would fail at once.
-fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: CopyView<'_>) -> PlanResult {
+fn seeding(
+    replica: &Broker,
+    donor: &Broker,
+    log_end: u64,
+    facts: CopyObservationReader<'_>,
+) -> PlanResult {
     if let Some(Verdict::Fail(problem)) = available(seed::assess(replica, donor, 1, facts))? {
         return Ok(Err(problem));
     }
@@ -66,7 +71,7 @@ fn seeding(replica: &Broker, donor: &Broker, log_end: u64, facts: CopyView<'_>) 
     )]))
 }
 
-fn rewinding(broker: &Broker, facts: CopyView<'_>) -> PlanResult {
+fn rewinding(broker: &Broker, facts: CopyObservationReader<'_>) -> PlanResult {
     let step = CopyStep::new(broker, StepGoal::OffsetsRewound);
     let is_due = available(facts.is_master(broker))? == Some(true)
         && !matches!(step.evaluate(facts)?, Verdict::Done);
@@ -106,11 +111,11 @@ impl CopyOperation {
     /// Creates the operation for `task`. It resumes a stored plan only if that was made for the
     /// same `desired.digest`.
     #[must_use]
-    pub fn new(task: CopyTask, desired: Desired) -> Self {
+    pub fn new(task: CopyTask, desired: DesiredRelease) -> Self {
         Self { task, desired }
     }
 
-    fn each(&self, facts: CopyView<'_>) -> Vec<PlanResult> {
+    fn each(&self, facts: CopyObservationReader<'_>) -> Vec<PlanResult> {
         let (desired, nothing) = (&self.desired, || Ok(Ok(Vec::new())));
         let seeds = |scope| {
             let plan = |replica| {
@@ -177,7 +182,12 @@ impl CopyOperation {
             .collect()
     }
 
-    fn register(&self, group: &[&Broker], accepts_loss: bool, facts: CopyView<'_>) -> PlanResult {
+    fn register(
+        &self,
+        group: &[&Broker],
+        accepts_loss: bool,
+        facts: CopyObservationReader<'_>,
+    ) -> PlanResult {
         let desired = &self.desired;
         let recovery = match registration::plan(group, accepts_loss, facts)? {
             Ok(Some(recovery)) => recovery,
@@ -243,7 +253,7 @@ impl Operation for CopyOperation {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         seen.unasked(
-            self.each(CopyView(seen))
+            self.each(CopyObservationReader(seen))
                 .into_iter()
                 .filter_map(|planned| planned.err()?.query()),
         )
@@ -251,7 +261,7 @@ impl Operation for CopyOperation {
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<CopyStep> {
         let (mut steps, mut refusal, mut pending) = (Vec::new(), None, None);
-        for planned in self.each(CopyView(seen)) {
+        for planned in self.each(CopyObservationReader(seen)) {
             match planned {
                 Ok(Ok(own)) => steps.extend(own),
                 Ok(Err(problem)) => refusal = refusal.or(Some(problem)),

@@ -3,18 +3,20 @@
 //! Controllers elect the first broker that registers, and grant IDs and epochs from 1 again. All brokers are therefore held back in
 //! their start scripts, and return without their IDs and epochs, the best copy first.
 
-use midships_client_rocketmq::{ElectedBroker, Election};
+use midships_client_rocketmq::{ElectedBroker, MasterElectionState};
 use midships_engine::step::{Problem, Verdict};
-use midships_operations_workloads::discard::{self, Risk};
+use midships_operations_workloads::discard::{self, DataLossRisk};
 use midships_operations_workloads::verdict::act;
 
-use super::vocabulary::{Assessment, Command, CommitLogExtent, CopyView, MissingInput, Volume};
+use super::vocabulary::{
+    Assessment, BrokerVolumeState, Command, CommitLogExtent, CopyObservationReader, MissingInput,
+};
 use crate::desired::Broker;
 
 /// The observed state of a broker that is running, or that its start script keeps stopped.
 struct ObservedBroker<'a> {
     broker: &'a Broker,
-    volume: &'a Volume,
+    volume: &'a BrokerVolumeState,
     log: CommitLogExtent,
     is_master: bool,
     /// Whether this broker is the statically configured master of a group in which no broker has
@@ -23,7 +25,7 @@ struct ObservedBroker<'a> {
 }
 
 impl<'a> ObservedBroker<'a> {
-    fn read(broker: &'a Broker, facts: CopyView<'a>) -> Result<Self, MissingInput> {
+    fn read(broker: &'a Broker, facts: CopyObservationReader<'a>) -> Result<Self, MissingInput> {
         let volume = facts.volume(broker)?;
         Ok(Self {
             broker,
@@ -50,7 +52,11 @@ impl<'a> ObservedBroker<'a> {
     }
 
     /// The risk of data loss if this broker becomes a replica of the broker `holder`.
-    fn risk(&self, holder: &Self, facts: CopyView<'_>) -> Result<Option<Risk>, MissingInput> {
+    fn risk(
+        &self,
+        holder: &Self,
+        facts: CopyObservationReader<'_>,
+    ) -> Result<Option<DataLossRisk>, MissingInput> {
         if self.broker == holder.broker || self.log.end == 0 {
             return Ok(None);
         }
@@ -64,11 +70,11 @@ impl<'a> ObservedBroker<'a> {
         let risk = discard::check(self.log.extent(), holder.log.extent(), lineage).err();
         // Always report a risk if this broker is a master. It accepts messages until it stops, so
         // its log may be longer than the length that was recorded when it was told to stop.
-        Ok(risk.or((self.is_master || self.is_fixed_master).then_some(Risk::Unproven)))
+        Ok(risk.or((self.is_master || self.is_fixed_master).then_some(DataLossRisk::Unproven)))
     }
 }
 
-fn is_master(broker: &Broker, facts: CopyView<'_>) -> Result<bool, MissingInput> {
+fn is_master(broker: &Broker, facts: CopyObservationReader<'_>) -> Result<bool, MissingInput> {
     Ok(facts.volume(broker)?.held.is_none() && facts.is_master(broker)?)
 }
 
@@ -96,7 +102,7 @@ pub(super) struct RegistrationPlan<'a> {
 
 fn members<'a>(
     brokers: &[&'a Broker],
-    facts: CopyView<'a>,
+    facts: CopyObservationReader<'a>,
 ) -> Result<Vec<ObservedBroker<'a>>, MissingInput> {
     let mut ordered = Vec::new();
     for broker in brokers {
@@ -121,7 +127,7 @@ fn members<'a>(
 /// master lacks. The check works without a running controller.
 pub(super) fn sole_copy(
     brokers: &[&Broker],
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<Problem>, MissingInput> {
     let members = members(brokers, facts)?;
     for master in members.iter().filter(|it| it.is_fixed_master) {
@@ -139,7 +145,7 @@ pub(super) fn sole_copy(
 }
 
 /// Whether the controllers have elected a master and know every broker's address.
-fn is_complete(record: &Election, brokers: &[&Broker]) -> bool {
+fn is_complete(record: &MasterElectionState, brokers: &[&Broker]) -> bool {
     record.master.is_some() && brokers.iter().all(|broker| broker.is_known_to(record))
 }
 
@@ -148,7 +154,7 @@ fn is_complete(record: &Election, brokers: &[&Broker]) -> bool {
 pub(super) fn plan<'a>(
     brokers: &[&'a Broker],
     accepts_loss: bool,
-    facts: CopyView<'a>,
+    facts: CopyObservationReader<'a>,
 ) -> Result<Result<Option<RegistrationPlan<'a>>, Problem>, MissingInput> {
     let Some(first) = brokers.first() else {
         return Ok(Ok(None));
@@ -160,7 +166,7 @@ pub(super) fn plan<'a>(
         }
         members => members?,
     };
-    let is_known = |record: &&Election| {
+    let is_known = |record: &&MasterElectionState| {
         let mut running = members
             .iter()
             .filter(|it| !it.is_held() && it.volume.id.is_some());
@@ -217,7 +223,7 @@ pub(super) fn plan<'a>(
     })))
 }
 
-pub(super) fn hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
+pub(super) fn hold(broker: &Broker, facts: CopyObservationReader<'_>) -> Assessment {
     if facts.volume(broker)?.held.is_some() {
         return Ok(Verdict::Done);
     }
@@ -228,7 +234,7 @@ pub(super) fn hold(broker: &Broker, facts: CopyView<'_>) -> Assessment {
 }
 
 /// Waits until a broker that was allowed to start again is ready and in sync.
-fn await_sync(member: &ObservedBroker<'_>, facts: CopyView<'_>) -> Assessment {
+fn await_sync(member: &ObservedBroker<'_>, facts: CopyObservationReader<'_>) -> Assessment {
     let is_in_sync = facts
         .record(member.broker)?
         .is_some_and(|it| member.is_among(&it.in_sync));
@@ -241,7 +247,7 @@ fn await_sync(member: &ObservedBroker<'_>, facts: CopyView<'_>) -> Assessment {
     ))
 }
 
-pub(super) fn register_master(master: &Broker, facts: CopyView<'_>) -> Assessment {
+pub(super) fn register_master(master: &Broker, facts: CopyObservationReader<'_>) -> Assessment {
     let member = ObservedBroker::read(master, facts)?;
     if !member.is_held() {
         return await_sync(&member, facts);
@@ -269,7 +275,7 @@ pub(super) fn register_replica(
     replica: &Broker,
     master: &Broker,
     is_given_up: bool,
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Assessment {
     let copy = ObservedBroker::read(replica, facts)?;
     if !copy.is_held() {

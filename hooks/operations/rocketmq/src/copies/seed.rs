@@ -9,12 +9,12 @@ use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::discard::{self, LogRange};
 use midships_operations_workloads::verdict::act;
 
-use super::comparison::{Comparison, Mismatch};
+use super::comparison::{ReplicaComparison, ReplicaMismatchKind};
 use super::vocabulary::{
-    Assessment, Command, CommitLogExtent, CopyView, MissingInput, Query, ReplicaFileCopy, Volume,
-    available,
+    Assessment, BrokerVolumeState, Command, CommitLogExtent, CopyObservationReader, MissingInput,
+    Query, ReplicaFileCopy, available,
 };
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::restore_masters::replicas;
 use crate::restore_masters::steps::next_parts;
 
@@ -43,8 +43,8 @@ fn file_offset(part: &str) -> Option<u64> {
 /// replica, or if the replica's start scripts are too old to repair differences.
 fn comparison<'a>(
     seed: &ReplicaFileCopy,
-    facts: CopyView<'a>,
-) -> Result<Option<&'a Comparison>, MissingInput> {
+    facts: CopyObservationReader<'a>,
+) -> Result<Option<&'a ReplicaComparison>, MissingInput> {
     if !seed.is_from_master() || !facts.volume(&seed.replica)?.can_align {
         return Ok(None);
     }
@@ -56,7 +56,10 @@ fn comparison<'a>(
 }
 
 /// Whether a replica needs store files from the donor, which is its master or another replica.
-fn needs_copy(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<bool, MissingInput> {
+fn needs_copy(
+    seed: &ReplicaFileCopy,
+    facts: CopyObservationReader<'_>,
+) -> Result<bool, MissingInput> {
     let ReplicaFileCopy { replica, donor, .. } = seed;
     let (log, volume) = (facts.log(replica)?, facts.volume(replica)?);
     if log.retained_start > facts.log(donor)?.start || volume.has_stale_queues {
@@ -76,9 +79,8 @@ fn needs_copy(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<bool, Missi
         // from the commit log would deliver messages with a long delay twice, because the broker
         // queues those repeatedly.
         let lacks_history = found.has_timers || log.start > facts.log(donor)?.start;
-        return Ok(
-            found.describe(Mismatch::Stale).is_some() || (volume.has_joined_late && lacks_history)
-        );
+        return Ok(found.describe(ReplicaMismatchKind::Stale).is_some()
+            || (volume.has_joined_late && lacks_history));
     }
     let queues = |broker: &Broker| facts.paths(Query::Queues(broker.clone()));
     Ok(volume.is_new && log.start > 0 && !queues(donor)?.is_subset(queues(replica)?))
@@ -87,7 +89,10 @@ fn needs_copy(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<bool, Missi
 /// Checks that copying the donor's files to the replica would lose nothing: the donor's consume
 /// queues must describe the replica's messages. A donor that is itself a replica may have a shorter
 /// log, because its log no longer grows.
-fn conflict(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<Option<Problem>, MissingInput> {
+fn conflict(
+    seed: &ReplicaFileCopy,
+    facts: CopyObservationReader<'_>,
+) -> Result<Option<Problem>, MissingInput> {
     let ReplicaFileCopy { replica, donor, .. } = seed;
     let (log, source) = (facts.log(replica)?, facts.log(donor)?);
     let held = LogRange::new(
@@ -104,7 +109,7 @@ fn conflict(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<Option<Proble
         // The copy replaces the replica's consume queues and metadata, so those must hold nothing
         // that the master has lost.
         Ok(()) => comparison(seed, facts)?
-            .and_then(|found| found.describe(Mismatch::Surplus))
+            .and_then(|found| found.describe(ReplicaMismatchKind::Surplus))
             .map(|text| format!("it {text}")),
     };
     Ok(why.map(|why| {
@@ -116,7 +121,7 @@ fn conflict(seed: &ReplicaFileCopy, facts: CopyView<'_>) -> Result<Option<Proble
     }))
 }
 
-fn copy(seed: Box<ReplicaFileCopy>, facts: CopyView<'_>) -> Assessment {
+fn copy(seed: Box<ReplicaFileCopy>, facts: CopyObservationReader<'_>) -> Assessment {
     let (replica, donor) = (&seed.replica, &seed.donor);
     let parts = facts.paths(Query::Parts(donor.clone()))?;
     let staged = facts.paths(Query::Staged(seed.clone()))?;
@@ -173,7 +178,7 @@ pub(super) fn assess(
     replica: &Broker,
     donor: &Broker,
     log_end: u64,
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Assessment {
     // Read the volume before the log. If the staged files are gone and the broker then responds, it
     // has merged them into its store.
@@ -239,7 +244,7 @@ pub(super) fn assess(
     Ok(Verdict::Done)
 }
 
-fn is_unsettled(volume: &Volume, log: CommitLogExtent) -> bool {
+fn is_unsettled(volume: &BrokerVolumeState, log: CommitLogExtent) -> bool {
     // The `is_new` flag and a log start above 0 suggest that the replica lacks older messages. Use
     // them only with start scripts that cannot repair differences (`can_align`): a replica from the
     // first install keeps the flag, and its log start also moves when its first file expires, which
@@ -252,8 +257,8 @@ fn is_unsettled(volume: &Volume, log: CommitLogExtent) -> bool {
 /// The master that a broker replicates from, if it is a replica and the master responds.
 pub(super) fn master_of<'a>(
     broker: &Broker,
-    desired: &'a Desired,
-    facts: CopyView<'_>,
+    desired: &'a DesiredRelease,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<&'a Broker>, MissingInput> {
     let mut masters = Vec::new();
     for other in desired
@@ -279,7 +284,7 @@ pub(super) fn due(
     replica: &Broker,
     master: &Broker,
     scope: ReplicaCopyScope,
-    facts: CopyView<'_>,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<u64>, MissingInput> {
     let (Some(log), Some(source)) = (
         available(facts.log(replica))?,
@@ -298,7 +303,7 @@ pub(super) fn due(
         let is_successor = scope == ReplicaCopyScope::Successors;
         if let Some(text) = found
             .repairable(is_successor)
-            .filter(|_| is_successor || found.describe(Mismatch::Surplus).is_none())
+            .filter(|_| is_successor || found.describe(ReplicaMismatchKind::Surplus).is_none())
         {
             if !facts.volume(replica)?.can_align {
                 let why = format!(
@@ -330,8 +335,8 @@ pub(super) fn due(
 /// advanced one, and one with older messages that adjoin or overlap its log.
 pub(super) fn mergeable_replicas<'a>(
     master: &'a Broker,
-    desired: &'a Desired,
-    facts: CopyView<'_>,
+    desired: &'a DesiredRelease,
+    facts: CopyObservationReader<'_>,
 ) -> Result<Option<[&'a Broker; 2]>, MissingInput> {
     if replicas(master, desired).count() < 2 || available(facts.log(master))?.is_some() {
         return Ok(None);

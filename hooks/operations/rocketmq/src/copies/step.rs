@@ -5,7 +5,7 @@ use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};
 
 use super::vocabulary::{
-    Assessment, Command, CopyQueryAnswer, CopyView, MissingInput, Observation, Query,
+    Assessment, Command, CopyObservationReader, CopyQueryAnswer, MissingInput, Observation, Query,
 };
 use super::{conversion, offsets, registration, seed};
 use crate::desired::Broker;
@@ -43,7 +43,7 @@ impl CopyStep {
         }
     }
 
-    pub(super) fn evaluate(&self, facts: CopyView<'_>) -> Assessment {
+    pub(super) fn evaluate(&self, facts: CopyObservationReader<'_>) -> Assessment {
         let broker = &self.broker;
         match &self.goal {
             StepGoal::ReplicaSeeded { donor, log_end } => {
@@ -96,7 +96,7 @@ impl Step for CopyStep {
 
     fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
         Vec::from_iter(
-            self.evaluate(CopyView(seen))
+            self.evaluate(CopyObservationReader(seen))
                 .err()
                 .and_then(MissingInput::query),
         )
@@ -109,7 +109,7 @@ impl Step for CopyStep {
             }
             _ => "get the pod running, then run `recover-controllers` again",
         };
-        self.evaluate(CopyView(seen))
+        self.evaluate(CopyObservationReader(seen))
             .unwrap_or_else(|gap| await_pod(seen, gap.reason(), Some(remedy)))
     }
 

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rocketmq::Election;
+use midships_client_rocketmq::MasterElectionState;
 use midships_engine::step::{Responses, Unanswered, Verdict};
 use midships_operations_workloads::discard::{Lineage, LogRange};
 
-use super::comparison::Comparison;
+use super::comparison::ReplicaComparison;
 use super::queue_ends::CommittedOffset;
 use crate::desired::Broker;
 
@@ -42,7 +42,7 @@ impl CommitLogExtent {
     clippy::struct_excessive_bools,
     reason = "each is a file on the volume"
 )]
-pub struct Volume {
+pub struct BrokerVolumeState {
     /// Whether the shell scripts mounted in the pod are new enough for the copy operations. The
     /// kubelet updates them up to two minutes after an upgrade.
     pub has_scripts: bool,
@@ -83,15 +83,21 @@ pub struct Volume {
     pub version: String,
 }
 
+/// The former name of [`BrokerVolumeState`].
+pub use self::BrokerVolumeState as Volume;
+
 /// The state of a broker's pod.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Pod {
+pub struct BrokerPodState {
     /// Whether Kubernetes reports the pod as ready.
     pub is_ready: bool,
     /// Whether its PVC is being deleted.
     pub is_claim_deleted: bool,
 }
+
+/// The former name of [`BrokerPodState`].
+pub use self::BrokerPodState as Pod;
 
 /// Identifies one copy of store files to a replica from another broker of its group (the donor).
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -160,19 +166,19 @@ pub enum CopyQueryAnswer {
     /// Whether the broker acts as a master.
     IsMaster(bool),
     /// The state of the volume.
-    Volume(Volume),
+    Volume(BrokerVolumeState),
     /// The state of the pod.
-    Pod(Pod),
+    Pod(BrokerPodState),
     /// Whether two commit logs have the same content at the offsets that both hold.
     Lineage(Lineage),
     /// The store paths, for [`Query::Parts`], [`Query::Staged`] and [`Query::Queues`].
     Paths(BTreeSet<String>),
     /// The record, if the controllers have one.
-    Record(Option<Election>),
+    Record(Option<MasterElectionState>),
     /// The consumer groups' committed offsets, or `None` while they are still being read.
     Positions(Option<Vec<CommittedOffset>>),
     /// The differences between a replica and its master, or `None` while they are still being read.
-    Comparison(Option<Comparison>),
+    Comparison(Option<ReplicaComparison>),
     /// Whether the master is writable.
     IsOpen(bool),
 }
@@ -265,7 +271,7 @@ pub(super) fn available<T>(read: Result<T, MissingInput>) -> Result<Option<T>, M
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
-pub(super) struct CopyView<'a>(pub &'a Observation);
+pub(super) struct CopyObservationReader<'a>(pub &'a Observation);
 
 macro_rules! read {
     ($facts:expr, $query:expr, $variant:ident) => {{
@@ -278,7 +284,7 @@ macro_rules! read {
     }};
 }
 
-impl<'a> CopyView<'a> {
+impl<'a> CopyObservationReader<'a> {
     pub fn log(self, broker: &Broker) -> Result<CommitLogExtent, MissingInput> {
         read!(self, Query::Log(broker.clone()), Log).copied()
     }
@@ -287,7 +293,7 @@ impl<'a> CopyView<'a> {
         read!(self, Query::IsMaster(broker.clone()), IsMaster).copied()
     }
 
-    pub fn volume(self, broker: &Broker) -> Result<&'a Volume, MissingInput> {
+    pub fn volume(self, broker: &Broker) -> Result<&'a BrokerVolumeState, MissingInput> {
         read!(self, Query::Volume(broker.clone()), Volume)
     }
 
@@ -317,7 +323,7 @@ impl<'a> CopyView<'a> {
         read!(self, Query::IsOpen(broker.clone()), IsOpen).copied()
     }
 
-    pub fn pod(self, broker: &Broker) -> Result<Pod, MissingInput> {
+    pub fn pod(self, broker: &Broker) -> Result<BrokerPodState, MissingInput> {
         read!(self, Query::Pod(broker.clone()), Pod).copied()
     }
 
@@ -330,7 +336,7 @@ impl<'a> CopyView<'a> {
         read!(self, query, Paths)
     }
 
-    pub fn record(self, broker: &Broker) -> Result<Option<&'a Election>, MissingInput> {
+    pub fn record(self, broker: &Broker) -> Result<Option<&'a MasterElectionState>, MissingInput> {
         read!(self, Query::Record(broker.name.clone()), Record).map(Option::as_ref)
     }
 
@@ -338,7 +344,7 @@ impl<'a> CopyView<'a> {
         self,
         replica: &Broker,
         master: &Broker,
-    ) -> Result<&'a Comparison, MissingInput> {
+    ) -> Result<&'a ReplicaComparison, MissingInput> {
         let pair = [
             (replica.clone(), self.log(replica)?.boot),
             (master.clone(), self.log(master)?.boot),

@@ -7,14 +7,14 @@ use serde_json::{Value, from_value, json};
 
 use super::*;
 use crate::recovery::{RecoveryOperation, RecoveryTask};
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, elected, version};
 use crate::surveying::{assessed, nothing, refusal, surveyed};
 use crate::vocabulary::Command;
 
 const FIRST: &str = "shop-rocketmq-broker-0-master-0";
 
-fn declaring(topics: Value) -> Desired {
+fn declaring(topics: Value) -> DesiredRelease {
     let mut wanted = desired(2, 2, 1, true);
     wanted.declared.topics = from_value(topics).unwrap();
     wanted
@@ -23,7 +23,7 @@ fn declaring(topics: Value) -> Desired {
 /// Plans again after every command, like a Job that is killed each time. Returns the requests in order.
 fn converge(
     operation: &impl Operation<Step = RocketmqStep>,
-    cluster: &mut Cluster,
+    cluster: &mut SimulatedCluster,
 ) -> Vec<Request> {
     let mut requests = Vec::new();
     while let PlanningOutcome::Steps(steps) = surveyed(operation, cluster) {
@@ -40,11 +40,11 @@ fn converge(
     requests
 }
 
-fn apply(wanted: &Desired, cluster: &mut Cluster) -> Vec<Request> {
+fn apply(wanted: &DesiredRelease, cluster: &mut SimulatedCluster) -> Vec<Request> {
     converge(&DeclareTopics::new(wanted.clone(), Phase::After), cluster)
 }
 
-fn reply(cluster: &mut Cluster, address: &str, request: Request) -> Reply {
+fn reply(cluster: &mut SimulatedCluster, address: &str, request: Request) -> Reply {
     match cluster.ask(cluster.now(), &Query::rocketmq(address, request)) {
         Ok(Answer::Rocketmq(answer)) => answer.reply,
         other => panic!("{other:?}"),
@@ -52,7 +52,7 @@ fn reply(cluster: &mut Cluster, address: &str, request: Request) -> Reply {
 }
 
 /// The readable and writable queues of the topic `events` on both masters.
-fn queues(wanted: &Desired, cluster: &mut Cluster) -> [Option<(u32, u32)>; 2] {
+fn queues(wanted: &DesiredRelease, cluster: &mut SimulatedCluster) -> [Option<(u32, u32)>; 2] {
     [0, 2].map(|index| {
         let address = &wanted.brokers[index].address;
         let Reply::TopicConfigurations(table) =
@@ -67,7 +67,7 @@ fn queues(wanted: &Desired, cluster: &mut Cluster) -> [Option<(u32, u32)>; 2] {
     })
 }
 
-fn assert_order(wanted: &Desired, cluster: &mut Cluster, entry: &str) {
+fn assert_order(wanted: &DesiredRelease, cluster: &mut SimulatedCluster, entry: &str) {
     for server in &wanted.name_servers {
         let namespace = ORDER_CONFIGURATION.to_owned();
         let expected = Reply::KeyValues([("events".to_owned(), entry.to_owned())].into());
@@ -78,8 +78,8 @@ fn assert_order(wanted: &Desired, cluster: &mut Cluster, entry: &str) {
     }
 }
 
-fn with_events(wanted: &Desired, queues: u32) -> Cluster {
-    Cluster::standing(wanted, version("4.9.7"))
+fn with_events(wanted: &DesiredRelease, queues: u32) -> SimulatedCluster {
+    SimulatedCluster::standing(wanted, version("4.9.7"))
         .with_topic(FIRST, TopicConfiguration::plain("events", queues))
 }
 
@@ -89,7 +89,7 @@ fn an_interrupted_creation_still_reaches_every_group() {
     wanted.declared.groups =
         from_value(json!([{"name": "mail", "maxRetries": 3, "ordered": true}])).unwrap();
     for (wanted, release) in [(wanted.clone(), "4.5.0"), (elected(wanted), "5.4.0")] {
-        let mut cluster = Cluster::standing(&wanted, version(release));
+        let mut cluster = SimulatedCluster::standing(&wanted, version(release));
         assert_eq!(apply(&wanted, &mut cluster).len(), 6);
         assert_eq!(queues(&wanted, &mut cluster), [Some((8, 8)); 2]);
         assert_order(
@@ -153,7 +153,7 @@ fn keys_of_an_ordered_topic_move_only_with_spread() {
     apply(&wanted, &mut cluster);
     assert_eq!(queues(&wanted, &mut cluster), [Some((2, 2)), None]);
     assert_order(&wanted, &mut cluster, "shop-rocketmq-broker-0:2");
-    wanted.ordered_topics = OrderedTopics::Spread;
+    wanted.ordered_topics = OrderedTopicPolicy::Spread;
     nothing(&surveyed(
         &DeclareTopics::new(wanted.clone(), Phase::Before),
         &mut cluster,

@@ -5,28 +5,28 @@ use midships_engine::simulation::Simulation;
 use midships_engine::step::{Memory, Responses};
 
 use super::*;
-use crate::desired::Desired;
-use crate::simulation::Cluster;
+use crate::desired::DesiredRelease;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, version};
 use crate::vocabulary::Answer;
 
 const POD: &str = "shop-rocketmq-broker-0-master-0";
 
 /// What is left at the only master, with all that is asked for it.
-fn told(cluster: Cluster) -> MasterBacklog {
+fn told(cluster: SimulatedCluster) -> MasterBacklog {
     told_with(cluster, |_| {})
 }
 
 /// The same, after `edit` has changed each reply.
-fn told_with(mut cluster: Cluster, edit: impl Fn(&mut Reply)) -> MasterBacklog {
-    let Desired { brokers, .. } = desired(1, 1, 0, true);
+fn told_with(mut cluster: SimulatedCluster, edit: impl Fn(&mut Reply)) -> MasterBacklog {
+    let DesiredRelease { brokers, .. } = desired(1, 1, 0, true);
     let now = cluster.now();
     let mut seen = Responses::new(now, Memory::new());
     loop {
-        let view = View::new(&seen);
+        let view = ObservationReader::new(&seen);
         let queries = view.unasked(queries(&brokers[0], false, view));
         if queries.is_empty() {
-            return lag(&brokers[0], false, View::new(&seen)).unwrap();
+            return lag(&brokers[0], false, ObservationReader::new(&seen)).unwrap();
         }
         for query in queries {
             let mut answer = cluster.ask(now, &query);
@@ -38,8 +38,8 @@ fn told_with(mut cluster: Cluster, edit: impl Fn(&mut Reply)) -> MasterBacklog {
     }
 }
 
-fn standing(release: &str) -> Cluster {
-    Cluster::standing(&desired(1, 1, 0, true), version(release))
+fn standing(release: &str) -> SimulatedCluster {
+    SimulatedCluster::standing(&desired(1, 1, 0, true), version(release))
         .with_closed(POD)
         .with_consumer(POD, "audit", "payments", 9)
 }

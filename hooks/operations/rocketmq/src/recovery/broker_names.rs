@@ -4,22 +4,22 @@
 use midships_client_rocketmq::{ClusterInfo, Request};
 use midships_engine::step::{PlanningOutcome, Problem};
 
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::survey::{self, PlanningResult, steps_or};
-use crate::view::{View, ask_pods, ask_stateful_sets, list_of, settings_query};
+use crate::view::{ObservationReader, ask_pods, ask_stateful_sets, list_of, settings_query};
 use crate::vocabulary::Query;
 
 /// The error that blocks a first install if this name server already lists one of the release's
 /// broker names.
 #[must_use]
-pub fn taken(desired: &Desired, server: &str, info: &ClusterInfo) -> Option<Problem> {
+pub fn taken(desired: &DesiredRelease, server: &str, info: &ClusterInfo) -> Option<Problem> {
     desired.brokers.iter().find_map(|broker| {
         let address = info.brokers.get(&broker.name)?.addresses.values().next()?;
         Some(refusal(&broker.name, server, address))
     })
 }
 
-pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+pub(super) fn queries(desired: &DesiredRelease) -> Vec<Query> {
     let mut queries = vec![
         ask_stateful_sets(&desired.full_name),
         ask_pods(&desired.full_name),
@@ -33,7 +33,7 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
 }
 
 /// Checks only registrations that the upgrade would add, so that an existing conflict never blocks a repair.
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
+pub(super) fn plan(desired: &DesiredRelease, view: ObservationReader<'_>) -> PlanningResult {
     let (sets, pods) = view.sets_and_pods(&desired.full_name)?;
     let exists = |broker: &Broker| {
         // If `brokers.naming` has changed, the group's existing StatefulSets have other names. They
@@ -93,7 +93,11 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
 }
 
 /// The addresses that a running group advertises, if it is known not to use this name server yet.
-fn joining_addresses(members: &[Broker], server: &str, view: View<'_>) -> Option<Vec<String>> {
+fn joining_addresses(
+    members: &[Broker],
+    server: &str,
+    view: ObservationReader<'_>,
+) -> Option<Vec<String>> {
     let advertised = |broker: &Broker| {
         let settings = view.settings(&broker.address).ok()?;
         let host = settings.properties.get("brokerIP1")?;

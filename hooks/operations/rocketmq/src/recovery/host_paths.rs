@@ -3,12 +3,16 @@
 use midships_client_kubernetes::pinning::{self, Relocation};
 use midships_engine::step::{Unanswered, Verdict};
 
-use crate::desired::{Desired, Phase};
+use crate::desired::{DesiredRelease, Phase};
 use crate::steps::RocketmqStep;
 use crate::survey::{self, PlanningResult, steps_or};
-use crate::view::View;
+use crate::view::ObservationReader;
 
-pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> PlanningResult {
+pub(super) fn plan(
+    desired: &DesiredRelease,
+    phase: Phase,
+    view: ObservationReader<'_>,
+) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     if inventory.workloads.is_empty() && phase == Phase::Before {
         return Ok(survey::release_absent());
@@ -29,7 +33,7 @@ pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> PlanningR
     ))
 }
 
-pub(super) fn plan_all(desired: &Desired, view: View<'_>) -> PlanningResult {
+pub(super) fn plan_all(desired: &DesiredRelease, view: ObservationReader<'_>) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     let mut pods = desired.host_paths.iter().flat_map(pinning::Policy::pods);
     let is_starting = |pod: &String| {

@@ -2,13 +2,13 @@
 
 use midships_engine::step::PlanningOutcome;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::steps::{RocketmqStep, key_values};
 use crate::survey::steps_or;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
-fn servers(desired: &Desired) -> Vec<String> {
+fn servers(desired: &DesiredRelease) -> Vec<String> {
     desired
         .own_name_servers
         .iter()
@@ -16,14 +16,17 @@ fn servers(desired: &Desired) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+pub(super) fn queries(desired: &DesiredRelease) -> Vec<Query> {
     servers(desired)
         .iter()
         .flat_map(|server| key_values::queries(server, &desired.key_value_namespaces))
         .collect()
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
+pub(super) fn plan(
+    desired: &DesiredRelease,
+    view: ObservationReader<'_>,
+) -> PlanningOutcome<RocketmqStep> {
     let namespaces = &desired.key_value_namespaces;
     let (mut sources, mut empty) = (Vec::new(), Vec::new());
     for server in servers(desired) {

@@ -5,15 +5,18 @@
 use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::losses::{replica_ahead, replica_queries};
 use crate::metadata::DRAINED_MARK;
-use crate::steps::{Cleanup, RocketmqStep};
+use crate::steps::{ObjectCleanup, RocketmqStep};
 use crate::survey::{PlanningResult, steps_or};
-use crate::view::{View, ask_log_end, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_log_end, ask_stateful_sets};
 use crate::vocabulary::Query;
 
-fn leftovers<'a>(desired: &Desired, sets: &'a [StatefulSet]) -> Vec<(&'a StatefulSet, Broker)> {
+fn leftovers<'a>(
+    desired: &DesiredRelease,
+    sets: &'a [StatefulSet],
+) -> Vec<(&'a StatefulSet, Broker)> {
     let surplus = sets
         .iter()
         .filter(|set| !set.deleting && !desired.has_broker_set(&set.name));
@@ -23,11 +26,11 @@ fn leftovers<'a>(desired: &Desired, sets: &'a [StatefulSet]) -> Vec<(&'a Statefu
 }
 
 /// The master of a removed replica's group, where roles are fixed.
-fn remaining_master<'a>(desired: &'a Desired, replica: &Broker) -> Option<&'a Broker> {
+fn remaining_master<'a>(desired: &'a DesiredRelease, replica: &Broker) -> Option<&'a Broker> {
     desired.masters().find(|master| master.name == replica.name)
 }
 
-pub(super) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
+pub(super) fn queries(desired: &DesiredRelease, view: ObservationReader<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_stateful_sets(&desired.full_name)];
     for (_, broker) in leftovers(
         desired,
@@ -45,7 +48,7 @@ pub(super) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
     wanted
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
+pub(super) fn plan(desired: &DesiredRelease, view: ObservationReader<'_>) -> PlanningResult {
     let found = leftovers(desired, view.stateful_sets(&desired.full_name)?);
     let is_master = |broker: &Broker| {
         view.settings(&broker.address)
@@ -75,7 +78,7 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningResult {
     // Replicas sort after their master and are deleted first, because only the master records, in a
     // placeholder subscription group, that their group is drained.
     let cleared = found.iter().rev().filter(|(_, broker)| is_cleared(broker));
-    let cleanups = cleared.map(|(set, broker)| Cleanup::DeleteLeftover {
+    let cleanups = cleared.map(|(set, broker)| ObjectCleanup::DeleteLeftover {
         uid: set.uid.clone(),
         broker: broker.clone(),
     });

@@ -6,15 +6,15 @@
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{PlanningOutcome, Problem};
 
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::health::ReleaseHealth;
 use crate::restore_masters::replicas;
 use crate::steps::RocketmqStep;
 use crate::survey::nothing;
-use crate::view::{View, ask_inventory, ask_log_end};
+use crate::view::{ObservationReader, ask_inventory, ask_log_end};
 use crate::vocabulary::Query;
 
-pub(crate) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(desired: &DesiredRelease, view: ObservationReader<'_>) -> Vec<Query> {
     let health = ReleaseHealth::of(&desired.full_name, view);
     let lost = desired
         .masters()
@@ -28,8 +28,8 @@ pub(crate) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
 /// The replica that has, or may have, the only copy of a master's messages, unless the values discard them.
 pub(crate) fn only_copy<'a>(
     master: &'a Broker,
-    desired: &'a Desired,
-    view: View<'_>,
+    desired: &'a DesiredRelease,
+    view: ObservationReader<'_>,
 ) -> Option<&'a Broker> {
     let is_lost = ReleaseHealth::of(&desired.full_name, view).lost_volume(master, desired)
         && view.log_end(&master.address) == Ok(0);
@@ -39,7 +39,10 @@ pub(crate) fn only_copy<'a>(
     replicas(master, desired).find(|replica| view.log_end(&replica.address) != Ok(0))
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
+pub(super) fn plan(
+    desired: &DesiredRelease,
+    view: ObservationReader<'_>,
+) -> PlanningOutcome<RocketmqStep> {
     for master in desired.masters() {
         if let Some(replica) = only_copy(master, desired, view) {
             return PlanningOutcome::Refused(Problem {

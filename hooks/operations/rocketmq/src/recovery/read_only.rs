@@ -2,13 +2,13 @@
 
 use midships_engine::step::PlanningOutcome;
 
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::steps::{RocketmqStep, reopening};
 use crate::survey::steps_or;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
-pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+pub(super) fn queries(desired: &DesiredRelease) -> Vec<Query> {
     desired
         .brokers
         .iter()
@@ -16,7 +16,10 @@ pub(super) fn queries(desired: &Desired) -> Vec<Query> {
         .collect()
 }
 
-pub(super) fn plan(desired: &Desired, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
+pub(super) fn plan(
+    desired: &DesiredRelease,
+    view: ObservationReader<'_>,
+) -> PlanningOutcome<RocketmqStep> {
     let read_only = desired
         .brokers
         .iter()

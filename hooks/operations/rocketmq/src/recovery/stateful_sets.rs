@@ -1,24 +1,24 @@
 //! `reset_stateful_sets`: clears away what a failed install or upgrade left, so that Helm can apply corrected values.
 
-use midships_client_kubernetes::inventory::{Inventory, Workload};
+use midships_client_kubernetes::inventory::{ReleaseInventory, Workload};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::Moment;
-use midships_model::fields::{Bytes, StorageMode};
+use midships_model::fields::{ByteQuantity, StorageMode};
 use midships_operations_workloads::reset;
 
 use crate::creation::DesiredStorage;
-use crate::desired::Desired;
+use crate::desired::DesiredRelease;
 use crate::fixed;
-use crate::steps::{Cleanup, RocketmqStep};
+use crate::steps::{ObjectCleanup, RocketmqStep};
 use crate::survey::{PlanningResult, steps_or};
-use crate::view::{View, ask_config_map, ask_inventory};
+use crate::view::{ObservationReader, ask_config_map, ask_inventory};
 use crate::vocabulary::Query;
 
 /// The age, in milliseconds, after which the annotation that records a PVC as unused is renewed.
 const FRESH: Moment = 30_000;
 
 /// The desired storage of a StatefulSet; none if the new values remove it.
-fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DesiredStorage> {
+fn place<'a>(desired: &'a DesiredRelease, set: &str) -> Option<&'a DesiredStorage> {
     if set == desired.name_server_set() && !desired.own_name_servers.is_empty() {
         Some(&desired.fixed.name_server_data)
     } else if set == desired.controller_set() && desired.is_elected() {
@@ -31,13 +31,17 @@ fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DesiredStorage> {
 }
 
 fn is_resized(set: &StatefulSet, place: &DesiredStorage) -> bool {
-    matches!(&set.data, DataVolume::Claim { size, .. } if Bytes(size.clone()).mebibytes() != place.mebibytes)
+    matches!(&set.data, DataVolume::Claim { size, .. } if ByteQuantity(size.clone()).mebibytes() != place.mebibytes)
 }
 
 /// Whether a StatefulSet is deleted so that Helm can recreate it with other storage. This requires
 /// that its pods never served. A bound PVC is never deleted, so it rules out a change of
 /// StorageClass.
-pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &StatefulSet) -> bool {
+pub(crate) fn is_recreated(
+    desired: &DesiredRelease,
+    inventory: &ReleaseInventory,
+    set: &StatefulSet,
+) -> bool {
     let (Some(place), Some(workload)) = (place(desired, &set.name), inventory.workload(&set.name))
     else {
         return false;
@@ -52,7 +56,11 @@ pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &State
 
 /// The StatefulSets against which create-only fields are validated. One whose pods never served is
 /// left out, unless its storage changes and it cannot be recreated.
-pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -> Vec<StatefulSet> {
+pub(crate) fn binding(
+    desired: &DesiredRelease,
+    sets: &[StatefulSet],
+    view: ObservationReader<'_>,
+) -> Vec<StatefulSet> {
     let mut sets = sets.to_vec();
     let Ok(inventory) = view.inventory(&desired.full_name) else {
         return sets;
@@ -87,7 +95,11 @@ pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -
 /// Whether a StatefulSet must be deleted, orphaning its pods, so that Helm recreates it. Helm 3
 /// patches from the last successful revision, so it would otherwise keep a field that only the
 /// failed revision added, such as a node selector.
-fn needs_clean_template(desired: &Desired, inventory: &Inventory, workload: &Workload) -> bool {
+fn needs_clean_template(
+    desired: &DesiredRelease,
+    inventory: &ReleaseInventory,
+    workload: &Workload,
+) -> bool {
     let set = &workload.set;
     if set.name == desired.controller_set() {
         !matches!(set.data, DataVolume::HostPath { .. })
@@ -102,14 +114,18 @@ fn needs_clean_template(desired: &Desired, inventory: &Inventory, workload: &Wor
     }
 }
 
-pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+pub(super) fn queries(desired: &DesiredRelease) -> Vec<Query> {
     vec![
         ask_inventory(&desired.full_name),
         ask_config_map(&desired.after_config_map()),
     ]
 }
 
-pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningResult {
+pub(super) fn plan(
+    desired: &DesiredRelease,
+    now: Moment,
+    view: ObservationReader<'_>,
+) -> PlanningResult {
     let inventory = view.inventory(&desired.full_name)?;
     let applied = view.config_map(&desired.after_config_map())?;
     let applied = applied.and_then(|map| map.data.get("revision")?.parse::<u64>().ok());
@@ -134,26 +150,26 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningRe
             };
             let uid = volume.claim.uid.clone();
             if volume.is_blank {
-                cleanups.extend(is_deleted.then_some(Cleanup::DeleteBlankClaim { uid }));
+                cleanups.extend(is_deleted.then_some(ObjectCleanup::DeleteBlankClaim { uid }));
             } else if !inventory.is_unused(workload, &pod) {
                 cleanups.extend(
                     volume
                         .unused_at
-                        .map(|_| Cleanup::RecordUnused { uid, at: None }),
+                        .map(|_| ObjectCleanup::RecordUnused { uid, at: None }),
                 );
             } else if volume.unused_at.is_none_or(|at| now > at + FRESH) {
                 // Record on the PVC that it is unused. So far only the pod shows that, and this upgrade may replace the pod.
-                cleanups.push(Cleanup::RecordUnused { uid, at: Some(now) });
+                cleanups.push(ObjectCleanup::RecordUnused { uid, at: Some(now) });
             }
         }
         if is_deleted {
-            cleanups.push(Cleanup::DeleteUnused { uid });
+            cleanups.push(ObjectCleanup::DeleteUnused { uid });
         } else if is_helm_upgrade
             // Skip a StatefulSet whose volume size changes, because `grow_volumes` recreates it.
             && place.is_some_and(|place| !is_resized(set, place))
             && needs_clean_template(desired, inventory, workload)
         {
-            cleanups.push(Cleanup::OrphanPods { uid });
+            cleanups.push(ObjectCleanup::OrphanPods { uid });
         }
     }
     let added = desired.brokers.iter().filter(|broker| {
@@ -162,7 +178,7 @@ pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> PlanningRe
     });
     for volume in added.filter_map(|broker| inventory.volume(&broker.pod)) {
         if volume.unused_at.is_some_and(|at| now > at + FRESH) {
-            cleanups.push(Cleanup::RecordUnused {
+            cleanups.push(ObjectCleanup::RecordUnused {
                 uid: volume.claim.uid.clone(),
                 at: Some(now),
             });

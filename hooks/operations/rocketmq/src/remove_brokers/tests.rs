@@ -2,12 +2,12 @@
 
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::step::PlanningOutcome;
-use midships_model::rocketmq::OrderedTopics;
+use midships_model::rocketmq::OrderedTopicPolicy;
 use serde_json::json;
 
 use super::RemoveBrokers;
-use crate::desired::{Desired, Phase};
-use crate::simulation::Cluster;
+use crate::desired::{DesiredRelease, Phase};
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, version};
 use crate::steps::RocketmqStep;
 use crate::surveying::{names, refusal, surveyed};
@@ -17,13 +17,16 @@ const LEAVES: &str = "shop-rocketmq-broker-1-master-0";
 const REPLICA: &str = "shop-rocketmq-broker-0-replica-1-0";
 const NAMES: [&str; 3] = ["masters_closed", "clients_turned", "groups_drained"];
 
-fn survey(wanted: &Desired, cluster: &mut Cluster) -> PlanningOutcome<RocketmqStep> {
+fn survey(
+    wanted: &DesiredRelease,
+    cluster: &mut SimulatedCluster,
+) -> PlanningOutcome<RocketmqStep> {
     let operation = RemoveBrokers::new(wanted.clone(), Phase::Before);
     surveyed(&operation, cluster)
 }
 
-fn standing(groups: u32, replicas: u32) -> Cluster {
-    Cluster::standing(&desired(2, groups, replicas, true), version("5.4.0"))
+fn standing(groups: u32, replicas: u32) -> SimulatedCluster {
+    SimulatedCluster::standing(&desired(2, groups, replicas, true), version("5.4.0"))
         .with_consumer(LEAVES, "billing", "orders", 0)
         .with_consumer(LEAVES, "audit", "payments", 0)
 }
@@ -62,7 +65,7 @@ fn replicas_leave_while_their_masters_have_all_that_they_have() {
 fn the_last_replica_of_a_master_whose_sends_wait_for_one_stays() {
     let mut before = desired(2, 2, 1, true);
     before.synchronous = true;
-    let mut cluster = Cluster::standing(&before, version("5.4.0"));
+    let mut cluster = SimulatedCluster::standing(&before, version("5.4.0"));
     let told = refusal(&survey(&desired(2, 2, 0, true), &mut cluster));
     assert!(told.contains("brokers.replication"), "{told}");
 }
@@ -122,7 +125,7 @@ fn an_order_that_names_a_leaving_group_is_refused_unless_it_may_change() {
     let (mut shared, mut alone) = (with(both), with("shop-rocketmq-broker-1:8"));
     let told = refusal(&survey(&wanted, &mut shared));
     assert!(told.contains("orders") && told.contains("Spread"), "{told}");
-    wanted.ordered_topics = OrderedTopics::Spread;
+    wanted.ordered_topics = OrderedTopicPolicy::Spread;
     assert_eq!(
         names(&survey(&wanted, &mut shared))[0],
         "order_configuration_shortened"
@@ -142,7 +145,7 @@ fn all_groups_cannot_leave() {
 #[test]
 fn name_servers_that_are_shortened_in_part_agree() {
     let mut wanted = desired(2, 1, 0, true);
-    wanted.ordered_topics = OrderedTopics::Spread;
+    wanted.ordered_topics = OrderedTopicPolicy::Spread;
     let entries = [
         "shop-rocketmq-broker-0:8;shop-rocketmq-broker-1:8",
         "shop-rocketmq-broker-0:8",

@@ -10,21 +10,23 @@ pub mod vocabulary;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Unanswered};
 use midships_operations_workloads::discard::{self, Lineage, LogRange};
 
 use self::steps::RestoreStep;
-use self::vocabulary::{Observation, Query, RestoreView, SourceReplica, UnreadyMaster};
-use crate::desired::{Broker, Desired, Phase};
+use self::vocabulary::{
+    Observation, Query, RestoreObservationReader, SourceReplica, UnreadyMaster,
+};
+use crate::desired::{Broker, DesiredRelease, Phase};
 use crate::health::ReleaseHealth;
 use crate::survey;
 
 /// Rebuilds the masters of a release that have lost their volumes, from their replicas.
 #[derive(Clone, Debug)]
 pub struct RestoreMasters {
-    desired: Desired,
+    desired: DesiredRelease,
     phase: Phase,
     is_patient: bool,
     /// The pods whose data `brokers.discardUnreadMessages` allows to be discarded. `None` means all
@@ -36,7 +38,10 @@ pub struct RestoreMasters {
 
 /// The masters that are not ready. Controllers elect another master instead, and a master without replicas has no other copy.
 #[must_use]
-pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<UnreadyMaster> {
+pub fn unready_masters(
+    desired: &DesiredRelease,
+    inventory: &ReleaseInventory,
+) -> Vec<UnreadyMaster> {
     let is_ready = |master: &&Broker| {
         inventory
             .member(&master.pod)
@@ -53,7 +58,7 @@ pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<UnreadyM
 }
 
 /// The masters that have replicas and are not elected.
-pub fn restorable(desired: &Desired) -> impl Iterator<Item = &Broker> {
+pub fn restorable(desired: &DesiredRelease) -> impl Iterator<Item = &Broker> {
     desired
         .masters()
         .filter(|master| !desired.is_elected() && replicas(master, desired).next().is_some())
@@ -61,7 +66,7 @@ pub fn restorable(desired: &Desired) -> impl Iterator<Item = &Broker> {
 
 pub(crate) fn replicas<'a>(
     master: &'a Broker,
-    desired: &'a Desired,
+    desired: &'a DesiredRelease,
 ) -> impl Iterator<Item = &'a Broker> {
     desired
         .brokers
@@ -73,7 +78,7 @@ impl RestoreMasters {
     /// Creates an operation that restores the masters that can be restored now. It does not wait
     /// for the others, because their pods may need the new values to start.
     #[must_use]
-    pub fn now(desired: Desired, phase: Phase) -> Self {
+    pub fn now(desired: DesiredRelease, phase: Phase) -> Self {
         Self {
             desired,
             phase,
@@ -86,7 +91,7 @@ impl RestoreMasters {
     /// Like [`Self::now`], but the operation also waits for the pods that a restore needs, and
     /// fails if they do not start.
     #[must_use]
-    pub fn patiently(desired: Desired) -> Self {
+    pub fn patiently(desired: DesiredRelease) -> Self {
         Self {
             desired,
             phase: Phase::After,
@@ -127,7 +132,7 @@ impl RestoreMasters {
 
     /// Whether the user may have set `brokers.discardUnreadMessages` because of this group: a
     /// replica was down too, or the group cannot be restored now.
-    fn may_be_consent_target(&self, master: &Broker, facts: RestoreView<'_>) -> bool {
+    fn may_be_consent_target(&self, master: &Broker, facts: RestoreObservationReader<'_>) -> bool {
         let had_no_replica = self.covered.is_some()
             && replicas(master, &self.desired).any(|replica| self.is_covered(replica));
         self.is_covered(master)
@@ -139,7 +144,7 @@ impl RestoreMasters {
     ///
     /// The values must identify the group unambiguously: by its number, or because it is the only
     /// group that they can refer to.
-    fn is_loss_accepted(&self, master: &Broker, facts: RestoreView<'_>) -> bool {
+    fn is_loss_accepted(&self, master: &Broker, facts: RestoreObservationReader<'_>) -> bool {
         let is_meant = if self.named.is_empty() {
             let mut others = self.desired.masters().filter(|other| *other != master);
             !others.any(|other| self.may_be_consent_target(other, facts))
@@ -160,7 +165,7 @@ impl RestoreMasters {
     fn suspects<'a>(
         &'a self,
         unready: &'a [UnreadyMaster],
-        facts: RestoreView<'a>,
+        facts: RestoreObservationReader<'a>,
     ) -> impl Iterator<Item = (&'a Broker, bool)> {
         unready.iter().filter_map(move |unready| {
             let master = self
@@ -181,7 +186,7 @@ impl RestoreMasters {
         &self,
         master: &Broker,
         has_new_volume: bool,
-        facts: RestoreView<'_>,
+        facts: RestoreObservationReader<'_>,
     ) -> Result<Vec<RestoreStep>, Problem> {
         match facts.is_empty(master) {
             Ok(true) => {}
@@ -231,7 +236,7 @@ impl RestoreMasters {
     }
 
     /// The most advanced replica that responds and can read its whole log. A replica that joined later lacks the older files.
-    fn best(&self, master: &Broker, facts: RestoreView<'_>) -> Option<SourceReplica> {
+    fn best(&self, master: &Broker, facts: RestoreObservationReader<'_>) -> Option<SourceReplica> {
         let rank = |replica| {
             Some((
                 facts.log_end(replica).ok()?,
@@ -257,7 +262,7 @@ impl RestoreMasters {
     fn salvage(
         &self,
         master: &Broker,
-        facts: RestoreView<'_>,
+        facts: RestoreObservationReader<'_>,
     ) -> (Option<SourceReplica>, Vec<Broker>) {
         let source = self.best(master, facts).filter(|it| it.log_end > 0);
         let held = source.as_ref().map_or(0, |it| it.log_end);
@@ -279,7 +284,7 @@ impl RestoreMasters {
     fn source(
         &self,
         master: &Broker,
-        facts: RestoreView<'_>,
+        facts: RestoreObservationReader<'_>,
     ) -> Result<Option<SourceReplica>, Problem> {
         let refusal = |why: String, remedy: String| {
             Problem::new(
@@ -377,7 +382,7 @@ impl Operation for RestoreMasters {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let facts = RestoreView(seen);
+        let facts = RestoreObservationReader(seen);
         let Ok(unready) = facts.unready() else {
             return seen.unasked([Query::UnreadyMasters]);
         };
@@ -405,7 +410,7 @@ impl Operation for RestoreMasters {
     }
 
     fn plan(&self, seen: &Observation) -> PlanningOutcome<RestoreStep> {
-        let facts = RestoreView(seen);
+        let facts = RestoreObservationReader(seen);
         let wait = |problem: Problem| PlanningOutcome::Wait {
             why: format!("{}: {}", problem.object, problem.why),
             otherwise: problem,

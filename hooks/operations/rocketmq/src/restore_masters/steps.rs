@@ -6,7 +6,7 @@ use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
 use super::vocabulary::{
-    Command, Observation, Query, RestoreQueryAnswer, RestoreView, SourceReplica,
+    Command, Observation, Query, RestoreObservationReader, RestoreQueryAnswer, SourceReplica,
 };
 use crate::desired::Broker;
 
@@ -87,7 +87,11 @@ pub(crate) fn await_pod<Q: Ord, A, C>(
     }
 }
 
-fn copy(master: &Broker, source: &SourceReplica, facts: RestoreView<'_>) -> Assessment {
+fn copy(
+    master: &Broker,
+    source: &SourceReplica,
+    facts: RestoreObservationReader<'_>,
+) -> Assessment {
     let replica = &source.replica;
     if facts.log_end(replica)? != source.log_end {
         return Ok(Verdict::Fail(Problem::new(
@@ -135,7 +139,7 @@ fn copy(master: &Broker, source: &SourceReplica, facts: RestoreView<'_>) -> Asse
 }
 
 impl RestoreStep {
-    fn judge(&self, facts: RestoreView<'_>) -> Assessment {
+    fn judge(&self, facts: RestoreObservationReader<'_>) -> Assessment {
         Ok(match self {
             Self::MasterStarted {
                 master, log_end, ..
@@ -207,7 +211,7 @@ impl Step for RestoreStep {
     }
 
     fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
-        let facts = RestoreView(seen);
+        let facts = RestoreObservationReader(seen);
         seen.unasked(match self.clone() {
             _ if direction == Direction::Undoing => Vec::new(),
             Self::StoreCopied { master, source } => {
@@ -226,14 +230,15 @@ impl Step for RestoreStep {
         if direction == Direction::Undoing {
             return Verdict::Done;
         }
-        self.judge(RestoreView(seen)).unwrap_or_else(|reason| {
-            let remedy = format!("get the pod running, then {Reapply} to resume the copy");
-            await_pod(
-                seen,
-                reason,
-                matches!(self, Self::StoreCopied { .. }).then_some(&remedy),
-            )
-        })
+        self.judge(RestoreObservationReader(seen))
+            .unwrap_or_else(|reason| {
+                let remedy = format!("get the pod running, then {Reapply} to resume the copy");
+                await_pod(
+                    seen,
+                    reason,
+                    matches!(self, Self::StoreCopied { .. }).then_some(&remedy),
+                )
+            })
     }
 
     fn undoable(&self) -> bool {

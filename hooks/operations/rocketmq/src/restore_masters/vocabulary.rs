@@ -123,9 +123,9 @@ pub(super) type Observation = Responses<Query, RestoreQueryAnswer>;
 
 /// Typed access to an observation.
 #[derive(Clone, Copy)]
-pub(super) struct RestoreView<'a>(pub &'a Observation);
+pub(super) struct RestoreObservationReader<'a>(pub &'a Observation);
 
-impl<'a> RestoreView<'a> {
+impl<'a> RestoreObservationReader<'a> {
     fn read<T>(
         self,
         query: &Query,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use midships_client_rocketmq::{ElectedBroker, Election, Elections, Reply, Request};
+use midships_client_rocketmq::{ElectedBroker, Elections, MasterElectionState, Reply, Request};
 
-use super::{BrokerState, Cluster, FETCHED, SECOND, SimulatedBroker};
+use super::{BrokerState, FETCHED, SECOND, SimulatedBroker, SimulatedCluster};
 use crate::desired::Broker;
 use crate::view::READ_ONLY;
 
@@ -28,7 +28,7 @@ impl SimulatedBroker {
     }
 }
 
-impl Cluster {
+impl SimulatedCluster {
     /// Elects a master for every group whose master is down, if there are controllers.
     pub(super) fn elect_missing(&mut self) {
         if !self.desired.is_elected() {
@@ -202,9 +202,9 @@ impl Cluster {
             };
             let master = members().find(|broker| broker.identity.is_master());
             let end = master.map_or(0, |master| master.stored);
-            let mut election = Election {
+            let mut election = MasterElectionState {
                 master: master.map(SimulatedBroker::granted),
-                ..Election::default()
+                ..MasterElectionState::default()
             };
             for member in members() {
                 let elected = ElectedBroker {

@@ -3,11 +3,11 @@
 use midships_client_rocketmq::{ProductVersion, TopicConfiguration};
 
 use super::metadata::{self, Metadata};
-use super::{Cluster, Desired};
+use super::{DesiredRelease, SimulatedCluster};
 use crate::lag::REVIVED;
 use crate::metadata::LEAVING_MARK;
 
-impl Cluster {
+impl SimulatedCluster {
     /// Creates or updates a topic on a broker.
     #[must_use]
     pub fn with_topic(mut self, pod: &str, topic: TopicConfiguration) -> Self {
@@ -165,7 +165,7 @@ impl Cluster {
 
     /// Deletes the brokers that the new values remove. Unread messages on them violate the
     /// invariant.
-    pub(super) fn remove_brokers(&mut self, desired: &Desired) {
+    pub(super) fn remove_brokers(&mut self, desired: &DesiredRelease) {
         let is_desired = |pod: &str| desired.brokers.iter().any(|broker| broker.pod == pod);
         for broker in &self.brokers {
             let identity = &broker.identity;
@@ -198,7 +198,7 @@ impl Cluster {
         }
     }
 
-    pub(super) fn add_brokers(&mut self, desired: &Desired) {
+    pub(super) fn add_brokers(&mut self, desired: &DesiredRelease) {
         let source = self.brokers.iter().find(|broker| {
             broker.identity.is_master() && broker.identity.name == desired.source_group
         });

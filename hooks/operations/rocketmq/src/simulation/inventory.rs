@@ -1,14 +1,14 @@
 //! The inventory of a simulated cluster whose members have all been in use for a long time.
 
 use midships_client_kubernetes as kubernetes;
-use midships_client_kubernetes::inventory::{Change, Inventory, Member, Volume, Workload};
+use midships_client_kubernetes::inventory::{Change, Member, ReleaseInventory, Volume, Workload};
 
-use super::Cluster;
+use super::SimulatedCluster;
 
-impl Cluster {
-    pub(super) fn inventory(&self) -> Inventory {
+impl SimulatedCluster {
+    pub(super) fn inventory(&self) -> ReleaseInventory {
         let cluster = || self.desired.full_name.clone();
-        let mut inventory = Inventory::default();
+        let mut inventory = ReleaseInventory::default();
         if let kubernetes::Answer::StatefulSets(sets) =
             self.ask_kubernetes(&kubernetes::Query::StatefulSets { cluster: cluster() })
         {

@@ -6,15 +6,20 @@ use midships_client_rocketmq::ProductVersion;
 use midships_model::fields::StorageMode;
 use midships_model::rocketmq::controllers::CONTROLLER_PORT;
 use midships_model::rocketmq::{
-    BROKER_PORT, KeptVolumes, NAME_SERVER_PORT, ORDER_CONFIGURATION, OrderedTopics,
+    BROKER_PORT, NAME_SERVER_PORT, ORDER_CONFIGURATION, OrderedTopicPolicy, RetainedPvcPolicy,
 };
 
 use crate::creation::{CreateOnlySettings, DesiredStorage};
-use crate::desired::{Broker, DeclaredMetadata, Desired, DrainSettings};
+use crate::desired::{Broker, DeclaredMetadata, DesiredRelease, DrainSettings};
 
 /// A release `shop`, whose clients refresh their routes every 5 seconds.
 #[must_use]
-pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: bool) -> Desired {
+pub fn desired(
+    name_servers: u32,
+    groups: u32,
+    replicas: u32,
+    allow_restart: bool,
+) -> DesiredRelease {
     let full_name = "shop-rocketmq";
     let zone = "test.svc.cluster.local";
     let own: Vec<String> = (0..name_servers)
@@ -42,7 +47,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
         access_mode: "ReadWriteOnce".to_owned(),
         host_path: String::new(),
     };
-    Desired {
+    DesiredRelease {
         full_name: full_name.to_owned(),
         dns_zone: zone.to_owned(),
         name_servers: own
@@ -76,8 +81,8 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
         broker_template: Some("b1".to_owned()),
         broker_settings: [("fileReservedTime".to_owned(), "72".to_owned())].into(),
         source_group: format!("{full_name}-broker-0"),
-        ordered_topics: OrderedTopics::Leave,
-        kept_volumes: KeptVolumes::Refuse,
+        ordered_topics: OrderedTopicPolicy::Leave,
+        kept_volumes: RetainedPvcPolicy::Refuse,
         drain: DrainSettings {
             seconds: 300,
             discard_dead_letters: false,
@@ -92,7 +97,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
 
 /// Enables controllers, which elect the masters.
 #[must_use]
-pub fn elected(mut desired: Desired) -> Desired {
+pub fn elected(mut desired: DesiredRelease) -> DesiredRelease {
     let full_name = &desired.full_name;
     for broker in &mut desired.brokers {
         let number = broker.id.take().unwrap_or_default();
@@ -116,7 +121,7 @@ pub fn elected(mut desired: Desired) -> Desired {
 
 /// Sets the brokers' pod template and image tag.
 #[must_use]
-pub fn with_template(mut desired: Desired, template: &str, tag: &str) -> Desired {
+pub fn with_template(mut desired: DesiredRelease, template: &str, tag: &str) -> DesiredRelease {
     desired.broker_template = Some(template.to_owned());
     tag.clone_into(&mut desired.broker_tag);
     desired.digest = format!("{} {template} {tag}", desired.digest);
@@ -125,7 +130,7 @@ pub fn with_template(mut desired: Desired, template: &str, tag: &str) -> Desired
 
 /// Enables or disables TLS for all servers, and changes their pod templates to match.
 #[must_use]
-pub fn with_encryption(desired: Desired, encrypted: bool) -> Desired {
+pub fn with_encryption(desired: DesiredRelease, encrypted: bool) -> DesiredRelease {
     let number = if encrypted { "with" } else { "without" };
     let tag = desired.broker_tag.clone();
     let desired = with_template(desired, &format!("b-{number}"), &tag);
@@ -136,7 +141,7 @@ pub fn with_encryption(desired: Desired, encrypted: bool) -> Desired {
 
 /// Sets the name servers' pod template.
 #[must_use]
-pub fn with_name_server_template(mut desired: Desired, template: &str) -> Desired {
+pub fn with_name_server_template(mut desired: DesiredRelease, template: &str) -> DesiredRelease {
     desired.name_server_template = Some(template.to_owned());
     desired.digest = format!("{} {template}", desired.digest);
     desired
@@ -144,7 +149,7 @@ pub fn with_name_server_template(mut desired: Desired, template: &str) -> Desire
 
 /// Sets the brokers' volume size, and the revision that requests it.
 #[must_use]
-pub fn with_size(mut desired: Desired, mebibytes: u64, revision: u64) -> Desired {
+pub fn with_size(mut desired: DesiredRelease, mebibytes: u64, revision: u64) -> DesiredRelease {
     desired.fixed.broker_data.mebibytes = Some(mebibytes);
     desired.revision = Some(revision);
     desired.digest = format!("{} {mebibytes} MiB", desired.digest);
@@ -153,7 +158,7 @@ pub fn with_size(mut desired: Desired, mebibytes: u64, revision: u64) -> Desired
 
 /// Sets a broker setting that can change at runtime.
 #[must_use]
-pub fn with_setting(mut desired: Desired, key: &str, value: &str) -> Desired {
+pub fn with_setting(mut desired: DesiredRelease, key: &str, value: &str) -> DesiredRelease {
     desired
         .broker_settings
         .insert(key.to_owned(), value.to_owned());

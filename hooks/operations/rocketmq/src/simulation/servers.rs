@@ -7,7 +7,8 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 
 use super::{
-    BrokerState, Cluster, EXPIRY, NameServer, Registration, SECOND, SimulatedBroker, over_the_wire,
+    BrokerRegistration, BrokerState, EXPIRY, NameServer, SECOND, SimulatedBroker, SimulatedCluster,
+    over_the_wire,
 };
 use crate::creation::{CLUSTER_VARIABLE, HOST_VARIABLE};
 use crate::view::{
@@ -16,7 +17,7 @@ use crate::view::{
 };
 use crate::vocabulary::Answer;
 
-impl Cluster {
+impl SimulatedCluster {
     /// Sends one request to a server. The reply passes through the wire format.
     pub(super) fn exchange(
         &mut self,
@@ -163,7 +164,7 @@ impl SimulatedBroker {
             {
                 server.live.insert(
                     self.key(),
-                    Registration {
+                    BrokerRegistration {
                         address: self.identity.address.clone(),
                         cluster: self.identity.cluster.clone(),
                         expires: now + EXPIRY,

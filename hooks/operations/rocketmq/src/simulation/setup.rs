@@ -9,16 +9,16 @@ use midships_engine::step::Moment;
 use super::metadata::Metadata;
 use super::queues::Queues;
 use super::{
-    BrokerState, Cluster, NameServer, Registration, SECOND, STARTING, SimulatedBroker, TICK,
-    list_of,
+    BrokerRegistration, BrokerState, NameServer, SECOND, STARTING, SimulatedBroker,
+    SimulatedCluster, TICK, list_of,
 };
-use crate::desired::{Broker, Desired};
+use crate::desired::{Broker, DesiredRelease};
 use crate::view::{OPEN, READ_ONLY};
 
-impl Cluster {
+impl SimulatedCluster {
     /// A release that has been running with its name server list for a long time.
     #[must_use]
-    pub fn standing(desired: &Desired, version: ProductVersion) -> Self {
+    pub fn standing(desired: &DesiredRelease, version: ProductVersion) -> Self {
         let now = BEGINNING - 2 * TICK;
         let list = desired.list();
         let mut cluster = Self {
@@ -63,7 +63,7 @@ impl Cluster {
     pub(super) fn made(
         &self,
         identity: &Broker,
-        desired: &Desired,
+        desired: &DesiredRelease,
         version: ProductVersion,
     ) -> SimulatedBroker {
         let now = self.now;
@@ -227,7 +227,7 @@ impl Cluster {
     /// Registers a broker of another release at every name server.
     pub fn register_stranger(&mut self, name: &str) {
         for server in self.name_servers.values_mut() {
-            let registration = Registration {
+            let registration = BrokerRegistration {
                 address: format!("{name}:10911"),
                 cluster: "other".to_owned(),
                 expires: Moment::MAX,
@@ -246,7 +246,7 @@ impl Cluster {
     /// Applies new values as Helm does between the two phases: adds and removes servers, and
     /// updates the configuration that brokers read at their next start.
     #[must_use]
-    pub fn applied(mut self, desired: &Desired) -> Self {
+    pub fn applied(mut self, desired: &DesiredRelease) -> Self {
         self.applied = desired.list();
         if let Some(version) = crate::version::of_tag(&desired.broker_tag)
             && desired.broker_tag != self.desired.broker_tag
@@ -268,7 +268,7 @@ impl Cluster {
         self
     }
 
-    fn add_name_servers(&mut self, desired: &Desired, serves_from: Moment) {
+    fn add_name_servers(&mut self, desired: &DesiredRelease, serves_from: Moment) {
         let template = &desired.name_server_template;
         for address in &desired.name_servers {
             let host = address.split('.').next().unwrap_or(address).to_owned();

@@ -14,7 +14,7 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::desired::FORMAT;
-use midships_model::rocketmq::Address;
+use midships_model::rocketmq::NameServerAddress;
 use midships_model::rocketmq_topic_transfer::{CHART, Desired, Values};
 use serde_json::{Map, json};
 
@@ -38,7 +38,7 @@ pub fn values() -> Values {
     };
     "old".clone_into(&mut values.source.cluster);
     "new".clone_into(&mut values.target.cluster);
-    values.name_servers.addresses = vec![Address("n0:9876".to_owned())];
+    values.name_servers.addresses = vec![NameServerAddress("n0:9876".to_owned())];
     values
 }
 

@@ -7,11 +7,13 @@ use midships_client_kubernetes::growth::OrphanPermit;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use super::{BrokerState, Cluster, NAME_SERVER_RENEWAL, SECOND, STOPPING, SimulatedBroker};
+use super::{
+    BrokerState, NAME_SERVER_RENEWAL, SECOND, STOPPING, SimulatedBroker, SimulatedCluster,
+};
 use crate::creation::ENCRYPTION_VARIABLE;
 use crate::view::READ_ONLY;
 
-impl Cluster {
+impl SimulatedCluster {
     pub(super) fn stop(&mut self, pod: &str, until: Moment) {
         if let Some(broker) = self
             .brokers
@@ -267,7 +269,7 @@ impl Cluster {
                 let claims =
                     self.claims
                         .iter()
-                        .map(|(name, (asked, there, since))| kubernetes::Claim {
+                        .map(|(name, (asked, there, since))| kubernetes::Pvc {
                             name: name.clone(),
                             uid: name.clone(),
                             version: since.to_string(),

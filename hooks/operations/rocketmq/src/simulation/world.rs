@@ -7,12 +7,13 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
 use super::{
-    BrokerState, Cluster, FETCHED, GROWTH, REPORT_PERIOD, REST, SECOND, STARTING, TICK, list_of,
+    BrokerState, FETCHED, GROWTH, REPORT_PERIOD, REST, SECOND, STARTING, SimulatedCluster, TICK,
+    list_of,
 };
 use crate::view::OPEN;
 use crate::vocabulary::{Answer, Command, Query};
 
-impl Cluster {
+impl SimulatedCluster {
     fn tick(&mut self) {
         let now = self.now;
         self.elect_missing();
@@ -101,7 +102,7 @@ impl Cluster {
     }
 }
 
-impl Simulation for Cluster {
+impl Simulation for SimulatedCluster {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;

@@ -11,13 +11,13 @@ use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::key_values::{self, order_queries};
 use super::verdicts::BATCH;
 use crate::desired::Broker;
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::query::Observation;
-use crate::view::{View, settings_query};
+use crate::view::{ObservationReader, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 
 /// The source and the targets of a scale-out copy.
@@ -37,7 +37,7 @@ pub struct ScaleOutCopy {
 /// condition that it establishes.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum AdditionPart {
+pub enum ScaleOutStepKind {
     /// The empty masters of these groups have the placeholder subscription group that marks an
     /// unfinished scale-out.
     GroupsMarked(Vec<String>),
@@ -58,7 +58,7 @@ pub enum AdditionPart {
     MarksRemoved,
 }
 
-impl AdditionPart {
+impl ScaleOutStepKind {
     /// The name of the condition.
     #[must_use]
     pub fn name(&self) -> String {
@@ -129,23 +129,23 @@ impl CopyStage {
 /// Performs one step of copying topics and subscription groups to new broker groups.
 pub(crate) struct ScaleOutCopyStep<'a> {
     pub addition: &'a ScaleOutCopy,
-    pub part: &'a AdditionPart,
+    pub part: &'a ScaleOutStepKind,
 }
 
-impl Condition for ScaleOutCopyStep<'_> {
+impl StepBehavior for ScaleOutCopyStep<'_> {
     /// The timeout is long because there may be thousands of topics, each of which is written to a
     /// broker's disk and registered with the name servers.
     fn seconds(&self) -> u64 {
         900
     }
 
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let Self { addition, part } = *self;
         let targets = part.targets(addition);
         let ask = |broker: &Broker, request: Request| Query::rocketmq(&broker.address, request);
         if matches!(
             part,
-            AdditionPart::GroupsMarked(_) | AdditionPart::MarksRemoved
+            ScaleOutStepKind::GroupsMarked(_) | ScaleOutStepKind::MarksRemoved
         ) {
             let masters = targets.into_iter();
             return masters
@@ -180,11 +180,11 @@ impl Condition for ScaleOutCopyStep<'_> {
 
     fn assess(&self, seen: &Observation) -> Assessment {
         let Self { addition, part } = *self;
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         Ok(updating(match part {
-            AdditionPart::GroupsMarked(_) => marks(addition, part, true, view)?,
-            AdditionPart::MarksRemoved => marks(addition, part, false, view)?,
-            AdditionPart::OrderConfigurationExtended => match extended_order(addition, view)? {
+            ScaleOutStepKind::GroupsMarked(_) => marks(addition, part, true, view)?,
+            ScaleOutStepKind::MarksRemoved => marks(addition, part, false, view)?,
+            ScaleOutStepKind::OrderConfigurationExtended => match extended_order(addition, view)? {
                 Ok(commands) => (commands, "order configuration entries"),
                 Err(problem) => return Ok(Verdict::Fail(problem)),
             },
@@ -194,14 +194,20 @@ impl Condition for ScaleOutCopyStep<'_> {
 
     /// Copied topics stay, because they may already hold messages.
     fn undoable(&self) -> bool {
-        matches!(self.part, AdditionPart::GroupsMarked(_))
+        matches!(self.part, ScaleOutStepKind::GroupsMarked(_))
     }
 
     fn undo(&self, seen: &Observation) -> Assessment {
         if !self.undoable() {
             return Ok(Verdict::Done);
         }
-        marks(self.addition, self.part, false, View::new(seen)).map(updating)
+        marks(
+            self.addition,
+            self.part,
+            false,
+            ObservationReader::new(seen),
+        )
+        .map(updating)
     }
 }
 
@@ -227,9 +233,9 @@ type PendingCommands = Result<(Vec<Command>, &'static str), Unanswered>;
 
 fn marks(
     addition: &ScaleOutCopy,
-    part: &AdditionPart,
+    part: &ScaleOutStepKind,
     wanted: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> PendingCommands {
     let mut commands = Vec::new();
     for target in part.targets(addition) {
@@ -246,7 +252,11 @@ fn marks(
 
 /// The commands that copy what is still missing. For each new master, they cover only its first
 /// unfinished [`CopyStage`].
-fn copied(addition: &ScaleOutCopy, part: &AdditionPart, view: View<'_>) -> PendingCommands {
+fn copied(
+    addition: &ScaleOutCopy,
+    part: &ScaleOutStepKind,
+    view: ObservationReader<'_>,
+) -> PendingCommands {
     let mut commands = Vec::new();
     let mut unit = "";
     for target in part.targets(addition) {
@@ -266,7 +276,7 @@ fn missing(
     addition: &ScaleOutCopy,
     target: &Broker,
     stage: CopyStage,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let source = &addition.source;
     let (from, to) = (version(source, view)?, version(target, view)?);
@@ -304,7 +314,10 @@ fn missing(
 }
 
 /// The version that a broker runs.
-pub(crate) fn version(broker: &Broker, view: View<'_>) -> Result<ProductVersion, Unanswered> {
+pub(crate) fn version(
+    broker: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<ProductVersion, Unanswered> {
     let settings = view.settings(&broker.address)?;
     settings.check_master(broker)?;
     Ok(settings.version)
@@ -318,7 +331,7 @@ pub(crate) fn version(broker: &Broker, view: View<'_>) -> Result<ProductVersion,
 fn offsets_to_begin(
     addition: &ScaleOutCopy,
     target: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Request>, Unanswered> {
     let offsets: &ConsumerOffsets = view.consumer_offsets(&addition.source.address)?;
     let found = view.consumer_offsets(&target.address)?;
@@ -357,7 +370,7 @@ fn offsets_to_begin(
 /// topics, whose queues are mapped to brokers. Ordered topics are copied only with `spread`.
 pub(crate) fn copied_topics<'a>(
     addition: &ScaleOutCopy,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
     let ordered = names_in_order(addition, view)?;
     let fixed = metadata::static_topics(view.topic_table(&addition.source.address)?);
@@ -375,7 +388,7 @@ pub(crate) fn copied_topics<'a>(
 /// The topics that have a queue list in the `ORDER_TOPIC_CONFIG` of any name server.
 fn names_in_order<'a>(
     addition: &ScaleOutCopy,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     let mut names = BTreeSet::new();
     for server in &addition.name_servers {
@@ -389,7 +402,7 @@ fn names_in_order<'a>(
 /// if the name servers disagree.
 fn extended_order(
     addition: &ScaleOutCopy,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Result<Vec<Command>, Problem>, Unanswered> {
     let agreed = match agreed_order(addition, view)? {
         Ok(agreed) => agreed,
@@ -426,7 +439,7 @@ fn extended_order(
 /// groups, because an interrupted run may have added them on only some name servers.
 pub(crate) fn agreed_order(
     addition: &ScaleOutCopy,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
     let mut agreed: BTreeMap<String, (String, &String)> = BTreeMap::new();
     for server in &addition.name_servers {

@@ -10,7 +10,7 @@ use midships_engine::step::{Memory, Moment, Problem, Progress, Unanswered, Verdi
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{OUTDATED, countdown, evicting, since, wait_again, was_seen_outdated};
 use crate::desired::{Broker, without_one_master};
@@ -18,8 +18,8 @@ use crate::guard;
 use crate::query::Observation;
 use crate::scene::PlanContext;
 use crate::view::{
-    ALL_IN_SYNC_SETTING, BrokerSettings, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
-    View, ask_elections, ask_log_end, ask_pods, ask_stateful_sets, settings_query,
+    ALL_IN_SYNC_SETTING, BrokerSettings, OPEN, ObservationReader, PERMISSION_SETTING, READ_ONLY,
+    REFUSE_UNTIL_SETTING, ask_elections, ask_log_end, ask_pods, ask_stateful_sets, settings_query,
 };
 use crate::vocabulary::{Command, Query};
 
@@ -54,14 +54,14 @@ pub(crate) struct RestartBrokerStep<'a> {
     pub reason: RestartReason,
 }
 
-impl Condition for RestartBrokerStep<'_> {
+impl StepBehavior for RestartBrokerStep<'_> {
     /// The timeout covers the broker's drain, stop and start, plus 10 minutes of waiting for other
     /// brokers.
     fn seconds(&self) -> u64 {
         2 * self.scene.route_refresh_seconds + SETTLE_SECONDS + STILL_PATIENCE_SECONDS + 900
     }
 
-    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let mut wanted = self.scene.identities();
         let scene = self.scene.as_seen(view);
         if let Some(broker) = scene.broker(self.pod) {
@@ -71,7 +71,7 @@ impl Condition for RestartBrokerStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let scene = &self.scene.as_seen(view);
         let Some(broker) = scene.broker(self.pod) else {
             return Ok(Verdict::Fail(Problem::new(
@@ -92,7 +92,7 @@ impl Condition for RestartBrokerStep<'_> {
 
     /// Makes the master writable again if this step made it read-only.
     fn relief(&self, seen: &Observation) -> Vec<Command> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let scene = &self.scene.as_seen(view);
         let Some(broker) = scene.broker(self.pod) else {
             return Vec::new();
@@ -124,7 +124,7 @@ struct BrokerObservation<'a> {
     scene: &'a PlanContext,
     broker: &'a Broker,
     reason: RestartReason,
-    view: View<'a>,
+    view: ObservationReader<'a>,
     seen: &'a Observation,
 }
 
@@ -149,7 +149,7 @@ fn queries(
     scene: &PlanContext,
     broker: &Broker,
     reason: RestartReason,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&scene.cluster)];
     if reason == RestartReason::Template {
@@ -204,7 +204,12 @@ fn queries(
 }
 
 /// Whether the step is only waiting for the pod, so that no broker needs to be queried.
-fn is_awaited(scene: &PlanContext, broker: &Broker, reason: RestartReason, view: View<'_>) -> bool {
+fn is_awaited(
+    scene: &PlanContext,
+    broker: &Broker,
+    reason: RestartReason,
+    view: ObservationReader<'_>,
+) -> bool {
     let Ok(pods) = view.pods(&scene.cluster) else {
         return true;
     };

@@ -1,22 +1,22 @@
 //! Deletes and annotates StatefulSets and PVCs. The reason for each deletion is verified again immediately before it.
 
-use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::inventory::{Change, ReleaseInventory};
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Moment, Problem, Verdict};
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::acting;
 use crate::desired::Broker;
 use crate::query::Observation;
-use crate::view::{View, ask_inventory, settings_query};
+use crate::view::{ObservationReader, ask_inventory, settings_query};
 use crate::vocabulary::{Command, Query};
 
 /// One change to a StatefulSet or a PVC. Objects are identified by UID, so a recreated one is never affected.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Cleanup {
+pub enum ObjectCleanup {
     /// Records when a PVC was found unused.
     RecordUnused {
         /// The PVC's UID.
@@ -50,9 +50,9 @@ pub enum Cleanup {
 
 /// The change that a cleanup still needs. A PVC that was bound in the meantime is kept.
 fn change(
-    cleanup: &Cleanup,
-    inventory: &Inventory,
-    view: View<'_>,
+    cleanup: &ObjectCleanup,
+    inventory: &ReleaseInventory,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Change>, Problem> {
     let set = |uid: &str| {
         inventory
@@ -69,22 +69,22 @@ fn change(
             .find(|found| found.claim.uid == uid)
     };
     let (found, is_safe) = match cleanup {
-        Cleanup::RecordUnused { uid, at } => {
+        ObjectCleanup::RecordUnused { uid, at } => {
             return Ok(volume(uid)
                 .filter(|found| found.unused_at != *at)
                 .map(|found| Change::SetUnused(found.claim.clone(), *at)));
         }
-        Cleanup::DeleteBlankClaim { uid } => {
+        ObjectCleanup::DeleteBlankClaim { uid } => {
             return Ok(volume(uid)
                 .filter(|found| found.is_blank)
                 .map(|found| Change::DeleteClaim(found.claim.clone())));
         }
-        Cleanup::OrphanPods { uid } => return Ok(set(uid).map(Change::OrphanPods)),
-        Cleanup::DeleteUnused { uid } => (
+        ObjectCleanup::OrphanPods { uid } => return Ok(set(uid).map(Change::OrphanPods)),
+        ObjectCleanup::DeleteUnused { uid } => (
             set(uid),
             set(uid).is_some_and(|set| inventory.never_served(&set.name)),
         ),
-        Cleanup::DeleteLeftover { uid, broker } => (
+        ObjectCleanup::DeleteLeftover { uid, broker } => (
             set(uid),
             !view
                 .settings(&broker.address)
@@ -106,20 +106,20 @@ fn change(
 /// Performs the cleanups of a release.
 pub(crate) struct CleanupStep<'a> {
     pub cluster: &'a str,
-    pub cleanups: &'a [Cleanup],
+    pub cleanups: &'a [ObjectCleanup],
 }
 
-impl Condition for CleanupStep<'_> {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for CleanupStep<'_> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let leftovers = self.cleanups.iter().filter_map(|cleanup| match cleanup {
-            Cleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),
+            ObjectCleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),
             _ => None,
         });
         leftovers.chain([ask_inventory(self.cluster)]).collect()
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let inventory = match view.inventory(self.cluster) {
             Ok(inventory) => inventory,
             Err(unanswered) => return Ok(wait(unanswered.why)),

@@ -3,14 +3,14 @@
 use midships_engine::step::{Limits, Unanswered, Verdict};
 
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// A verdict, or the query whose response the step waits for.
 pub(crate) type Assessment = Result<Verdict<Command>, Unanswered>;
 
 /// A condition that a step establishes. The engine's `Step` trait documents the contract.
-pub(crate) trait Condition {
+pub(crate) trait StepBehavior {
     /// The time limit, for a step that does not override `limits`.
     fn seconds(&self) -> u64 {
         120
@@ -20,7 +20,7 @@ pub(crate) trait Condition {
         limits(self.seconds(), self.undoable())
     }
 
-    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query>;
+    fn queries(&self, undoing: bool, view: ObservationReader<'_>) -> Vec<Query>;
 
     fn assess(&self, seen: &Observation) -> Assessment;
 

@@ -13,7 +13,7 @@ use midships_model::rocketmq::topics::{
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-use super::condition::{Assessment, Condition, limits};
+use super::condition::{Assessment, StepBehavior, limits};
 use super::key_values;
 use super::transfer::CLAIMS;
 use super::verdicts::acting;
@@ -22,7 +22,7 @@ use crate::metadata;
 use crate::order::OrderedTopicQueueList;
 use crate::query::Observation;
 use crate::scene::PlanContext;
-use crate::view::{View, settings_query};
+use crate::view::{ObservationReader, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 
 /// Declared topics and consumer groups, and the brokers that get them.
@@ -42,7 +42,7 @@ struct ObservedMaster<'a> {
     groups: &'a BTreeMap<String, SubscriptionGroup>,
 }
 
-impl Condition for TopicAndGroupDeclarations {
+impl StepBehavior for TopicAndGroupDeclarations {
     /// The timeout allows for thousands of topics. Failures are limited, because a broker that
     /// rejects a topic will reject it again.
     fn limits(&self) -> Limits {
@@ -52,7 +52,7 @@ impl Condition for TopicAndGroupDeclarations {
         }
     }
 
-    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let mut queries = self.scene.identities();
         let scene = self.scene.as_seen(view);
         for master in scene.brokers.iter().filter(|broker| broker.is_master()) {
@@ -72,13 +72,16 @@ impl Condition for TopicAndGroupDeclarations {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(acting(self.commands(View::new(seen))?, "changes to apply"))
+        Ok(acting(
+            self.commands(ObservationReader::new(seen))?,
+            "changes to apply",
+        ))
     }
 }
 
 impl TopicAndGroupDeclarations {
     /// The next commands; none once everything is as declared.
-    pub(crate) fn commands(&self, view: View<'_>) -> Result<Vec<Command>, Unanswered> {
+    pub(crate) fn commands(&self, view: ObservationReader<'_>) -> Result<Vec<Command>, Unanswered> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
         // Write a new ordered topic's queue list to the name servers first. It records the topic's
@@ -123,7 +126,7 @@ impl TopicAndGroupDeclarations {
     /// values do not allow that, with its current queue list.
     pub(crate) fn remapped(
         &self,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Option<(&Topic, OrderedTopicQueueList)>, Unanswered> {
         let scene = self.scene.as_seen(view);
         let masters = masters(&scene, view)?;
@@ -149,7 +152,7 @@ impl TopicAndGroupDeclarations {
         &self,
         namespace: &str,
         topic: &Topic,
-        view: View<'a>,
+        view: ObservationReader<'a>,
     ) -> Result<Option<&'a str>, Unanswered> {
         let mut values = Vec::new();
         for server in &self.scene.name_servers {
@@ -196,7 +199,7 @@ impl TopicAndGroupDeclarations {
         &self,
         topic: &Topic,
         layout: &OrderedTopicQueueList,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Vec<Command>, Unanswered> {
         let mut commands = Vec::new();
         for server in &self.scene.name_servers {
@@ -220,7 +223,7 @@ impl TopicAndGroupDeclarations {
 /// list maps no message key to another queue.
 fn masters<'a>(
     scene: &'a PlanContext,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<ObservedMaster<'a>>, Unanswered> {
     if let Some(group) = without_one_master(&scene.brokers.iter()) {
         return Err(Unanswered {
@@ -275,7 +278,7 @@ impl ObservedMaster<'_> {
         declared: &Topic,
         queues: u32,
         masters: &[ObservedMaster<'_>],
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Vec<Request>, Unanswered> {
         let name = &declared.name;
         let found = self.topics.get(name);

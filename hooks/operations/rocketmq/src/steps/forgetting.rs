@@ -7,10 +7,10 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::acting;
 use crate::query::Observation;
-use crate::view::{View, ask_elections};
+use crate::view::{ObservationReader, ask_elections};
 use crate::vocabulary::{Command, Query};
 
 /// Deleted brokers that are still registered with the controllers.
@@ -24,8 +24,8 @@ pub struct DeletedBrokers {
     pub groups: BTreeMap<String, BTreeSet<i64>>,
 }
 
-impl Condition for DeletedBrokers {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for DeletedBrokers {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let groups = self.groups.keys();
         groups
             .flat_map(|group| ask_elections(&self.controllers, group))
@@ -35,7 +35,7 @@ impl Condition for DeletedBrokers {
     fn assess(&self, seen: &Observation) -> Assessment {
         let mut commands = Vec::new();
         for (group, ids) in &self.groups {
-            match forgetting(self, group, ids, View::new(seen))? {
+            match forgetting(self, group, ids, ObservationReader::new(seen))? {
                 Ok(command) => commands.extend(command),
                 Err(problem) => return Ok(Verdict::Fail(problem)),
             }
@@ -50,7 +50,7 @@ fn forgetting(
     gone: &DeletedBrokers,
     group: &str,
     ids: &BTreeSet<i64>,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Result<Option<Command>, Problem>, Unanswered> {
     let (leader, election) = view.leader(&gone.controllers, group)?;
     let Some(election) = election else {

@@ -7,9 +7,9 @@ use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// The queries for a name server's key-value configuration.
@@ -34,7 +34,7 @@ pub(crate) fn queries<'a>(
 pub fn agreed(
     sources: &[String],
     namespace: &str,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Result<BTreeMap<String, String>, Problem>, Unanswered> {
     let mut agreed: BTreeMap<String, (String, String)> = BTreeMap::new();
     for source in sources {
@@ -85,8 +85,8 @@ pub(crate) struct CopyKeyValuesStep<'a> {
     pub foreign_targets: &'a [String],
 }
 
-impl Condition for CopyKeyValuesStep<'_> {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for CopyKeyValuesStep<'_> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let servers = [self.sources, self.targets, self.foreign_targets];
         servers
             .into_iter()
@@ -98,7 +98,7 @@ impl Condition for CopyKeyValuesStep<'_> {
     fn assess(&self, seen: &Observation) -> Assessment {
         let mut commands = Vec::new();
         for namespace in self.namespaces {
-            match self.missing(namespace, View::new(seen)) {
+            match self.missing(namespace, ObservationReader::new(seen)) {
                 Ok(found) => commands.extend(found),
                 Err(verdict) => return Ok(*verdict),
             }
@@ -119,7 +119,7 @@ impl CopyKeyValuesStep<'_> {
     fn missing(
         &self,
         namespace: &str,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> Result<Vec<Command>, Box<Verdict<Command>>> {
         let silent = |unanswered: Unanswered| {
             Box::new(wait(format!(

@@ -5,12 +5,12 @@ use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::settings::pods_for_undo;
 use super::verdicts::{countdown, of_many, since};
 use crate::desired::Broker;
 use crate::query::Observation;
-use crate::view::{NAME_SERVER_SETTING, View, list_of, settings_query};
+use crate::view::{NAME_SERVER_SETTING, ObservationReader, list_of, settings_query};
 use crate::vocabulary::{Command, Query, set};
 
 /// A broker and the name server list that it used before the change.
@@ -28,15 +28,15 @@ pub(crate) struct SetNameServerListStep<'a> {
     pub brokers: &'a [BrokerNameServers],
 }
 
-impl Condition for SetNameServerListStep<'_> {
-    fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for SetNameServerListStep<'_> {
+    fn queries(&self, undoing: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let brokers = self.brokers.iter().map(|told| &told.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());
         brokers.map(settings_query).chain(pods).collect()
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(self.evaluate(false, View::new(seen)))
+        Ok(self.evaluate(false, ObservationReader::new(seen)))
     }
 
     fn undoable(&self) -> bool {
@@ -44,12 +44,12 @@ impl Condition for SetNameServerListStep<'_> {
     }
 
     fn undo(&self, seen: &Observation) -> Assessment {
-        Ok(self.evaluate(true, View::new(seen)))
+        Ok(self.evaluate(true, ObservationReader::new(seen)))
     }
 }
 
 impl SetNameServerListStep<'_> {
-    fn evaluate(&self, undoing: bool, view: View<'_>) -> Verdict<Command> {
+    fn evaluate(&self, undoing: bool, view: ObservationReader<'_>) -> Verdict<Command> {
         let mut commands = Vec::new();
         let mut silent = Vec::new();
         let mut total = 0;
@@ -79,12 +79,12 @@ pub(crate) struct AwaitNameServerListReloadStep<'a> {
     pub seconds: u64,
 }
 
-impl Condition for AwaitNameServerListReloadStep<'_> {
+impl StepBehavior for AwaitNameServerListReloadStep<'_> {
     fn seconds(&self) -> u64 {
         self.seconds + 120
     }
 
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let Self { list, brokers, .. } = *self;
         let servers = list_of(list)
             .into_iter()
@@ -94,7 +94,7 @@ impl Condition for AwaitNameServerListReloadStep<'_> {
 
     fn assess(&self, seen: &Observation) -> Assessment {
         let Self { list, brokers, .. } = *self;
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         for broker in brokers {
             match view.settings(&broker.address) {
                 Ok(settings) if settings.name_servers() == list => {}

@@ -1,4 +1,4 @@
-//! The steps. Each is one type that implements `Condition`, with one entry in the list below.
+//! The steps. Each is one type that implements `StepBehavior`, with one entry in the list below.
 
 pub(crate) mod addition;
 mod broker_restart;
@@ -28,8 +28,8 @@ use midships_operations_workloads::steps;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use self::condition::Condition;
-use crate::desired::{Broker, Desired};
+use self::condition::StepBehavior;
+use crate::desired::{Broker, DesiredRelease};
 pub use crate::losses::ScaleInSafeguards;
 /// The former name of [`ScaleInSafeguards`].
 pub use crate::losses::ScaleInSafeguards as Safeguards;
@@ -44,15 +44,19 @@ pub use crate::restart_targets::{NameServerRestart, ServerKind, UnresponsivePod}
 pub use crate::scene::PlanContext;
 /// The former name of [`PlanContext`].
 pub use crate::scene::PlanContext as Scene;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Answer, Command, Query};
 /// The former name of [`ScaleOutCopy`].
 pub use addition::ScaleOutCopy as Addition;
-pub use addition::{AdditionPart, ScaleOutCopy};
+/// The former name of [`ScaleOutStepKind`].
+pub use addition::ScaleOutStepKind as AdditionPart;
+pub use addition::{ScaleOutCopy, ScaleOutStepKind};
 pub use broker_restart::RestartReason;
 /// The former name of [`RestartReason`].
 pub use broker_restart::RestartReason as Reason;
-pub use cleanup::Cleanup;
+pub use cleanup::ObjectCleanup;
+/// The former name of [`ObjectCleanup`].
+pub use cleanup::ObjectCleanup as Cleanup;
 pub use declaration::TopicAndGroupDeclarations;
 /// The former name of [`TopicAndGroupDeclarations`].
 pub use declaration::TopicAndGroupDeclarations as Declaration;
@@ -64,13 +68,19 @@ pub use lists::BrokerNameServers;
 pub use lists::BrokerNameServers as ToldBroker;
 /// The former name of [`BrokerRemoval`].
 pub use removal::BrokerRemoval as Removal;
+/// The former name of [`ScaleInStepKind`].
+pub use removal::ScaleInStepKind as RemovalPart;
 /// The former name of [`ShortenedOrderEntry`].
 pub use removal::ShortenedOrderEntry as ShortenedEntry;
-pub use removal::{BrokerRemoval, RemovalPart, ShortenedOrderEntry};
+pub use removal::{BrokerRemoval, ScaleInStepKind, ShortenedOrderEntry};
 pub use settings::BrokerSettingsChange;
 /// The former name of [`BrokerSettingsChange`].
 pub use settings::BrokerSettingsChange as SetBroker;
-pub use transfer::{Transfer, TransferPart};
+/// The former name of [`TopicTransferPlan`].
+pub use transfer::TopicTransferPlan as Transfer;
+/// The former name of [`TransferStepKind`].
+pub use transfer::TransferStepKind as TransferPart;
+pub use transfer::{TopicTransferPlan, TransferStepKind};
 
 steps! {
     /// A step of an operation.
@@ -154,21 +164,21 @@ steps! {
             /// The source and the new groups.
             addition: ScaleOutCopy,
             /// The part of the copy to the new broker groups that this step performs.
-            part: AdditionPart,
+            part: ScaleOutStepKind,
         } as part.name() => &addition::ScaleOutCopyStep { addition, part },
         /// One part of the preparation for a scale-in is complete.
         GroupsRemoved {
             /// The groups being removed.
             removal: BrokerRemoval,
             /// The part of the removal that this step performs.
-            part: RemovalPart,
+            part: ScaleInStepKind,
         } as part.name() => &removal::BrokerRemovalStep { removal, part: *part },
         /// One part of a topic transfer is complete.
         TopicTransferred {
             /// The topic, its source and its target.
-            transfer: Box<Transfer>,
+            transfer: Box<TopicTransferPlan>,
             /// The part of the transfer that this step performs.
-            part: TransferPart,
+            part: TransferStepKind,
         } as part.name() => &transfer::TopicTransferStep { transfer, part: *part },
         /// The masters of a cancelled scale-in are writable again.
         MastersOpened {
@@ -210,7 +220,7 @@ steps! {
             /// The release's full name.
             cluster: String,
             /// The deletions and annotations to apply.
-            cleanups: Vec<Cleanup>,
+            cleanups: Vec<ObjectCleanup>,
         } as "cleaned_up" => &cleanup::CleanupStep { cluster, cleanups },
         /// A master that was left read-only accepts writes.
         BrokerReopened {
@@ -232,7 +242,7 @@ steps! {
 
 impl RocketmqStep {
     /// The step that makes these changes, if there are any.
-    pub(crate) fn cleaning(desired: &Desired, cleanups: Vec<Cleanup>) -> Option<Self> {
+    pub(crate) fn cleaning(desired: &DesiredRelease, cleanups: Vec<ObjectCleanup>) -> Option<Self> {
         (!cleanups.is_empty()).then(|| Self::CleanedUp {
             cluster: desired.full_name.clone(),
             cleanups,
@@ -255,7 +265,7 @@ impl Step for RocketmqStep {
 
     fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
         let undoing = direction == Direction::Undoing;
-        seen.unasked(self.dispatch(|step| step.queries(undoing, View::new(seen))))
+        seen.unasked(self.dispatch(|step| step.queries(undoing, ObservationReader::new(seen))))
     }
 
     fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<Command> {

@@ -6,14 +6,14 @@ use midships_engine::step::Verdict;
 use midships_operations_workloads::restart::{self, Stage};
 use midships_operations_workloads::verdict::{remembering, wait};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::key_values::{self, CopyKeyValuesStep};
 use super::placement::PinPodsToNodesStep;
 use super::verdicts::{evicting, since, wait_again, was_seen_outdated};
 use crate::guard;
 use crate::query::Observation;
 use crate::restart_targets::NameServerRestart;
-use crate::view::{View, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
+use crate::view::{ObservationReader, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// How long brokers may take to register all their topics with a name server, in seconds. They
@@ -23,14 +23,14 @@ const TOPICS_TOLD_SECONDS: u64 = 70;
 /// Restarts one name server.
 pub(crate) struct RestartNameServerStep<'a>(pub &'a NameServerRestart);
 
-impl Condition for RestartNameServerStep<'_> {
+impl StepBehavior for RestartNameServerStep<'_> {
     /// The timeout covers the stop and the start, plus 10 minutes of waiting for other name
     /// servers.
     fn seconds(&self) -> u64 {
         900
     }
 
-    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let renewal = self.0;
         let mut wanted = vec![
             ask_pods(&renewal.cluster),
@@ -48,7 +48,7 @@ impl Condition for RestartNameServerStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let (renewal, view) = (self.0, View::new(seen));
+        let (renewal, view) = (self.0, ObservationReader::new(seen));
         let cluster = &renewal.cluster;
         if let Some(policy) = &pinning(renewal, view) {
             match (PinPodsToNodesStep { cluster, policy }).assess(seen)? {
@@ -129,7 +129,7 @@ impl Condition for RestartNameServerStep<'_> {
 
 /// The policy that returns a name server's pod to the node with its HostPath data. It is needed
 /// because the new pod may be scheduled on another name server's node.
-fn pinning(renewal: &NameServerRestart, view: View<'_>) -> Option<Policy> {
+fn pinning(renewal: &NameServerRestart, view: ObservationReader<'_>) -> Option<Policy> {
     let sets = view.stateful_sets(&renewal.cluster).ok()?;
     let set = sets.iter().find(|set| set.name == renewal.stateful_set)?;
     (set.replicas > 1 && matches!(set.data, DataVolume::HostPath { .. })).then(|| Policy {

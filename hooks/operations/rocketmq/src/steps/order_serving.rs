@@ -8,22 +8,22 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::Unanswered;
 use midships_model::rocketmq::name_server_settings::SERVE_ORDER;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::acting;
 use crate::query::Observation;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// Enables `orderMessageEnable` on the name servers at these addresses.
 pub(crate) struct EnableOrderedTopicRoutesStep<'a>(pub &'a [String]);
 
-impl Condition for EnableOrderedTopicRoutesStep<'_> {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for EnableOrderedTopicRoutesStep<'_> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         queries(self.0)
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let commands = commands(self.0, View::new(seen))?;
+        let commands = commands(self.0, ObservationReader::new(seen))?;
         Ok(acting(commands, "changes to apply"))
     }
 }
@@ -35,7 +35,7 @@ pub(crate) fn queries(name_servers: &[String]) -> Vec<Query> {
 
 pub(crate) fn commands(
     name_servers: &[String],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let mut commands = Vec::new();
     for server in name_servers {

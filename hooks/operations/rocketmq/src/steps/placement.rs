@@ -4,9 +4,9 @@ use midships_client_kubernetes::pinning::{self, Policy};
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::wait;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::query::Observation;
-use crate::view::{View, ask_inventory};
+use crate::view::{ObservationReader, ask_inventory};
 use crate::vocabulary::{Command, Query};
 
 /// Pins the pods of one StatefulSet.
@@ -15,13 +15,13 @@ pub(crate) struct PinPodsToNodesStep<'a> {
     pub policy: &'a Policy,
 }
 
-impl Condition for PinPodsToNodesStep<'_> {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for PinPodsToNodesStep<'_> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         vec![ask_inventory(self.cluster)]
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let inventory = View::new(seen).inventory(self.cluster);
+        let inventory = ObservationReader::new(seen).inventory(self.cluster);
         let next = inventory.map(|inventory| pinning::next(self.policy, inventory));
         Ok(match next {
             Ok(Verdict::Done) => Verdict::Done,

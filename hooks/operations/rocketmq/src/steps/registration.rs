@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Memory, Verdict};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::count;
 use crate::query::Observation;
 use crate::scene::PlanContext;
-use crate::view::{View, ask_name_server};
+use crate::view::{ObservationReader, ask_name_server};
 use crate::vocabulary::Query;
 
 /// The queries that show whether every name server lists every broker and topic.
@@ -27,7 +27,10 @@ pub fn queries(scene: &PlanContext) -> Vec<Query> {
 
 /// Describes what the name servers lack, and returns the actual and expected numbers of
 /// registrations.
-pub(crate) fn missing(scene: &PlanContext, view: View<'_>) -> (Vec<String>, usize, usize) {
+pub(crate) fn missing(
+    scene: &PlanContext,
+    view: ObservationReader<'_>,
+) -> (Vec<String>, usize, usize) {
     let mut missing = Vec::new();
     let mut done = 0;
     let mut topics = BTreeSet::new();
@@ -73,14 +76,14 @@ pub(crate) fn missing(scene: &PlanContext, view: View<'_>) -> (Vec<String>, usiz
 /// Waits until the brokers have registered.
 pub(crate) struct AwaitBrokerRegistrationStep<'a>(pub &'a PlanContext);
 
-impl Condition for AwaitBrokerRegistrationStep<'_> {
+impl StepBehavior for AwaitBrokerRegistrationStep<'_> {
     /// The timeout allows for the slowest case, RocketMQ 4.9.4 to 5.3.0: a broker reloads its name
     /// server list every 120 s, and then registers within 30 s.
     fn seconds(&self) -> u64 {
         300
     }
 
-    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, undoing: bool, view: ObservationReader<'_>) -> Vec<Query> {
         if undoing {
             return Vec::new();
         }
@@ -88,7 +91,7 @@ impl Condition for AwaitBrokerRegistrationStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         let (missing, done, total) = missing(&self.0.as_seen(view), view);
         Ok(if missing.is_empty() {
             Verdict::Done

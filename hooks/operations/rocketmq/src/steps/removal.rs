@@ -9,7 +9,7 @@ use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition, limits};
+use super::condition::{Assessment, StepBehavior, limits};
 use super::key_values::{order_queries, put_command};
 use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, producer_switch_progress};
 use super::verdicts::{acting, since};
@@ -19,7 +19,7 @@ use crate::losses::ScaleInSafeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
 use crate::query::Observation;
 use crate::view::{
-    OPEN, PERMISSION_SETTING, READ_ONLY, View, ask_log_end, ask_pods, settings_query,
+    OPEN, ObservationReader, PERMISSION_SETTING, READ_ONLY, ask_log_end, ask_pods, settings_query,
 };
 use crate::vocabulary::{Command, Query, set, tell};
 
@@ -70,7 +70,7 @@ pub struct BrokerRemoval {
 /// A part of a removal: a condition that one step establishes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum RemovalPart {
+pub enum ScaleInStepKind {
     /// No name server's order configuration names the groups.
     OrderConfigurationShortened,
     /// The groups' masters are read-only, and have the placeholder subscription group that marks
@@ -83,7 +83,7 @@ pub enum RemovalPart {
     GroupsDrained,
 }
 
-impl RemovalPart {
+impl ScaleInStepKind {
     /// The name of the condition.
     #[must_use]
     pub fn name(self) -> &'static str {
@@ -110,28 +110,30 @@ impl RemovalPart {
 /// Performs one part of a removal.
 pub(crate) struct BrokerRemovalStep<'a> {
     pub removal: &'a BrokerRemoval,
-    pub part: RemovalPart,
+    pub part: ScaleInStepKind,
 }
 
-impl Condition for BrokerRemovalStep<'_> {
+impl StepBehavior for BrokerRemovalStep<'_> {
     fn limits(&self) -> Limits {
         let mut limits = limits(self.part.seconds(self.removal), self.undoable());
-        if self.part == RemovalPart::GroupsDrained {
+        if self.part == ScaleInStepKind::GroupsDrained {
             limits.poll_milliseconds = DRAIN_POLL_MILLISECONDS;
         }
         limits
     }
 
-    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, undoing: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let Self { removal, part } = *self;
         let masters = removal.masters.iter();
         let safeguards = &removal.safeguards;
         match part {
             // These steps have nothing to undo. They only wait, or mark a master as drained, which
             // undoing `MastersClosed` reverts.
-            RemovalPart::ClientsTurned | RemovalPart::GroupsDrained if undoing => Vec::new(),
-            RemovalPart::OrderConfigurationShortened => order_queries(&removal.name_servers),
-            RemovalPart::MastersClosed => {
+            ScaleInStepKind::ClientsTurned | ScaleInStepKind::GroupsDrained if undoing => {
+                Vec::new()
+            }
+            ScaleInStepKind::OrderConfigurationShortened => order_queries(&removal.name_servers),
+            ScaleInStepKind::MastersClosed => {
                 let mut wanted = marked_queries(&removal.masters);
                 wanted.extend(removal.heirs.iter().map(settings_query));
                 if undoing {
@@ -139,12 +141,12 @@ impl Condition for BrokerRemovalStep<'_> {
                 }
                 wanted
             }
-            RemovalPart::ClientsTurned => masters
+            ScaleInStepKind::ClientsTurned => masters
                 .flat_map(|master| ask_log_end(master, view))
                 .chain(marked_queries(&removal.masters))
                 .chain(safeguards.queries(&removal.masters, view))
                 .collect(),
-            RemovalPart::GroupsDrained => masters
+            ScaleInStepKind::GroupsDrained => masters
                 .flat_map(|master| lag::queries(master, safeguards.discard_unread, view))
                 .chain(safeguards.queries(&removal.masters, view))
                 .collect(),
@@ -152,12 +154,12 @@ impl Condition for BrokerRemovalStep<'_> {
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         match self.part {
-            RemovalPart::OrderConfigurationShortened => shortened(self.removal, false, view),
-            RemovalPart::MastersClosed => Ok(with_heirs(self.removal, true, view)),
-            RemovalPart::ClientsTurned => wait_for_producers(self.removal, seen),
-            RemovalPart::GroupsDrained => drained(self.removal, seen),
+            ScaleInStepKind::OrderConfigurationShortened => shortened(self.removal, false, view),
+            ScaleInStepKind::MastersClosed => Ok(with_heirs(self.removal, true, view)),
+            ScaleInStepKind::ClientsTurned => wait_for_producers(self.removal, seen),
+            ScaleInStepKind::GroupsDrained => drained(self.removal, seen),
         }
     }
 
@@ -166,17 +168,17 @@ impl Condition for BrokerRemovalStep<'_> {
     }
 
     fn undo(&self, seen: &Observation) -> Assessment {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         match self.part {
-            RemovalPart::OrderConfigurationShortened => shortened(self.removal, true, view),
-            RemovalPart::MastersClosed => Ok(with_heirs(self.removal, false, view)),
-            RemovalPart::ClientsTurned | RemovalPart::GroupsDrained => Ok(Verdict::Done),
+            ScaleInStepKind::OrderConfigurationShortened => shortened(self.removal, true, view),
+            ScaleInStepKind::MastersClosed => Ok(with_heirs(self.removal, false, view)),
+            ScaleInStepKind::ClientsTurned | ScaleInStepKind::GroupsDrained => Ok(Verdict::Done),
         }
     }
 
     /// Makes the read-only masters writable again.
     fn relief(&self, seen: &Observation) -> Vec<Command> {
-        match with_heirs(self.removal, false, View::new(seen)) {
+        match with_heirs(self.removal, false, ObservationReader::new(seen)) {
             Verdict::Act { commands, .. } => commands,
             _ => Vec::new(),
         }
@@ -195,7 +197,7 @@ pub(super) fn marked_queries(masters: &[Broker]) -> Vec<Query> {
     masters.iter().flat_map(ask).collect()
 }
 
-fn shortened(removal: &BrokerRemoval, undoing: bool, view: View<'_>) -> Assessment {
+fn shortened(removal: &BrokerRemoval, undoing: bool, view: ObservationReader<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &removal.name_servers {
         let held = view.key_values(server, ORDER_CONFIGURATION)?;
@@ -217,7 +219,11 @@ fn shortened(removal: &BrokerRemoval, undoing: bool, view: View<'_>) -> Assessme
 }
 
 /// Like [`closed`], and also covers the replicas that could be elected in place of the masters.
-fn with_heirs(removal: &BrokerRemoval, wanted: bool, view: View<'_>) -> Verdict<Command> {
+fn with_heirs(
+    removal: &BrokerRemoval,
+    wanted: bool,
+    view: ObservationReader<'_>,
+) -> Verdict<Command> {
     let permission = if wanted { READ_ONLY } else { OPEN };
     let heirs = removal.heirs.iter().filter(|heir| {
         let settings = view.settings(&heir.address);
@@ -240,7 +246,11 @@ fn with_heirs(removal: &BrokerRemoval, wanted: bool, view: View<'_>) -> Verdict<
 ///
 /// The mark is set before a master becomes read-only, and removed after it is writable again. A
 /// read-only master without the mark was therefore changed by something else.
-pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdict<Command> {
+pub(super) fn closed(
+    masters: &[Broker],
+    wanted: bool,
+    view: ObservationReader<'_>,
+) -> Verdict<Command> {
     let mut commands = Vec::new();
     let mut silent = Vec::new();
     for master in masters {
@@ -307,7 +317,10 @@ fn unmarking(master: &Broker, mark: &str) -> Command {
 
 /// Why the removal must stop, if so: a master changed or became writable, or a safeguard no longer
 /// holds.
-fn obstacle(removal: &BrokerRemoval, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+fn obstacle(
+    removal: &BrokerRemoval,
+    view: ObservationReader<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     for master in &removal.masters {
         let settings = view.settings(&master.address)?;
         if let Err(unanswered) = settings.check_master(master) {
@@ -331,7 +344,7 @@ fn obstacle(removal: &BrokerRemoval, view: View<'_>) -> Result<Option<Problem>, 
 
 /// Waits until producers have switched to the remaining groups.
 fn wait_for_producers(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
     }
@@ -352,7 +365,7 @@ fn wait_for_producers(removal: &BrokerRemoval, seen: &Observation) -> Assessment
 /// Waits until the backlog is empty. Reports its recipients, the consumption rate and the estimated
 /// time left.
 fn drained(removal: &BrokerRemoval, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
     }

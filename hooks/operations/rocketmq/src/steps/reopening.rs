@@ -3,13 +3,13 @@
 use midships_engine::step::{Unanswered, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::removal;
 use super::verdicts::{countdown, since};
 use crate::desired::Broker;
 use crate::metadata::LEAVING_MARK;
 use crate::query::Observation;
-use crate::view::{OPEN, PERMISSION_SETTING, View, ask_pods};
+use crate::view::{OPEN, ObservationReader, PERMISSION_SETTING, ask_pods};
 use crate::vocabulary::{Query, set};
 
 /// How long a master must stay read-only before that counts as a fault, in seconds.
@@ -22,12 +22,12 @@ const REMOVAL_GRACE_SECONDS: u64 = 300;
 /// Makes a master writable after a grace period.
 pub(crate) struct MakeMasterWritableStep<'a>(pub &'a Broker);
 
-impl Condition for MakeMasterWritableStep<'_> {
+impl StepBehavior for MakeMasterWritableStep<'_> {
     fn seconds(&self) -> u64 {
         3 * REMOVAL_GRACE_SECONDS
     }
 
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         queries(self.0)
     }
 
@@ -43,7 +43,10 @@ pub(crate) fn queries(broker: &Broker) -> Vec<Query> {
 }
 
 /// Whether a broker is a read-only master in a running pod. Starting and terminating pods manage their own permission.
-pub(crate) fn is_left_read_only(broker: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
+pub(crate) fn is_left_read_only(
+    broker: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<bool, Unanswered> {
     let pods = view.pods(broker.release())?;
     if !pods
         .iter()
@@ -56,7 +59,7 @@ pub(crate) fn is_left_read_only(broker: &Broker, view: View<'_>) -> Result<bool,
 }
 
 fn evaluate(broker: &Broker, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     if !is_left_read_only(broker, view)? {
         return Ok(Verdict::Done);
     }
@@ -82,12 +85,12 @@ fn evaluate(broker: &Broker, seen: &Observation) -> Assessment {
 /// Makes masters writable after a cancelled scale-in.
 pub(crate) struct CancelScaleInStep<'a>(pub &'a [Broker]);
 
-impl Condition for CancelScaleInStep<'_> {
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for CancelScaleInStep<'_> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         removal::marked_queries(self.0)
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        Ok(removal::closed(self.0, false, View::new(seen)))
+        Ok(removal::closed(self.0, false, ObservationReader::new(seen)))
     }
 }

@@ -6,11 +6,11 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::Verdict;
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::of_many;
 use crate::desired::Broker;
 use crate::query::Observation;
-use crate::view::{View, ask_pods, settings_query};
+use crate::view::{ObservationReader, ask_pods, settings_query};
 use crate::vocabulary::{Command, Query};
 
 /// A broker with its previous and desired settings.
@@ -27,8 +27,8 @@ pub struct BrokerSettingsChange {
 /// Applies settings to running brokers.
 pub(crate) struct ApplyBrokerSettingsStep<'a>(pub &'a [BrokerSettingsChange]);
 
-impl Condition for ApplyBrokerSettingsStep<'_> {
-    fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
+impl StepBehavior for ApplyBrokerSettingsStep<'_> {
+    fn queries(&self, undoing: bool, _: ObservationReader<'_>) -> Vec<Query> {
         let brokers = self.0.iter().map(|set| &set.broker);
         let pods = pods_for_undo(undoing, brokers.clone().next());
         brokers.map(settings_query).chain(pods).collect()
@@ -53,7 +53,7 @@ fn evaluate(
     undoing: bool,
     seen: &Observation,
 ) -> Verdict<Command> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let mut commands = Vec::new();
     let mut silent = Vec::new();
     for BrokerSettingsChange {

@@ -1,15 +1,15 @@
 //! Expands PVCs, and deletes StatefulSets so that Helm can recreate them with the new size.
 
 use midships_client_kubernetes::growth::GrownClaim;
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_engine::step::Verdict;
 use midships_operations_workloads::verdict::{self, wait};
 use midships_operations_workloads::volumes;
 
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use crate::health;
 use crate::query::Observation;
-use crate::view::{View, ask_claims};
+use crate::view::{ObservationReader, ask_claims};
 use crate::vocabulary::{Command, Query};
 
 /// Raises the storage requests of PVCs, and waits until the volumes have grown.
@@ -18,19 +18,19 @@ pub(crate) struct ExpandPvcsStep<'a> {
     pub claims: &'a [GrownClaim],
 }
 
-impl Condition for ExpandPvcsStep<'_> {
+impl StepBehavior for ExpandPvcsStep<'_> {
     /// The timeout allows for a cloud volume, which takes minutes to grow, whereas a file system
     /// takes seconds.
     fn seconds(&self) -> u64 {
         900
     }
 
-    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
         vec![ask_claims(self.cluster)]
     }
 
     fn assess(&self, seen: &Observation) -> Assessment {
-        let expansion = match View::new(seen).claims(self.cluster) {
+        let expansion = match ObservationReader::new(seen).claims(self.cluster) {
             Ok(found) => volumes::expand(self.claims, found, |_| false),
             Err(unanswered) => wait(unanswered.why),
         };
@@ -45,8 +45,8 @@ pub(crate) struct OrphanPodsStep<'a> {
     pub mebibytes: u64,
 }
 
-impl Condition for OrphanPodsStep<'_> {
-    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+impl StepBehavior for OrphanPodsStep<'_> {
+    fn queries(&self, _: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let mut wanted = health::queries(self.cluster, view);
         wanted.push(ask_claims(self.cluster));
         wanted
@@ -64,7 +64,7 @@ fn assess_orphaning(
     mebibytes: u64,
     seen: &Observation,
 ) -> Assessment {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let sets = view.stateful_sets(cluster)?;
     let Some(set) = sets.iter().find(|set| set.name == stateful_set) else {
         return Ok(Verdict::Done);
@@ -83,7 +83,7 @@ fn assess_orphaning(
 }
 
 /// Whether every bound PVC is large enough and every pod is either ready or failing. Only the new values can fix a failing pod.
-fn only_lacks_failing_pods(inventory: &Inventory, set: &str, mebibytes: u64) -> bool {
+fn only_lacks_failing_pods(inventory: &ReleaseInventory, set: &str, mebibytes: u64) -> bool {
     let is_fine = |pod: String| {
         let is_ready = inventory
             .member(&pod)

@@ -8,7 +8,8 @@ use midships_client_rocketmq::{
 use midships_engine::step::{PlanningOutcome, Problem};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_model::rocketmq_topic_transfer::{
-    Broadcasting, DeadLetters, Ordered, Pending, Popping,
+    BroadcastConsumerPolicy, DeadLetterPolicy, OrderedTopicPolicy, PendingMessagePolicy,
+    PopConsumerPolicy,
 };
 
 use super::TransferTopic;
@@ -19,10 +20,10 @@ use crate::lag::{self, BROADCASTING, MasterBacklog};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
 use crate::steps::key_values;
 use crate::steps::transfer::{
-    MovedGroup, OrderEntryStages, POP, UnreadMessagePolicy, consuming, timed,
+    OrderEntryStages, POP, TransferredConsumerGroup, UnreadMessagePolicy, consuming, timed,
 };
 use crate::survey::{nothing, waiting};
-use crate::view::View;
+use crate::view::ObservationReader;
 
 /// The source masters that have the topic, its configuration there, and their lowest RocketMQ version.
 pub(super) struct SourceTopic<'a, 'b> {
@@ -203,7 +204,7 @@ impl TransferTopic {
         &self,
         found: &DiscoveredServers<'_>,
         source: &SourceTopic<'_, '_>,
-    ) -> CheckResult<Vec<MovedGroup>> {
+    ) -> CheckResult<Vec<TransferredConsumerGroup>> {
         let view = found.view;
         let mut known: BTreeMap<&str, (&SubscriptionGroup, Option<&TopicConfiguration>)> =
             BTreeMap::new();
@@ -256,7 +257,7 @@ impl TransferTopic {
                     retry_new_at.insert(master.name.clone());
                 }
             }
-            moved.push(MovedGroup {
+            moved.push(TransferredConsumerGroup {
                 configuration: group.clone(),
                 new_at,
                 retry: retry.cloned(),
@@ -270,7 +271,7 @@ impl TransferTopic {
     pub(super) fn check_unread(
         &self,
         source: &SourceTopic<'_, '_>,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> CheckResult<()> {
         if self.unread() != UnreadMessagePolicy::Block {
             return Ok(());
@@ -294,7 +295,7 @@ impl TransferTopic {
     pub(super) fn check_consumers(
         &self,
         source: &SourceTopic<'_, '_>,
-        view: View<'_>,
+        view: ObservationReader<'_>,
     ) -> CheckResult<()> {
         for master in &source.masters {
             for group in consuming(&self.wish.topic, master, view)? {
@@ -311,7 +312,12 @@ impl TransferTopic {
 
     /// Waits for the consumers of a group that has unread messages. Without them the source would
     /// never drain, and a rollback could not drain the target either.
-    fn check_absent(&self, group: &str, master: &Broker, view: View<'_>) -> CheckResult<()> {
+    fn check_absent(
+        &self,
+        group: &str,
+        master: &Broker,
+        view: ObservationReader<'_>,
+    ) -> CheckResult<()> {
         let topics = view.topic_configurations(&master.address)?;
         let Some(topic) = topics.get(&self.wish.topic) else {
             return Ok(());
@@ -338,13 +344,17 @@ impl TransferTopic {
     fn check_members(&self, group: &str, members: &ConsumerConnections) -> CheckResult<()> {
         let policy = &self.wish.consumers;
         let broadcasting = members.message_model.as_deref() == Some(BROADCASTING);
-        let (why, remedy) = if broadcasting && policy.broadcasting == Broadcasting::Refuse {
+        let (why, remedy) = if broadcasting
+            && policy.broadcasting == BroadcastConsumerPolicy::Refuse
+        {
             (
                 "it uses broadcasting mode, so the brokers do not know its offsets",
                 "stop its consumers once they have caught up, or set `consumers.broadcasting: Ignore` to transfer the \
                  topic without waiting for them",
             )
-        } else if members.consume_type.as_deref() == Some(POP) && policy.pop == Popping::Refuse {
+        } else if members.consume_type.as_deref() == Some(POP)
+            && policy.pop == PopConsumerPolicy::Refuse
+        {
             (
                 "it uses POP consumption",
                 "set `consumers.pop: Wait` to wait for unacknowledged messages",
@@ -364,14 +374,14 @@ impl TransferTopic {
     pub(super) fn check_messages(
         &self,
         source: &SourceTopic<'_, '_>,
-        groups: &[MovedGroup],
-        view: View<'_>,
+        groups: &[TransferredConsumerGroup],
+        view: ObservationReader<'_>,
     ) -> CheckResult<()> {
         let policy = &self.wish.messages;
         for master in &source.masters {
             let topics = view.topic_configurations(&master.address)?;
             let mut found = Vec::new();
-            if policy.delayed == Pending::Refuse {
+            if policy.delayed == PendingMessagePolicy::Refuse {
                 let delayed = lag::delayed(master, view)?;
                 found.extend(
                     delayed
@@ -384,7 +394,7 @@ impl TransferTopic {
                     .filter(|timed| timed.topic == self.wish.topic);
                 found.extend(own.map(|remainder| ("messages.delayed", remainder)));
             }
-            if policy.half == Pending::Refuse {
+            if policy.half == PendingMessagePolicy::Refuse {
                 let mut own = MasterBacklog::default();
                 lag::internal(master, view, &mut own)?;
                 let open = own.remainders.into_iter();
@@ -396,7 +406,7 @@ impl TransferTopic {
                     &format!("wait until they are delivered, or set `{field}: Wait`"),
                 ));
             }
-            if policy.dead_letters != DeadLetters::Refuse {
+            if policy.dead_letters != DeadLetterPolicy::Refuse {
                 continue;
             }
             for group in groups {
@@ -436,7 +446,7 @@ impl TransferTopic {
         let agreed = agreed
             .map_err(|problem| EarlyPlanningOutcome::from(PlanningOutcome::Refused(problem)))?;
         let entry = agreed.get(&self.wish.topic);
-        if self.wish.ordered == Ordered::Refuse
+        if self.wish.ordered == OrderedTopicPolicy::Refuse
             && (entry.is_some() || metadata::is_ordered(configuration))
         {
             return Err(self.refused(

@@ -5,21 +5,24 @@ use midships_engine::step::{PlanningOutcome, Problem};
 use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
 use super::{TransferTopic, wish};
 use crate::desired::Broker;
-use crate::steps::Transfer;
+use crate::steps::TopicTransferPlan;
 use crate::steps::transfer::{TransferLock, held_claim};
-use crate::view::View;
+use crate::view::ObservationReader;
 
 /// The masters and name servers found in one observation.
 pub(super) struct DiscoveredServers<'a> {
     pub(super) source: Vec<Broker>,
     pub(super) target: Vec<Broker>,
     pub(super) name_servers: Vec<String>,
-    pub(super) view: View<'a>,
+    pub(super) view: ObservationReader<'a>,
 }
 
 impl TransferTopic {
     /// Finds both sides and all name servers, and checks that the sides are disjoint and writable.
-    pub(super) fn discover<'a>(&self, view: View<'a>) -> CheckResult<DiscoveredServers<'a>> {
+    pub(super) fn discover<'a>(
+        &self,
+        view: ObservationReader<'a>,
+    ) -> CheckResult<DiscoveredServers<'a>> {
         for server in &self.wish.name_servers {
             view.cluster_info(server)?;
         }
@@ -111,7 +114,7 @@ impl TransferTopic {
     pub(super) fn transfer_from_lock(
         &self,
         found: &DiscoveredServers<'_>,
-    ) -> CheckResult<Option<Transfer>> {
+    ) -> CheckResult<Option<TopicTransferPlan>> {
         let mut own = None;
         for server in &found.name_servers {
             let claim = held_claim(server, &self.wish.topic, found.view)?;
@@ -132,7 +135,7 @@ impl TransferTopic {
             }
         }
         let (refresh, drain) = (self.wish.route_refresh_seconds, self.wish.drain_seconds);
-        Ok(own.map(|transfer| Transfer {
+        Ok(own.map(|transfer| TopicTransferPlan {
             unread: self.unread(),
             ..transfer.with_budgets(refresh, drain)
         }))

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, PlanningOutcome, Problem, Responses};
-use midships_model::rocketmq_topic_transfer::Action;
+use midships_model::rocketmq_topic_transfer::TransferAction;
 
 use super::checks::SourceTopic;
 use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refused};
@@ -12,12 +12,12 @@ use super::wish::masters;
 use super::{TransferTopic, stale_queues};
 use crate::desired::{Broker, Phase};
 use crate::steps::transfer::{held_claim, makes_groups};
-use crate::steps::{RocketmqStep, Transfer, TransferPart};
-use crate::view::View;
+use crate::steps::{RocketmqStep, TopicTransferPlan, TransferStepKind};
+use crate::view::ObservationReader;
 use crate::vocabulary::{Answer, Query};
 
 impl TransferTopic {
-    fn survey(&self, view: View<'_>) -> CheckResult<Vec<RocketmqStep>> {
+    fn survey(&self, view: ObservationReader<'_>) -> CheckResult<Vec<RocketmqStep>> {
         let found = self.discover(view)?;
         if let Some(transfer) = self.transfer_from_lock(&found)? {
             return Ok(self.steps(&transfer));
@@ -52,7 +52,7 @@ impl TransferTopic {
                 making.insert(master.name.clone());
             }
         }
-        let transfer = Transfer {
+        let transfer = TopicTransferPlan {
             topic: self.wish.topic.clone(),
             owner: self.wish.owner.clone(),
             others: masters(&self.lists(view))
@@ -76,8 +76,8 @@ impl TransferTopic {
         Ok(self.steps(&transfer))
     }
 
-    fn steps(&self, transfer: &Transfer) -> Vec<RocketmqStep> {
-        TransferPart::all(self.wish.keeps_source)
+    fn steps(&self, transfer: &TopicTransferPlan) -> Vec<RocketmqStep> {
+        TransferStepKind::all(self.wish.keeps_source)
             .map(|part| RocketmqStep::TopicTransferred {
                 transfer: Box::new(transfer.clone()),
                 part,
@@ -86,7 +86,7 @@ impl TransferTopic {
     }
 
     /// Plans a requested rollback when the journal has no unfinished transfer.
-    fn plan_rollback(&self, view: View<'_>) -> PlanningOutcome<RocketmqStep> {
+    fn plan_rollback(&self, view: ObservationReader<'_>) -> PlanningOutcome<RocketmqStep> {
         for server in &self.wish.name_servers {
             // Skip name servers that do not respond. One that no longer exists holds no transfer
             // lock to roll back.
@@ -136,13 +136,13 @@ impl Operation for TransferTopic {
     }
 
     fn observe(&self, seen: &Responses<Query, Answer>) -> Vec<Query> {
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         view.unasked(self.queries(view))
     }
 
     fn plan(&self, seen: &Responses<Query, Answer>) -> PlanningOutcome<RocketmqStep> {
-        let view = View::new(seen);
-        if self.wish.action == Action::TakeBack {
+        let view = ObservationReader::new(seen);
+        if self.wish.action == TransferAction::TakeBack {
             return self.plan_rollback(view);
         }
         match self.survey(view) {

@@ -1,7 +1,9 @@
 //! The queries that planning a transfer needs.
 
 use midships_client_rocketmq::Request;
-use midships_model::rocketmq_topic_transfer::{Action, DeadLetters, Pending};
+use midships_model::rocketmq_topic_transfer::{
+    DeadLetterPolicy, PendingMessagePolicy, TransferAction,
+};
 
 use super::{TransferTopic, stale_queues};
 use crate::desired::Broker;
@@ -9,14 +11,14 @@ use crate::lag;
 use crate::metadata::dead_letter_topic;
 use crate::steps::key_values::order_queries;
 use crate::steps::transfer::{claim_query, consuming};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
 impl TransferTopic {
-    pub(super) fn queries(&self, view: View<'_>) -> Vec<Query> {
+    pub(super) fn queries(&self, view: ObservationReader<'_>) -> Vec<Query> {
         let servers = &self.wish.name_servers;
         let mut wanted: Vec<Query> = servers.iter().map(|server| claim_query(server)).collect();
-        if self.wish.action == Action::TakeBack {
+        if self.wish.action == TransferAction::TakeBack {
             return wanted;
         }
         let lists = |servers: &[String]| -> Vec<Query> {
@@ -54,7 +56,7 @@ impl TransferTopic {
         wanted
     }
 
-    fn source_queries(&self, master: &Broker, view: View<'_>) -> Vec<Query> {
+    fn source_queries(&self, master: &Broker, view: ObservationReader<'_>) -> Vec<Query> {
         let ask = |request| Query::rocketmq(&master.address, request);
         let policy = &self.wish.messages;
         let topic = self.wish.topic.clone();
@@ -65,7 +67,7 @@ impl TransferTopic {
             }),
             ask(Request::TopicStatistics { topic }),
         ];
-        if policy.delayed == Pending::Refuse {
+        if policy.delayed == PendingMessagePolicy::Refuse {
             wanted.push(ask(Request::RuntimeInformation));
             if view
                 .settings(&master.address)
@@ -75,7 +77,7 @@ impl TransferTopic {
             }
         }
         let mut counted = Vec::new();
-        if policy.half == Pending::Refuse {
+        if policy.half == PendingMessagePolicy::Refuse {
             let own = lag::internal_groups(master).into_iter();
             counted.extend(own.map(|(topic, _)| topic));
         }
@@ -83,7 +85,7 @@ impl TransferTopic {
             wanted.push(ask(Request::ConsumerConnections {
                 group: group.to_owned(),
             }));
-            if policy.dead_letters == DeadLetters::Refuse {
+            if policy.dead_letters == DeadLetterPolicy::Refuse {
                 counted.push(dead_letter_topic(group));
             }
         }

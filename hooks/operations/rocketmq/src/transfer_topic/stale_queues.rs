@@ -11,7 +11,7 @@ use super::wish::TransferRequest;
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::steps::transfer::{consuming, replicas};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::Query;
 
 /// The advice to the user on how to remove stale queues. It includes sending a message to another
@@ -45,7 +45,7 @@ pub(super) fn target_queues<'a>(
     wish: &TransferRequest,
     source: &[&Broker],
     target: &'a [Broker],
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<TargetQueue<'a>>, Unanswered> {
     let mut counts = BTreeMap::new();
     for master in source {
@@ -79,7 +79,10 @@ pub(super) fn target_queues<'a>(
 /// Names each topic and broker with stale queues. Queues that are in use on the master are skipped,
 /// because their offsets do not show whether they are stale. The `doctor` command compares their
 /// messages instead.
-pub(super) fn stale(queues: &[TargetQueue<'_>], view: View<'_>) -> Result<Vec<String>, Unanswered> {
+pub(super) fn stale(
+    queues: &[TargetQueue<'_>],
+    view: ObservationReader<'_>,
+) -> Result<Vec<String>, Unanswered> {
     let mut found = BTreeSet::new();
     for queue in queues {
         let [own, of_master] = queue.queries().map(|query| view.offset(&query));

@@ -7,8 +7,10 @@ use midships_engine::journal::{Journal, PlanOutcome};
 use midships_engine::runner::{self, Outcome, PlanningTime};
 use midships_engine::simulation::{Fault, SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Memory, Operation, PlanningOutcome, Responses, Step, Unanswered};
-use midships_engine::world::World;
-use midships_model::rocketmq_topic_transfer::{Afterwards, Broadcasting, Ordered, Pending, Values};
+use midships_engine::world::RunnerIo;
+use midships_model::rocketmq_topic_transfer::{
+    BroadcastConsumerPolicy, OrderedTopicPolicy, PendingMessagePolicy, SourceTopicPolicy, Values,
+};
 use serde_json::json;
 
 use super::{TransferRequest, TransferTopic};
@@ -214,11 +216,11 @@ fn policies_refuse_what_they_say() {
     ];
     is_refused(broadcasting(), values(), &expected);
     let mut ignoring = values();
-    ignoring.consumers.broadcasting = Broadcasting::Ignore;
+    ignoring.consumers.broadcasting = BroadcastConsumerPolicy::Ignore;
     steps(planned(broadcasting(), ignoring, false));
     let delayed = || standing().with_delayed("old-0", 90);
     let mut refusing = values();
-    refusing.messages.delayed = Pending::Refuse;
+    refusing.messages.delayed = PendingMessagePolicy::Refuse;
     is_refused(
         delayed(),
         refusing,
@@ -236,7 +238,7 @@ fn policies_refuse_what_they_say() {
         &["ordered topic", "orderedTopics: Move"],
     );
     let mut moving = values();
-    moving.ordered_topics = Ordered::Move;
+    moving.ordered_topics = OrderedTopicPolicy::Move;
     let steps = steps(planned(ordered(), moving, false));
     let RocketmqStep::TopicTransferred { transfer, .. } = &steps[0] else {
         panic!("{steps:?}");
@@ -381,7 +383,7 @@ fn only_the_removal_cannot_be_taken_back() {
     let reversible = steps.iter().take_while(|step| step.undoable()).count();
     assert_eq!(names[reversible], "topic_deleted");
     let mut keeping = values();
-    keeping.afterwards = Afterwards::KeepReadOnly;
+    keeping.afterwards = SourceTopicPolicy::KeepReadOnly;
     assert_eq!(self::steps(planned(standing(), keeping, false)).len(), 7);
 }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use midships_client_rocketmq::ClusterInfo;
 use midships_engine::journal::hexadecimal;
 use midships_model::rocketmq_topic_transfer::{
-    Action, Afterwards, Consumers, Desired, Messages, Ordered, Side, Values,
+    ConsumerPolicies, Desired, MessagePolicies, OrderedTopicPolicy, SourceTopicPolicy,
+    TransferAction, TransferEndpoint, Values,
 };
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -26,17 +27,17 @@ pub struct TransferRequest {
     /// The configured name servers, from which the others are discovered.
     pub name_servers: Vec<String>,
     /// Whether to transfer the topic or to roll the transfer back.
-    pub action: Action,
+    pub action: TransferAction,
     /// Whether the source keeps the topic as read-only.
     pub keeps_source: bool,
     /// Whether messages that no connected consumer is reading may be deleted with the source topic.
     pub discard_unread: bool,
     /// The policy for an ordered topic.
-    pub ordered: Ordered,
+    pub ordered: OrderedTopicPolicy,
     /// The policies for delayed, transactional, retry and dead-letter messages.
-    pub messages: Messages,
+    pub messages: MessagePolicies,
     /// The policies for broadcasting and POP consumers.
-    pub consumers: Consumers,
+    pub consumers: ConsumerPolicies,
     /// The interval at which clients refresh their routes, in seconds.
     pub route_refresh_seconds: u64,
     /// How long consumers may take to drain the topic, in seconds.
@@ -67,7 +68,12 @@ pub use self::BrokerGroupFilter as Selection;
 
 impl BrokerGroupFilter {
     /// Resolves the values of one side.
-    fn of(field: &'static str, side: &Side, namespace: &str, cluster_domain: &str) -> Self {
+    fn of(
+        field: &'static str,
+        side: &TransferEndpoint,
+        namespace: &str,
+        cluster_domain: &str,
+    ) -> Self {
         let names = side.names(namespace, cluster_domain);
         let filled = |text: &String| (!text.is_empty()).then(|| text.clone());
         Self {
@@ -139,14 +145,14 @@ pub fn masters(lists: &[&ClusterInfo]) -> Vec<Broker> {
 struct DigestInput<'a> {
     release: &'a str,
     namespace: &'a str,
-    action: Action,
+    action: TransferAction,
     topic: &'a str,
-    source: &'a Side,
-    target: &'a Side,
-    afterwards: Afterwards,
-    ordered: Ordered,
-    messages: Messages,
-    consumers: Consumers,
+    source: &'a TransferEndpoint,
+    target: &'a TransferEndpoint,
+    afterwards: SourceTopicPolicy,
+    ordered: OrderedTopicPolicy,
+    messages: MessagePolicies,
+    consumers: ConsumerPolicies,
     // Left out by default, so that transfers begun before this field existed keep their digest.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     discard_unread: bool,
@@ -172,7 +178,7 @@ impl TransferRequest {
     pub fn of(file: &Desired, takes_back: bool) -> Self {
         let values: &Values = &file.values;
         let action = if takes_back {
-            Action::TakeBack
+            TransferAction::TakeBack
         } else {
             values.action
         };
@@ -201,7 +207,7 @@ impl TransferRequest {
             target: select("target", &values.target),
             name_servers: values.name_server_addresses(&file.namespace),
             action,
-            keeps_source: values.afterwards == Afterwards::KeepReadOnly,
+            keeps_source: values.afterwards == SourceTopicPolicy::KeepReadOnly,
             ordered: values.ordered_topics,
             messages: values.messages,
             consumers: values.consumers,

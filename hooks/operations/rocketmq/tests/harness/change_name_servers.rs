@@ -4,27 +4,27 @@ use std::sync::{Arc, Mutex};
 
 use super::trying::try_out;
 use midships_engine::journal::Journal;
-use midships_engine::report::{Outcome, Report};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::simulation::{
     Fault, SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
 };
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_operations_rocketmq::change_name_servers::ChangeNameServers;
-use midships_operations_rocketmq::simulation::Cluster;
+use midships_operations_rocketmq::simulation::SimulatedCluster;
 use midships_operations_rocketmq::simulation::scenario::{desired, version};
-use midships_operations_rocketmq::{Desired, Phase};
+use midships_operations_rocketmq::{DesiredRelease, Phase};
 
 /// The steps of a change that brokers take online.
 const ONLINE: &[&str] = &["key_values_copied", "brokers_told", "brokers_registered"];
 
 /// A release whose name servers went from one number to another, as Helm leaves it.
-fn applied(from: u32, to: u32, release: &str) -> Cluster {
+fn applied(from: u32, to: u32, release: &str) -> SimulatedCluster {
     let before = desired(from, 2, 1, true);
-    let cluster = Cluster::standing(&before, version(release));
+    let cluster = SimulatedCluster::standing(&before, version(release));
     let first = before.name_servers[0].clone();
     let rest = before.name_servers.iter();
     let cluster = rest.fold(cluster, |cluster, server| {
@@ -70,7 +70,7 @@ fn brokers_that_look_rarely_learn_of_a_third_name_server() {
 #[test]
 fn brokers_leave_two_of_three_name_servers() {
     let operation = ChangeNameServers::new(desired(1, 2, 1, false), Phase::Before);
-    let start = Cluster::standing(&desired(3, 2, 1, false), version("5.4.0"));
+    let start = SimulatedCluster::standing(&desired(3, 2, 1, false), version("5.4.0"));
     let steps = &["brokers_told", "brokers_registered", "brokers_released"];
     let counts = try_out("online-3-to-1", start, &operation, steps);
     assert_eq!(counts.steps, steps);
@@ -99,7 +99,8 @@ fn oldest_brokers_are_restarted_when_a_name_server_left() {
 #[test]
 fn the_only_master_is_restarted_without_a_drain() {
     let before = desired(1, 1, 0, true);
-    let start = Cluster::standing(&before, version("4.9.3")).applied(&desired(2, 1, 0, true));
+    let start =
+        SimulatedCluster::standing(&before, version("4.9.3")).applied(&desired(2, 1, 0, true));
     let operation = ChangeNameServers::new(desired(2, 1, 0, true), Phase::After);
     let steps = &[
         "key_values_copied",
@@ -122,7 +123,7 @@ fn the_only_master_is_restarted_without_a_drain() {
     assert!(!told.contains("producers are switching from"), "{told}");
 }
 
-fn carry(ground: &SharedStateHandle<Cluster>, operation: &ChangeNameServers) -> Outcome {
+fn carry(ground: &SharedStateHandle<SimulatedCluster>, operation: &ChangeNameServers) -> Outcome {
     match runner::run(
         &mut SimulatedWorld::new(ground, "fresh"),
         operation,
@@ -173,12 +174,12 @@ fn a_rollback_leaves_a_plan_of_restarts_wherever_it_was_left() {
 }
 
 /// The world before the chart is applied for the first time: no journal and no lease.
-struct Bare<'a>(SimulatedWorld<'a, Cluster>);
+struct Bare<'a>(SimulatedWorld<'a, SimulatedCluster>);
 
-impl World for Bare<'_> {
-    type Query = <Cluster as Simulation>::Query;
-    type Answer = <Cluster as Simulation>::Answer;
-    type Command = <Cluster as Simulation>::Command;
+impl RunnerIo for Bare<'_> {
+    type Query = <SimulatedCluster as Simulation>::Query;
+    type Answer = <SimulatedCluster as Simulation>::Answer;
+    type Command = <SimulatedCluster as Simulation>::Command;
 
     fn now(&mut self) -> Moment {
         self.0.now()
@@ -217,7 +218,7 @@ impl World for Bare<'_> {
         panic!("nothing may be written without a lease")
     }
 
-    fn report(&mut self, report: &Report) {
+    fn report(&mut self, report: &ProgressMessage) {
         self.0.report(report);
     }
 }
@@ -225,8 +226,8 @@ impl World for Bare<'_> {
 /// Whoever applies the chart for the first time may run the *before* Job before anything stands.
 #[test]
 fn without_a_lease_all_is_well_where_nothing_stands_and_refused_where_something_does() {
-    let run = |desired: &Desired| {
-        let cluster = Cluster::standing(desired, version("5.4.0"));
+    let run = |desired: &DesiredRelease| {
+        let cluster = SimulatedCluster::standing(desired, version("5.4.0"));
         let ground = Arc::new(Mutex::new(SharedState::new(cluster)));
         let mut world = Bare(SimulatedWorld::new(&ground, "only"));
         let operation = ChangeNameServers::new(desired.clone(), Phase::Before);

@@ -9,14 +9,14 @@ use std::sync::{Arc, Mutex};
 
 use midships_client_rocketmq::recording::Wire;
 use midships_client_rocketmq::{Frame, Reply, Request, decode};
-use midships_engine::report::{Outcome, Report};
+use midships_engine::report::{Outcome, ProgressMessage};
 use midships_engine::runner;
 use midships_engine::simulation::{
     SharedState, SharedStateHandle, SimulatedWorld, Simulation, locked,
 };
 use midships_engine::step::{Moment, Operation, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, StoredJournal, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, RunnerIo, StoreFault, StoredJournal,
 };
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -185,7 +185,7 @@ fn first_listed(answer: &mut Result<Answer, Unanswered>) -> Option<&mut String> 
     groups.values_mut().next()?.addresses.values_mut().next()
 }
 
-impl<S: Rocketmq> World for Faulty<'_, S> {
+impl<S: Rocketmq> RunnerIo for Faulty<'_, S> {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
@@ -238,8 +238,8 @@ impl<S: Rocketmq> World for Faulty<'_, S> {
         self.world.perform(command, permit)
     }
 
-    fn report(&mut self, report: &Report) {
-        if let Report::StepStarted(place) = report {
+    fn report(&mut self, report: &ProgressMessage) {
+        if let ProgressMessage::StepStarted(place) = report {
             self.begin_step(place.index, &place.name);
         }
         self.world.report(report);

@@ -2,12 +2,12 @@
 
 use super::trying::try_out;
 use midships_client_rocketmq::TopicConfiguration;
-use midships_model::rocketmq::OrderedTopics;
+use midships_model::rocketmq::OrderedTopicPolicy;
 use midships_operations_rocketmq::add_brokers::AddBrokers;
 use midships_operations_rocketmq::elected::ElectedMastersOperation;
-use midships_operations_rocketmq::simulation::Cluster;
+use midships_operations_rocketmq::simulation::SimulatedCluster;
 use midships_operations_rocketmq::simulation::scenario::{desired, elected, version};
-use midships_operations_rocketmq::{Desired, Phase};
+use midships_operations_rocketmq::{DesiredRelease, Phase};
 use serde_json::json;
 
 const SOURCE: &str = "shop-rocketmq-broker-0-master-0";
@@ -22,7 +22,7 @@ const COPYING: &[&str] = &[
 ];
 
 /// A release whose first group has topics of every kind, two of them consumed.
-fn standing(release: &str) -> Cluster {
+fn standing(release: &str) -> SimulatedCluster {
     let mut typed = TopicConfiguration::plain("typed", 2);
     let attributes = json!({"message.type": "DELAY"});
     typed.other.insert("attributes".to_owned(), attributes);
@@ -30,7 +30,7 @@ fn standing(release: &str) -> Cluster {
         order: true,
         ..TopicConfiguration::plain("ordered", 4)
     };
-    let mut cluster = Cluster::standing(&desired(2, 1, 0, true), version(release))
+    let mut cluster = SimulatedCluster::standing(&desired(2, 1, 0, true), version(release))
         .with_consumer(SOURCE, "billing", "orders", 7)
         .with_consumer(SOURCE, "audit", "payments", 9)
         .with_topic(SOURCE, ordered)
@@ -41,7 +41,7 @@ fn standing(release: &str) -> Cluster {
     cluster
 }
 
-fn order_entry(cluster: Cluster, wanted: &Desired) -> Cluster {
+fn order_entry(cluster: SimulatedCluster, wanted: &DesiredRelease) -> SimulatedCluster {
     wanted.name_servers.iter().fold(cluster, |cluster, server| {
         cluster.with_order_configuration(server, "ordered", "shop-rocketmq-broker-0:4")
     })
@@ -61,7 +61,7 @@ fn two_new_groups_get_all_that_the_first_one_knows() {
 #[test]
 fn ordered_topics_are_spread_where_that_is_wanted() {
     let mut after = desired(2, 2, 0, true);
-    after.ordered_topics = OrderedTopics::Spread;
+    after.ordered_topics = OrderedTopicPolicy::Spread;
     let start = order_entry(standing("4.9.7"), &after).applied(&after);
     let operation = AddBrokers::new(after, Phase::After);
     let mut steps = COPYING.to_vec();
@@ -76,7 +76,7 @@ fn who_comes_back_without_a_volume_is_forgotten_first() {
     let before = elected(desired(1, 2, 1, true));
     let wanted = elected(desired(1, 3, 1, true));
     let coming: Vec<_> = wanted.brokers[4..].iter().zip(1..).collect();
-    let start = Cluster::standing(&before, version("5.4.0")).with_claims();
+    let start = SimulatedCluster::standing(&before, version("5.4.0")).with_claims();
     let start = coming.iter().fold(start, |cluster, (broker, id)| {
         cluster.with_remembered(broker, *id)
     });

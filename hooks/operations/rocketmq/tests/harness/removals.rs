@@ -5,20 +5,20 @@ use super::upgrade::carry;
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::report::Outcome;
 use midships_engine::simulation::Simulation;
-use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
+use midships_model::rocketmq::{OrderedTopicPolicy, RetainedPvcPolicy};
 use midships_operations_rocketmq::Phase;
 use midships_operations_rocketmq::elected::ElectedMastersOperation;
 use midships_operations_rocketmq::remove_brokers::RemoveBrokers;
-use midships_operations_rocketmq::simulation::Cluster;
+use midships_operations_rocketmq::simulation::SimulatedCluster;
 use midships_operations_rocketmq::simulation::scenario::{desired, elected, version};
 
 const LEAVES: &str = "shop-rocketmq-broker-2-master-0";
 const STEPS: &[&str] = &["masters_closed", "clients_turned", "groups_drained"];
 
 /// A release of three groups, each with consumers that are somewhat behind.
-fn standing(release: &str) -> Cluster {
+fn standing(release: &str) -> SimulatedCluster {
     let masters = (0..3).map(|group| format!("shop-rocketmq-broker-{group}-master-0"));
-    let start = Cluster::standing(&desired(2, 3, 1, true), version(release));
+    let start = SimulatedCluster::standing(&desired(2, 3, 1, true), version(release));
     let retry = TopicConfiguration::plain("%RETRY%billing", 1);
     masters
         .fold(start, |cluster, pod| {
@@ -47,7 +47,7 @@ fn a_group_leaves_when_everybody_has_what_was_sent_there() {
 fn an_elected_master_that_leaves_hands_its_group_over() {
     let leaves = "shop-rocketmq-broker-0-2-0";
     let before = elected(desired(1, 2, 2, true));
-    let start = Cluster::standing(&before, version("5.4.0")).with_elected(leaves);
+    let start = SimulatedCluster::standing(&before, version("5.4.0")).with_elected(leaves);
     let wanted = elected(desired(1, 2, 1, true));
     let operation = ElectedMastersOperation::new(wanted, Phase::Before, RemoveBrokers::new);
     let counts = try_out("handed-over", start, &operation, &["master_handed_over"]);
@@ -57,7 +57,7 @@ fn an_elected_master_that_leaves_hands_its_group_over() {
 #[test]
 fn the_order_of_topics_is_shortened_first_where_it_may_be() {
     let mut wanted = desired(2, 2, 1, true);
-    wanted.ordered_topics = OrderedTopics::Spread;
+    wanted.ordered_topics = OrderedTopicPolicy::Spread;
     let entry = "shop-rocketmq-broker-0:8;shop-rocketmq-broker-2:8";
     let start = wanted
         .name_servers
@@ -104,7 +104,7 @@ fn a_group_that_comes_back_with_its_volume_is_opened_and_left_as_it_was() {
     let gone = drained.applied(&wanted);
     let (outcome, gone, told) = carry(gone, &before, Phase::Before);
     assert!(matches!(outcome, Outcome::Refused(_)), "{told:#?}");
-    before.kept_volumes = KeptVolumes::Reuse;
+    before.kept_volumes = RetainedPvcPolicy::Reuse;
     let (outcome, gone, told) = carry(gone, &before, Phase::Before);
     assert_eq!(outcome, Outcome::Done { changed: false }, "{told:#?}");
     let (outcome, cluster, told) = carry(gone.applied(&before), &before, Phase::After);

@@ -9,24 +9,24 @@ use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
 use midships_operations_rocketmq::elected::ElectedMastersOperation;
 use midships_operations_rocketmq::grow_volumes::GrowVolumes;
-use midships_operations_rocketmq::renew_pods::RenewPods;
+use midships_operations_rocketmq::renew_pods::RecreatePodsOperation;
 use midships_operations_rocketmq::restart_brokers::RestartBrokers;
 use midships_operations_rocketmq::restart_name_servers::RestartNameServers;
-use midships_operations_rocketmq::simulation::Cluster;
+use midships_operations_rocketmq::simulation::SimulatedCluster;
 use midships_operations_rocketmq::simulation::scenario::{
     desired, elected, version, with_encryption, with_name_server_template, with_setting, with_size,
     with_template,
 };
-use midships_operations_rocketmq::{Desired, Phase};
+use midships_operations_rocketmq::{DesiredRelease, Phase};
 
 const REPLICA: &str = "shop-rocketmq-broker-0-replica-1-0";
 const RESTARTS: &[&str] = &["broker_restarted", "brokers_registered"];
 
-fn standing(wanted: &Desired, release: &str) -> Cluster {
-    Cluster::standing(wanted, version(release))
+fn standing(wanted: &DesiredRelease, release: &str) -> SimulatedCluster {
+    SimulatedCluster::standing(wanted, version(release))
 }
 
-fn synchronous(mut wanted: Desired) -> Desired {
+fn synchronous(mut wanted: DesiredRelease) -> DesiredRelease {
     wanted.synchronous = true;
     wanted
 }
@@ -125,7 +125,7 @@ fn name_servers_are_renewed_one_at_a_time() {
 fn a_pod_that_never_came_up_is_made_anew() {
     let wanted = desired(1, 2, 1, true);
     let start = standing(&wanted, "5.4.0").with_broken(REPLICA, "b0");
-    let operation = RenewPods::new(wanted, Phase::After);
+    let operation = RecreatePodsOperation::new(wanted, Phase::After);
     let counts = try_out("broken", start, &operation, &["pod_renewed"]);
     assert_eq!(counts.steps, [format!("pod_renewed/{REPLICA}")]);
 }
@@ -218,7 +218,7 @@ fn servers_get_a_certificate_before_brokers_speak_tls_and_give_it_up_after_them(
         let state = cluster.state();
         assert_eq!(state.matches("listed true").count(), 4, "{state}");
     }
-    let refused = |before: &Desired, after: Desired, said: &str| {
+    let refused = |before: &DesiredRelease, after: DesiredRelease, said: &str| {
         let (outcome, _, _) = carry(standing(before, "5.5.0"), &after, Phase::Before);
         let Outcome::Refused(problem) = outcome else {
             panic!("{outcome:?}")
@@ -272,7 +272,13 @@ fn a_refusal_comes_before_anything_is_touched() {
 
 #[test]
 fn what_nobody_has_allowed_or_would_lose_messages_is_refused() {
-    let why = |cluster: Cluster, wanted: &Desired| match carry(cluster, wanted, Phase::Before).0 {
+    let why = |cluster: SimulatedCluster, wanted: &DesiredRelease| match carry(
+        cluster,
+        wanted,
+        Phase::Before,
+    )
+    .0
+    {
         Outcome::Refused(problem) => {
             format!("{}: {}; {}", problem.object, problem.why, problem.remedy)
         }

@@ -15,7 +15,7 @@ use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::restore_masters::vocabulary::{
     Answer, Command, Query, SourceReplica, UnreadyMaster,
 };
-use midships_operations_rocketmq::{Broker, Desired, Phase};
+use midships_operations_rocketmq::{Broker, DesiredRelease, Phase};
 use serde_json::json;
 
 const MASTER: &str = "r-broker-0-master-0";
@@ -223,11 +223,11 @@ impl Simulation for Group {
     }
 }
 
-pub fn desired(discards: bool) -> Desired {
+pub fn desired(discards: bool) -> DesiredRelease {
     with_groups(1, discards)
 }
 
-fn with_groups(groups: u32, discards: bool) -> Desired {
+fn with_groups(groups: u32, discards: bool) -> DesiredRelease {
     let mut values = Values::default();
     (
         values.brokers.groups,
@@ -235,7 +235,7 @@ fn with_groups(groups: u32, discards: bool) -> Desired {
         values.brokers.discard_unread_messages,
     ) = (groups, 2, discards);
     let file = json!({"format": 1, "chart": "rocketmq", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r", "templates": {}, "values": values});
-    Desired::of(&serde_json::from_value(file).unwrap(), None)
+    DesiredRelease::of(&serde_json::from_value(file).unwrap(), None)
 }
 
 fn run(start: Group, operation: &RestoreMasters) -> (Outcome, Group) {

@@ -3,7 +3,7 @@
 
 use super::trying::{try_out, try_out_acting};
 use midships_client_rocketmq::TopicConfiguration;
-use midships_model::rocketmq_topic_transfer::{Afterwards, Ordered, Values};
+use midships_model::rocketmq_topic_transfer::{OrderedTopicPolicy, SourceTopicPolicy, Values};
 use midships_operations_rocketmq::simulation::scenario::version;
 use midships_operations_rocketmq::simulation::topics::{
     OTHER_TOPIC, TOPIC, TopicTransferSimulation, values, wish,
@@ -68,7 +68,7 @@ fn a_topic_goes_to_another_group_of_its_cluster() {
     values.target.cluster = "old".to_owned();
     values.source.groups = vec!["old-0".to_owned()];
     values.target.groups = vec!["old-1".to_owned()];
-    values.ordered_topics = Ordered::Move;
+    values.ordered_topics = OrderedTopicPolicy::Move;
     let masters = [("old-0", "old"), ("old-1", "old"), ("old-2", "old")];
     let start = standing("5.5.0", &masters)
         .with_key("ORDER_TOPIC_CONFIG", TOPIC, "old-0:2")
@@ -79,7 +79,7 @@ fn a_topic_goes_to_another_group_of_its_cluster() {
 #[test]
 fn the_source_may_keep_a_topic_that_nobody_uses() {
     let mut values = values();
-    values.afterwards = Afterwards::KeepReadOnly;
+    values.afterwards = SourceTopicPolicy::KeepReadOnly;
     let start =
         TopicTransferSimulation::of(&[("new-0", "new"), ("old-0", "old")], version("4.9.7"))
             .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))

@@ -7,16 +7,16 @@ use midships_engine::runner::run_all;
 use midships_engine::simulation::{SharedState, SimulatedWorld, locked};
 use midships_engine::step::Operation;
 use midships_operations_rocketmq::release::{operations, surveys};
-use midships_operations_rocketmq::simulation::Cluster;
+use midships_operations_rocketmq::simulation::SimulatedCluster;
 use midships_operations_rocketmq::steps::RocketmqStep;
-use midships_operations_rocketmq::{Desired, Phase};
+use midships_operations_rocketmq::{DesiredRelease, Phase};
 
 /// Runs everything that a phase of an upgrade does.
 pub(super) fn carry(
-    cluster: Cluster,
-    wanted: &Desired,
+    cluster: SimulatedCluster,
+    wanted: &DesiredRelease,
     phase: Phase,
-) -> (Outcome, Cluster, Vec<String>) {
+) -> (Outcome, SimulatedCluster, Vec<String>) {
     let ground = Arc::new(Mutex::new(SharedState::new(cluster)));
     let mut world = SimulatedWorld::new(&ground, "only");
     let operations = operations(wanted, phase);

@@ -82,7 +82,7 @@ tuning.configuration.{{ $key }}|{{ $key }}
     ],
 };
 
-pub(super) const SECRET_SETTINGS_ARE_VALID: Spec = Spec {
+pub(super) const SECRET_SETTINGS_ARE_VALID: RuleSpec = RuleSpec {
     id: "secret-settings-are-valid",
     allowed: "a rabbitmq.conf key that the chart does not manage and that is set only once",
     hint: "correct the key, or remove its other entry",
@@ -109,7 +109,7 @@ pub(super) const SECRET_SETTINGS_ARE_VALID: Spec = Spec {
     ],
 };
 
-pub(super) const USERS_HAVE_ONE_LOGIN: Spec = Spec {
+pub(super) const USERS_HAVE_ONE_LOGIN: RuleSpec = RuleSpec {
     id: "users-have-one-login",
     allowed: "a user with either secretName or passwordless",
     hint: "set secretName to a Secret with the password, or set only passwordless to true",
@@ -131,7 +131,7 @@ pub(super) const USERS_HAVE_ONE_LOGIN: Spec = Spec {
     ],
 };
 
-pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: Spec = Spec {
+pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: RuleSpec = RuleSpec {
     id: "definitions-have-one-source",
     allowed: "empty when topology.definitions.secretName is set",
     hint: "keep the file in either a Secret or a ConfigMap",
@@ -149,7 +149,7 @@ pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: Spec = Spec {
     ],
 };
 
-pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: Spec = Spec {
+pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: RuleSpec = RuleSpec {
     id: "inter-node-tls-has-certificates",
     allowed: "false without tls.secretName",
     hint: "set tls.secretName to a Secret with tls.crt, tls.key and ca.crt",

@@ -28,7 +28,7 @@ pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
     }
 }
 
-pub(super) const REPLICAS_ARE_ODD: Spec = Spec {
+pub(super) const REPLICAS_ARE_ODD: RuleSpec = RuleSpec {
     id: "replicas-are-odd",
     allowed: "1, 3, 5 or 7",
     hint: "use an odd number; an even one tolerates no more failures and can split into \
@@ -44,7 +44,7 @@ pub(super) const REPLICAS_ARE_ODD: Spec = Spec {
     ],
 };
 
-pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: Spec = Spec {
+pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: RuleSpec = RuleSpec {
     id: "cluster-needs-persistent-volumes",
     allowed: "StorageClass when replicas is above 1",
     hint: "set persistence.storage.mode to StorageClass, or set replicas to 1",
@@ -64,7 +64,7 @@ pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: Spec = Spec {
     ],
 };
 
-pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Spec = Spec {
+pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: RuleSpec = RuleSpec {
     id: "volume-exceeds-free-limit",
     allowed: "at least twice tuning.diskFreeLimit",
     hint: "increase the volume size or lower tuning.diskFreeLimit; otherwise the disk alarm \
@@ -82,7 +82,7 @@ pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Spec = Spec {
     ],
 };
 
-pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Spec = Spec {
+pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: RuleSpec = RuleSpec {
     id: "watermark-exceeds-idle-memory",
     allowed: "a memory high watermark of at least 200Mi, or a limit of at least 256Mi with the default tuning.memoryPercent",
     hint: "raise the memory limit or tuning.memoryPercent; otherwise even an idle node can \
@@ -118,7 +118,7 @@ pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Spec = Spec {
     ],
 };
 
-pub(super) const KHEPRI_NEEDS_VERSION_4: Spec = Spec {
+pub(super) const KHEPRI_NEEDS_VERSION_4: RuleSpec = RuleSpec {
     id: "khepri-needs-version-4",
     allowed: "false on version 3.13",
     hint: "upgrade to 4.2 first; a 3.13 cluster that uses Khepri can never be upgraded",
@@ -171,7 +171,7 @@ server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version 
     ],
 };
 
-pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Spec = Spec {
+pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: RuleSpec = RuleSpec {
     id: "client-verification-needs-tls",
     allowed: "false without tls.secretName, and with the Web MQTT or Web STOMP plugin",
     hint: "set tls.secretName and remove those plugins, which would accept clients without a \
@@ -193,7 +193,7 @@ pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Spec = Spec {
     ],
 };
 
-pub(super) const NODE_PORTS_ARE_VALID: Spec = Spec {
+pub(super) const NODE_PORTS_ARE_VALID: RuleSpec = RuleSpec {
     id: "node-ports-are-valid",
     allowed: "0, or a port from 30000 to 32767 that no other field uses",
     hint: "choose another port, or set it to 0 to let Kubernetes assign one",
@@ -212,7 +212,7 @@ pub(super) const NODE_PORTS_ARE_VALID: Spec = Spec {
     ],
 };
 
-pub(super) const DEADLINE_COVERS_ESTIMATE: Spec = common::deadline_covers_estimate!(
+pub(super) const DEADLINE_COVERS_ESTIMATE: RuleSpec = common::deadline_covers_estimate!(
     helper("estimateSeconds"),
     &[],
     &[
@@ -224,7 +224,7 @@ pub(super) const DEADLINE_COVERS_ESTIMATE: Spec = common::deadline_covers_estima
     ]
 );
 
-pub(super) const NAMES_FIT: Spec = Spec {
+pub(super) const NAMES_FIT: RuleSpec = RuleSpec {
     id: "names-fit",
     allowed: "StatefulSet names of at most 52 characters",
     hint: "choose a shorter release name; the suffix -rabbitmq is omitted if the name \

@@ -12,7 +12,7 @@ use super::values::{CHART, Values};
 use crate::backup::rules as backup_rules;
 use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
-use crate::risk::Assessment;
+use crate::risk::UpgradeAssessment;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, pods, schedule, shared};
@@ -95,7 +95,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
     rule!(access::USERS_HAVE_ONE_LOGIN),
     rule!(access::DEFINITIONS_HAVE_ONE_SOURCE),
     rule!(access::INTER_NODE_TLS_HAS_CERTIFICATES),
-    rule!(Spec {
+    rule!(RuleSpec {
         examples: &[
             accepted(r#"{"tls":{"secretName":"tls","enforced":true}}"#),
             refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
@@ -116,7 +116,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ]
     ),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonLabels",
             "persistence.storage.labels",
@@ -133,7 +133,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
         ],
         ..common::LABELS_ARE_NOT_OWNED
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &[
             "commonAnnotations",
             "server.pod.annotations",
@@ -150,7 +150,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
         ],
         ..common::ANNOTATIONS_ARE_NOT_HOOKS
     }),
-    rule!(Spec {
+    rule!(RuleSpec {
         examples: &[
             accepted(r#"{"networkPolicy":{"clients":[{"pods":{"a":"b"}}]}}"#),
             refused(
@@ -184,7 +184,7 @@ pub(super) const RULES: &[Rule<Values>] = &[
             ),
         ]
     )),
-    rule!(Spec {
+    rule!(RuleSpec {
         sections: &["server"],
         examples: &[
             accepted(EXTRA_MOUNT),
@@ -235,7 +235,7 @@ impl ChartValues for Values {
             .collect()
     }
 
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+    fn assess(&self, new: &Self, assessment: &mut UpgradeAssessment) {
         super::risks::assess(self, new, assessment);
     }
 

@@ -105,7 +105,7 @@ pub(super) const QUEUES: ListKeyIndex = ListKeyIndex {
     key: in_vhost!(ITEM_NAME),
 };
 
-pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Spec = Spec {
+pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: RuleSpec = RuleSpec {
     id: "topology-entries-are-unique",
     allowed: "one entry per name and virtual host",
     hint: "remove or rename the duplicate",
@@ -131,7 +131,7 @@ pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Spec = Spec {
     ],
 };
 
-pub(super) const VHOSTS_ARE_DECLARED: Spec = Spec {
+pub(super) const VHOSTS_ARE_DECLARED: RuleSpec = RuleSpec {
     id: "vhosts-are-declared",
     allowed: "/ or a name in topology.vhosts",
     hint: "correct the name, or add the virtual host to topology.vhosts",
@@ -150,7 +150,7 @@ pub(super) const VHOSTS_ARE_DECLARED: Spec = Spec {
     ],
 };
 
-pub(super) const USERS_ARE_DECLARED: Spec = Spec {
+pub(super) const USERS_ARE_DECLARED: RuleSpec = RuleSpec {
     id: "users-are-declared",
     allowed: "a name in topology.users",
     hint: "correct the name, or add the user to topology.users; the administrator needs no \
@@ -191,7 +191,7 @@ const EXCHANGE_EXISTS: Bool = any(&[
 const END_EXISTS: Bool =
     END_IS_EXCHANGE.select(&EXCHANGE_EXISTS, &QUEUES.contains(&in_vhost!(END)));
 
-pub(super) const BINDING_ENDS_ARE_DECLARED: Spec = Spec {
+pub(super) const BINDING_ENDS_ARE_DECLARED: RuleSpec = RuleSpec {
     id: "binding-ends-are-declared",
     allowed: "an exchange or queue that is declared in the binding's virtual host, or a \
         built-in exchange",
@@ -215,7 +215,7 @@ pub(super) const BINDING_ENDS_ARE_DECLARED: Spec = Spec {
     ],
 };
 
-pub(super) const USERNAMES_ARE_NOT_RESERVED: Spec = Spec {
+pub(super) const USERNAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
     id: "usernames-are-not-reserved",
     allowed: "a name that neither the internal user midships nor the administrator already has",
     hint: "choose another name",
@@ -240,7 +240,7 @@ pub(super) const USERNAMES_ARE_NOT_RESERVED: Spec = Spec {
     ],
 };
 
-pub(super) const NAMES_ARE_NOT_RESERVED: Spec = Spec {
+pub(super) const NAMES_ARE_NOT_RESERVED: RuleSpec = RuleSpec {
     id: "names-are-not-reserved",
     allowed: "a name of at most 255 bytes that does not begin with amq.",
     hint: "choose another name; built-in exchanges can be bound without declaring them",
@@ -306,7 +306,7 @@ topology.<< section >>[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
 const ARGUMENTS: Json = json("{item}.arguments");
 const TYPE_ARGUMENT: Text = ARGUMENTS.get(&literal("x-queue-type")).encoded();
 
-pub(super) const QUEUE_TYPE_IS_CONSISTENT: Spec = Spec {
+pub(super) const QUEUE_TYPE_IS_CONSISTENT: RuleSpec = RuleSpec {
     id: "queue-type-is-consistent",
     allowed: "the same value as the queue's type field, which defaults to quorum",
     hint: "remove the argument and set type instead",
@@ -327,7 +327,7 @@ pub(super) const QUEUE_TYPE_IS_CONSISTENT: Spec = Spec {
     ],
 };
 
-pub(super) const POLICY_KEYS_ARE_VALID: Spec = Spec {
+pub(super) const POLICY_KEYS_ARE_VALID: RuleSpec = RuleSpec {
     id: "policy-keys-are-valid",
     allowed: "at least one key, none with the prefix x-, and mirroring keys (ha-*) only on \
         version 3.13",
@@ -374,7 +374,7 @@ const UPSTREAMS: ListKeyIndex = ListKeyIndex {
     key: in_vhost!(json("{item}.name").encoded()),
 };
 
-pub(super) const UPSTREAMS_ARE_DECLARED: Spec = Spec {
+pub(super) const UPSTREAMS_ARE_DECLARED: RuleSpec = RuleSpec {
     id: "upstreams-are-declared",
     allowed: "the name of an upstream in the policy's virtual host",
     hint: "correct the name, or add the upstream to topology.federationUpstreams",

@@ -22,7 +22,7 @@ const BUFFER_LIMIT: &str = "client-output-buffer-limit";
 /// Why a server does not start with a directive.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Problem {
+pub struct DirectiveProblem {
     /// [`DIRECTIVE_IS_KNOWN`] or [`DIRECTIVE_VALUE_PARSES`].
     pub rule: &'static str,
     /// A description of the values that the server accepts.
@@ -30,6 +30,9 @@ pub struct Problem {
     /// Whether the directive table proves that the version's official image rejects the directive.
     pub is_certain: bool,
 }
+
+/// The former name of [`DirectiveProblem`].
+pub use self::DirectiveProblem as Problem;
 
 fn lines() -> impl Iterator<Item = &'static str> {
     let lines = include_str!("table.txt").lines();
@@ -99,7 +102,7 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 
 /// Validates a line of `redis.conf`. Free-form values, such as paths and lists, are checked only for their quotes.
 #[must_use]
-pub fn problem(version: Version, name: &str, value: &str) -> Option<Problem> {
+pub fn problem(version: Version, name: &str, value: &str) -> Option<DirectiveProblem> {
     let judge = |column: Option<usize>| match kind(column?, name) {
         None => Some((
             DIRECTIVE_IS_KNOWN,
@@ -113,7 +116,7 @@ pub fn problem(version: Version, name: &str, value: &str) -> Option<Problem> {
     let [older, newer] = neighbors(version).map(judge);
     let is_certain = older.is_some() && newer.is_some() && !name.starts_with(BACKPORTED);
     let (rule, allowed) = older.or(newer)?;
-    Some(Problem {
+    Some(DirectiveProblem {
         rule,
         allowed,
         is_certain,

@@ -1,10 +1,10 @@
 //! The rule that limits the length of object names. Its Rust check and its Helm template are
 //! written separately, so that each can call the code that builds the names.
 
-use crate::rocketmq::names::{Names, Role, full_name};
+use crate::rocketmq::names::{BrokerRole, ReleaseObjectNames, full_name};
 use crate::rocketmq::{NameServerSource, Values};
 use crate::rules::shared::{LONGEST_STATEFUL_SET, named, one_if};
-use crate::rules::{Release, Rule};
+use crate::rules::{HelmRelease, Rule};
 
 pub(super) const FIT: Rule<Values> = Rule {
     id: "names-fit",
@@ -71,8 +71,8 @@ Release.Name|{{ $longest }} with {{ len $longest }} characters
     ],
 };
 
-fn longest_name(values: &Values, release: &Release) -> String {
-    let names = Names {
+fn longest_name(values: &Values, release: &HelmRelease) -> String {
+    let names = ReleaseObjectNames {
         full_name: full_name(&release.name),
         namespace: release.namespace.clone(),
         cluster_domain: values.cluster_domain.clone(),
@@ -83,7 +83,7 @@ fn longest_name(values: &Values, release: &Release) -> String {
         NameServerSource::Release | NameServerSource::Addresses => String::new(),
     };
     if brokers.enabled {
-        let role = Role::of(brokers.replicas_per_group, values.controllers.enabled);
+        let role = BrokerRole::of(brokers.replicas_per_group, values.controllers.enabled);
         let broker = names.broker(brokers.groups - 1, role);
         if broker.len() > longest.len() {
             longest = broker;

@@ -8,7 +8,7 @@ use std::task::Poll;
 use std::thread;
 
 use midships_client_rabbitmq::definitions::MIGRATION_PREFIX;
-use midships_engine::task::Task;
+use midships_engine::task::TaskOptions;
 use serde_json::{Value, json};
 
 use super::*;
@@ -204,7 +204,7 @@ impl Broker {
 
 struct Bed {
     broker: Arc<Mutex<Broker>>,
-    release: Rabbitmq,
+    release: RabbitmqDefinitionsClient,
     journal: Mutex<RedriveCheckpoint>,
 }
 
@@ -214,7 +214,7 @@ impl Bed {
             TcpListener::bind("127.0.0.1:0").unwrap(),
             Arc::<Mutex<Broker>>::default(),
         );
-        let release = Rabbitmq {
+        let release = RabbitmqDefinitionsClient {
             client: Client::new("midships", "secret".into(), Duration::from_secs(20)).unwrap(),
             addresses: vec![listener.local_addr().unwrap().to_string()],
             plugins: vec!["rabbitmq_shovel".to_owned()],
@@ -236,17 +236,17 @@ impl Bed {
         self.broker.lock().unwrap()
     }
 
-    fn plan(&self, broker: Broker) -> Result<Redrive> {
+    fn plan(&self, broker: Broker) -> Result<DeadLetterRedrive> {
         *self.broker() = broker;
-        let plan = block_on(Redrive::plan(&self.release, "v", "dead", "work"));
+        let plan = block_on(DeadLetterRedrive::plan(&self.release, "v", "dead", "work"));
         self.broker().requests = 0;
         plan
     }
 
     /// Runs one pod of the Job, and returns its outcome and summary. A killed pod does nothing more.
-    fn run(&self, plan: &Redrive) -> String {
+    fn run(&self, plan: &DeadLetterRedrive) -> String {
         self.broker().is_killed = false;
-        let task = Task {
+        let task = TaskOptions {
             name: "redrive",
             yields: false,
             log: |_| {},
@@ -505,7 +505,7 @@ fn a_move_that_could_lose_messages_is_refused() {
         assert!(plan(source, target).unwrap_err().why.contains(why), "{why}");
     }
     let field = |bed: &Bed, queue, to| {
-        block_on(Redrive::plan(&bed.release, "v", queue, to))
+        block_on(DeadLetterRedrive::plan(&bed.release, "v", queue, to))
             .unwrap_err()
             .object
     };

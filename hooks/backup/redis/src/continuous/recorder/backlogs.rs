@@ -2,20 +2,24 @@
 
 use midships_backup::Result;
 
-use super::site::Reporter;
+use super::site::RecorderStatusReporter;
 use super::tap::PATIENCE;
 use crate::backlog;
 use crate::connection::Connection;
 use crate::topology::{Server, ServerEndpoints};
 
-pub(super) fn adjust_all(reporter: &Reporter) -> Result<()> {
+pub(super) fn adjust_all(reporter: &RecorderStatusReporter) -> Result<()> {
     let servers = reporter.site.servers()?;
     adjust(reporter, &servers, &servers.survey(Some(PATIENCE)).0);
     Ok(())
 }
 
 /// Resizes the backlogs of the servers in `found`. A failure is reported, and does not interrupt the recording.
-pub(super) fn adjust(reporter: &Reporter, servers: &ServerEndpoints, found: &[Server]) {
+pub(super) fn adjust(
+    reporter: &RecorderStatusReporter,
+    servers: &ServerEndpoints,
+    found: &[Server],
+) {
     let changes = found
         .iter()
         .filter_map(|server| Some((server, backlog::next_size(server)?)));

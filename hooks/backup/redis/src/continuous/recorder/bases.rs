@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::continuous::recorder::{
-    FullCopyBackoff, RetentionSchedule, Writer, microseconds,
+    FullCopyBackoff, LogChainWriter, RetentionSchedule, microseconds,
 };
 use midships_backup::continuous::{BaseBackup, StreamPosition, now};
-use midships_backup::manifest::{Contents, Object};
-use midships_engine::task::{Control, Task};
+use midships_backup::manifest::{BackupContents, BackupFile};
+use midships_engine::task::{Control, TaskOptions};
 
-use super::site::Reporter;
+use super::site::RecorderStatusReporter;
 use crate::connection::unavailable;
 use crate::usage::detail;
 use crate::{backup, threads};
@@ -26,15 +26,15 @@ const STREAMS: usize = 1;
 const LONG_LOG: u64 = 1 << 30;
 
 pub(super) struct BaseBackupTaker<'a> {
-    pub reporter: &'a Reporter<'a>,
-    pub writer: &'a Writer<'a>,
+    pub reporter: &'a RecorderStatusReporter<'a>,
+    pub writer: &'a LogChainWriter<'a>,
 }
 
 impl BaseBackupTaker<'_> {
     /// Takes base backups as they become due, until the chain ends or its queue is closed.
     pub fn run(&self, pacing: &mut FullCopyBackoff) {
         let settings = self.reporter.site.settings();
-        let task = Task {
+        let task = TaskOptions {
             name: "take_base",
             yields: false,
             log: settings.log,
@@ -115,7 +115,7 @@ impl BaseBackupTaker<'_> {
     }
 
     /// Whether the log has reached the offset of every snapshot, with the same replication ID and slots.
-    fn has_passed(&self, contents: &Contents) -> Result<bool> {
+    fn has_passed(&self, contents: &BackupContents) -> Result<bool> {
         let state = self.writer.queue.state();
         if !state.is_recording() {
             return Err(unavailable(
@@ -123,7 +123,7 @@ impl BaseBackupTaker<'_> {
                 "recording was interrupted while it was taken, so the recorder takes another",
             ));
         }
-        let includes = |(cursor, object): (&StreamPosition, &Object)| {
+        let includes = |(cursor, object): (&StreamPosition, &BackupFile)| {
             object.details.get("slots") == cursor.slots.as_ref()
                 && object.details.get("replicationId") == Some(&cursor.id)
                 && detail(object, "replicationOffset") <= Some(cursor.offset)

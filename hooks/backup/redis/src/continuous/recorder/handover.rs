@@ -9,7 +9,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis::other_site::Presence;
 
-use super::site::Reporter;
+use super::site::RecorderStatusReporter;
 use super::tap::PATIENCE;
 use crate::topology::Server;
 
@@ -18,7 +18,7 @@ pub(super) const BECAME_STANDBY: &str = "the release became a standby";
 const POLL: Duration = Duration::from_secs(1);
 
 /// Waits while the servers are a standby, and returns whether they were one.
-pub(super) fn wait_while_standby(control: &Control, reporter: &Reporter) -> bool {
+pub(super) fn wait_while_standby(control: &Control, reporter: &RecorderStatusReporter) -> bool {
     let (mut has_rested, mut is_marked) = (false, false);
     let mut published = None;
     while !reporter.site.is_stopping()
@@ -70,7 +70,11 @@ pub(super) fn wait_while_standby(control: &Control, reporter: &Reporter) -> bool
 }
 
 /// Stores the site's presence (its standby heartbeat), unless the last stored one is recent and has the same content.
-fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>) -> Result<()> {
+fn publish(
+    reporter: &RecorderStatusReporter,
+    presence: &Presence,
+    last: &mut Option<Presence>,
+) -> Result<()> {
     let is_stored = last.as_ref().is_some_and(|last| {
         (last.is_promoted, &last.follows) == (presence.is_promoted, &presence.follows)
             && presence.updated - last.updated < Presence::INTERVAL
@@ -93,7 +97,7 @@ fn publish(reporter: &Reporter, presence: &Presence, last: &mut Option<Presence>
 
 /// Records in this installation's newest recording that it ended because the site was demoted to a
 /// standby.
-fn mark_chain_demoted(control: &Control, reporter: &Reporter) -> Result<()> {
+fn mark_chain_demoted(control: &Control, reporter: &RecorderStatusReporter) -> Result<()> {
     let destination = reporter.destination()?;
     let newest = RecordingDirectory::beside(&destination.store)?
         .timeline()?

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{FullCopyBackoff, Writer, microseconds};
+use midships_backup::continuous::recorder::{FullCopyBackoff, LogChainWriter, microseconds};
 use midships_backup::continuous::{RecordingMetadata, StreamPosition, now};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -13,7 +13,7 @@ use midships_engine::task::Control;
 use super::backlogs;
 use super::bases::BaseBackupTaker;
 use super::handover::BECAME_STANDBY;
-use super::site::Reporter;
+use super::site::RecorderStatusReporter;
 use super::tap::{self, PATIENCE, ShardRecorder};
 use crate::connection::unavailable;
 use crate::threads;
@@ -26,8 +26,8 @@ const CATCH_UP: Duration = Duration::from_secs(1);
 /// Writes one uninterrupted recording: runs the recorder of each shard, and checks the log against
 /// the servers.
 pub(super) struct ReplicationSession<'a> {
-    pub reporter: &'a Reporter<'a>,
-    pub writer: Writer<'a>,
+    pub reporter: &'a RecorderStatusReporter<'a>,
+    pub writer: LogChainWriter<'a>,
 }
 
 fn cursor(shard: &Shard) -> StreamPosition {
@@ -50,7 +50,7 @@ fn has_replicas(server: &Server) -> bool {
 
 impl<'a> ReplicationSession<'a> {
     /// Starts a new recording at the servers' current offsets.
-    pub fn begin(reporter: &'a Reporter, installation: String) -> Result<Self> {
+    pub fn begin(reporter: &'a RecorderStatusReporter, installation: String) -> Result<Self> {
         let servers = reporter.site.servers()?;
         let mut shards = servers.survey(Some(PATIENCE)).1?;
         for Shard { head, .. } in &shards {
@@ -88,7 +88,7 @@ impl<'a> ReplicationSession<'a> {
         let mut head = RecordingMetadata::default();
         (head.installation, head.cursors) = (installation, shards.iter().map(cursor).collect());
         head.site_mut().origin = reporter.site.origin();
-        let writer = Writer::begin(reporter, head)?;
+        let writer = LogChainWriter::begin(reporter, head)?;
         Ok(Self { reporter, writer })
     }
 

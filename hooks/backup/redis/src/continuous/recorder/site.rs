@@ -3,8 +3,8 @@
 use std::ops::Deref;
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::{self, Host, Settings, Status};
-use midships_backup::draft::Destination;
+use midships_backup::continuous::recorder::{self, Host, RecorderLimits, RecordingStatus};
+use midships_backup::draft::BackupDestination;
 use midships_model::redis::cluster_standby::Record;
 
 use crate::ServerEndpoints;
@@ -12,7 +12,7 @@ use crate::ServerEndpoints;
 /// The recorder's environment. Its methods are called repeatedly, so that rotated credentials and new servers take effect.
 pub trait RecorderEnvironment: Sync {
     /// The recorder's configuration and limits.
-    fn settings(&self) -> &Settings;
+    fn settings(&self) -> &RecorderLimits;
 
     /// The current addresses and credentials of the servers to record.
     ///
@@ -24,7 +24,7 @@ pub trait RecorderEnvironment: Sync {
     ///
     /// # Errors
     /// When the store cannot be opened.
-    fn destination(&self) -> Result<Destination>;
+    fn destination(&self) -> Result<BackupDestination>;
 
     /// Whether the user has configured `repl-backlog-size`. Even if not, a size other than the server's default is never changed.
     fn has_configured_backlog(&self) -> bool {
@@ -46,17 +46,17 @@ pub trait RecorderEnvironment: Sync {
     fn is_stopping(&self) -> bool;
 
     /// Receives each new status. It must not block.
-    fn report(&self, status: &Status);
+    fn report(&self, status: &RecordingStatus);
 }
 
 struct RedisRecorderHost<'a>(&'a dyn RecorderEnvironment);
 
 impl Host for RedisRecorderHost<'_> {
-    fn settings(&self) -> &Settings {
+    fn settings(&self) -> &RecorderLimits {
         self.0.settings()
     }
 
-    fn destination(&self) -> Result<Destination> {
+    fn destination(&self) -> Result<BackupDestination> {
         self.0.destination()
     }
 
@@ -64,28 +64,28 @@ impl Host for RedisRecorderHost<'_> {
         self.0.is_stopping()
     }
 
-    fn report(&self, status: &Status) {
+    fn report(&self, status: &RecordingStatus) {
         self.0.report(status);
     }
 }
 
 /// Wraps the product-independent status reporter, and adds access to the Redis servers.
-pub(super) struct Reporter<'a> {
+pub(super) struct RecorderStatusReporter<'a> {
     pub site: &'a dyn RecorderEnvironment,
-    shared: recorder::Reporter<'a>,
+    shared: recorder::StatusReporter<'a>,
 }
 
-impl<'a> Reporter<'a> {
+impl<'a> RecorderStatusReporter<'a> {
     pub fn new(site: &'a dyn RecorderEnvironment) -> Self {
         Self {
             site,
-            shared: recorder::Reporter::new(RedisRecorderHost(site)),
+            shared: recorder::StatusReporter::new(RedisRecorderHost(site)),
         }
     }
 }
 
-impl<'a> Deref for Reporter<'a> {
-    type Target = recorder::Reporter<'a>;
+impl<'a> Deref for RecorderStatusReporter<'a> {
+    type Target = recorder::StatusReporter<'a>;
 
     fn deref(&self) -> &Self::Target {
         &self.shared

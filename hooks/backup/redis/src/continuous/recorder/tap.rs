@@ -8,12 +8,12 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_backup::continuous::recorder::Queue;
-use midships_backup::continuous::{Frame, StreamPosition};
+use midships_backup::continuous::recorder::SegmentQueue;
+use midships_backup::continuous::{ReplicationFrame, StreamPosition};
 use midships_client_redis::Information;
 
 use super::keepalive::is_keepalive;
-use super::site::Reporter;
+use super::site::RecorderStatusReporter;
 use crate::connection::{Connection, put_command, unavailable};
 use crate::threads::locked;
 use crate::topology::{GOOD_REPLICAS, Server, ServerEndpoints, Shard, status};
@@ -87,14 +87,18 @@ struct ReplicationSourceSelection {
 
 /// A tap: the replication connection that appends one shard's stream to the local queue.
 pub(super) struct ShardRecorder<'a> {
-    reporter: &'a Reporter<'a>,
-    queue: &'a Queue,
+    reporter: &'a RecorderStatusReporter<'a>,
+    queue: &'a SegmentQueue,
     shard: usize,
     link: Mutex<ReplicationSourceSelection>,
 }
 
 impl<'a> ShardRecorder<'a> {
-    pub fn new(reporter: &'a Reporter, queue: &'a Queue, shard: usize) -> Self {
+    pub fn new(
+        reporter: &'a RecorderStatusReporter,
+        queue: &'a SegmentQueue,
+        shard: usize,
+    ) -> Self {
         Self {
             reporter,
             queue,
@@ -162,7 +166,7 @@ impl<'a> ShardRecorder<'a> {
     /// Appends the shard's replication stream to the queue, until the chain ends or the queue is
     /// closed.
     pub fn run(&self) {
-        let (mut buffer, mut detached) = (vec![0; Frame::MAX_BYTES], Instant::now());
+        let (mut buffer, mut detached) = (vec![0; ReplicationFrame::MAX_BYTES], Instant::now());
         let mut last = String::new();
         while self.queue.state().is_recording() {
             let mut candidates = locked(&self.link).candidates.clone();

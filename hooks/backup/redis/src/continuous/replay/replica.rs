@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::manifest::Object;
-use midships_backup::source::Source;
+use midships_backup::manifest::BackupFile;
+use midships_backup::source::RestoreSource;
 use midships_client_redis::Information;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -42,8 +42,8 @@ fn unusable(error: io::Error) -> Problem {
 /// One shard's snapshot in the base backup from which a replay starts.
 #[derive(Clone, Copy)]
 pub(super) struct BaseShardSnapshot<'a> {
-    pub source: &'a Source,
-    pub object: &'a Object,
+    pub source: &'a RestoreSource,
+    pub object: &'a BackupFile,
     pub script: &'a ReplayScript,
     pub host: ServerLaunchMethod<'a>,
     pub settings: &'a [String],

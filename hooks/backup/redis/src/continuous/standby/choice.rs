@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use midships_backup::continuous::{BaseBackup, Chain};
-use midships_backup::manifest::Object;
+use midships_backup::continuous::{BaseBackup, LogChain};
+use midships_backup::manifest::BackupFile;
 use midships_client_redis::size::Size;
 use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, StandbyProblem};
 
@@ -17,7 +17,7 @@ const LIVE: i64 = 60_000_000;
 
 #[derive(Default)]
 pub(super) struct SelectedRecording<'a> {
-    pub chain: Option<&'a Arc<Chain>>,
+    pub chain: Option<&'a Arc<LogChain>>,
     /// The time in the recording up to which every shard must apply the log.
     pub goal: i64,
     /// Why the standby does not switch to a newer recording of the primary.
@@ -28,7 +28,7 @@ pub(super) struct SelectedRecording<'a> {
 
 /// The latest time that a standby may apply. The last writes before a demotion can arrive after the
 /// recording's last confirmed time (`through`).
-pub(super) fn end(chain: &Chain) -> i64 {
+pub(super) fn end(chain: &LogChain) -> i64 {
     if chain.head.site().is_complete() {
         chain.head.through.max(chain.head.last_frame)
     } else {
@@ -36,12 +36,12 @@ pub(super) fn end(chain: &Chain) -> i64 {
     }
 }
 
-pub(super) fn is_live(seen: &StandbyObservation, chain: &Chain) -> bool {
+pub(super) fn is_live(seen: &StandbyObservation, chain: &LogChain) -> bool {
     chain.head.ended.is_empty() && seen.now - chain.head.until < LIVE
 }
 
 /// The newest base backup from which the data at `time` can be rebuilt.
-pub(super) fn base_at(chain: &Chain, time: i64) -> Option<&BaseBackup> {
+pub(super) fn base_at(chain: &LogChain, time: i64) -> Option<&BaseBackup> {
     chain
         .bases
         .iter()
@@ -101,7 +101,7 @@ enum BaseBackupVerdict {
 ///
 /// Data is discarded without the user's consent only if the primary has not lost data, and the
 /// servers have no writes of their own or the primary's recording continues from those writes.
-fn check(seen: &StandbyObservation, chain: &Chain, base: &BaseBackup) -> BaseBackupVerdict {
+fn check(seen: &StandbyObservation, chain: &LogChain, base: &BaseBackup) -> BaseBackupVerdict {
     let held = seen.held();
     let best = |shard| {
         let all = seen
@@ -225,7 +225,7 @@ fn base_incompatibility(
     )
 }
 
-fn size_of(object: &Object) -> Size {
+fn size_of(object: &BackupFile) -> Size {
     let keys = object.items.unwrap_or(u64::from(u32::MAX));
     Size::new(
         keys,

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::continuous::{BaseBackup, Chain};
-use midships_backup::source::Source;
+use midships_backup::continuous::{BaseBackup, LogChain};
+use midships_backup::source::RestoreSource;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis::cluster_standby::Stream;
@@ -218,7 +218,7 @@ impl<'a> ReplicationLinkSession<'a> {
 
     /// Sends a base backup. The server drops its data only after the backup and the log that makes
     /// it consistent are verified, and the coordinator has allowed it.
-    fn load(&mut self, chain: &Chain, id: &str, base: &BaseBackup) -> Result<()> {
+    fn load(&mut self, chain: &LogChain, id: &str, base: &BaseBackup) -> Result<()> {
         let (identities, name) = (self.shared.identities(), &base.manifest.id);
         for number in base.first_segment()..chain.head.segments {
             let segment = self.shared.log.segment(chain, &identities, number)?;
@@ -230,7 +230,7 @@ impl<'a> ReplicationLinkSession<'a> {
                 break;
             }
         }
-        let source = Source::backup(&chain.base_store(), name, identities)?;
+        let source = RestoreSource::backup(&chain.base_store(), name, identities)?;
         let object = source
             .objects
             .get(self.member.shard)

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
-use midships_backup::continuous::{Chain, VerifiedSegment};
+use midships_backup::continuous::{LogChain, VerifiedSegment};
 
 use crate::threads::locked;
 
@@ -37,7 +37,7 @@ impl SegmentCache {
     /// Returns a segment, and prefetches the following ones for a sequential reader.
     pub fn segment(
         &self,
-        chain: &Chain,
+        chain: &LogChain,
         identities: &DecryptionKeys,
         number: u64,
     ) -> Result<Arc<VerifiedSegment>> {
@@ -46,7 +46,7 @@ impl SegmentCache {
 
     fn fetch(
         &self,
-        chain: &Chain,
+        chain: &LogChain,
         identities: &DecryptionKeys,
         number: u64,
         count: u64,
@@ -96,7 +96,7 @@ impl SegmentCache {
     /// Returns the segment's number and the time of the last such frame, or `first` without a time if there is none.
     pub fn locate(
         &self,
-        chain: &Chain,
+        chain: &LogChain,
         identities: &DecryptionKeys,
         shard: usize,
         offset: u64,

@@ -6,10 +6,10 @@ use midships_backup::Result;
 use midships_backup::continuous::now;
 use midships_client_redis::size::Size;
 use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, Status, Stream};
+use midships_model::redis::cluster_standby::{Record, StandbyStatus, Stream};
 
 use super::shared::{AppliedPosition, RecordingState, ReplicationLinkState, SharedState};
-use super::site::{Settings, StandbyEnvironment, StandbyServer};
+use super::site::{StandbyEnvironment, StandbyServer, StandbySettings};
 use crate::connection::Connection;
 use crate::threads::{self, locked};
 use crate::topology::PROBES;
@@ -126,11 +126,11 @@ pub(super) struct StandbyObservation<'a> {
     /// checks against data loss.
     pub approved: Option<&'a str>,
     /// The standby's status from the previous tick.
-    pub status: &'a Status,
+    pub status: &'a StandbyStatus,
 }
 
 impl<'a> StandbyObservation<'a> {
-    pub fn settings(&self) -> &'a Settings {
+    pub fn settings(&self) -> &'a StandbySettings {
         self.site.settings()
     }
 

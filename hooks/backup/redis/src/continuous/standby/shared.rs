@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use midships_backup::codec::DecryptionKeys;
-use midships_backup::continuous::{BaseBackup, Chain};
+use midships_backup::continuous::{BaseBackup, LogChain};
 use midships_engine::step::Problem;
 use midships_model::redis::other_site::Presence;
 
@@ -20,7 +20,7 @@ use crate::usage::detail;
 #[derive(Clone, Default)]
 pub(super) struct RecordingState {
     /// The primary's chains, oldest first.
-    pub chains: Vec<Arc<Chain>>,
+    pub chains: Vec<Arc<LogChain>>,
     pub presence: Option<Presence>,
     pub identities: DecryptionKeys,
     /// When the last successful listing of all chains began.
@@ -42,7 +42,7 @@ pub(super) fn offset_in(base: &BaseBackup, shard: usize) -> u64 {
 /// The coordinator's instructions for one tick to the threads that send data to the standby
 /// servers.
 pub(super) struct ReplicationInstructions {
-    pub chain: Arc<Chain>,
+    pub chain: Arc<LogChain>,
     /// The standby servers are sent the recorded writes up to this time.
     pub goal: i64,
     /// The servers whose data must be replaced, by member index, each with the base to load.
@@ -52,7 +52,7 @@ pub(super) struct ReplicationInstructions {
 }
 
 impl ReplicationInstructions {
-    pub fn new(chain: Arc<Chain>, goal: i64) -> Self {
+    pub fn new(chain: Arc<LogChain>, goal: i64) -> Self {
         Self {
             chain,
             goal,

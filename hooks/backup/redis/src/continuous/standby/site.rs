@@ -10,7 +10,7 @@ use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::store::Store;
 use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, Status};
+use midships_model::redis::cluster_standby::{Record, StandbyStatus};
 
 /// One server of the standby.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ impl StandbyServer {
 /// The standby's servers, the feeder's address and the replication timing.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Settings {
+pub struct StandbySettings {
     /// All servers of the standby.
     pub members: Vec<StandbyServer>,
     /// The host and port at which the servers reach the feeder, the process that acts as their
@@ -53,13 +53,13 @@ pub struct Settings {
     pub source: String,
     /// How far the standby deliberately lags behind the primary.
     pub delay: Duration,
-    /// See [`Status::configuration`].
+    /// See [`StandbyStatus::configuration`].
     pub configuration: String,
     /// The interval between two decisions of the coordinator. All waits are derived from it.
     pub tick: Duration,
 }
 
-impl Settings {
+impl StandbySettings {
     /// Settings without a delay.
     #[must_use]
     pub fn new(
@@ -97,7 +97,7 @@ impl<T: Read + Write> ReplicaConnection for T {}
 /// are called repeatedly, so that rotated credentials take effect.
 pub trait StandbyEnvironment: Sync {
     /// The standby's servers, the feeder's address and the replication timing.
-    fn settings(&self) -> &Settings;
+    fn settings(&self) -> &StandbySettings;
 
     /// The client for querying the servers. The servers must also authenticate to the feeder with its password.
     ///
@@ -125,7 +125,7 @@ pub trait StandbyEnvironment: Sync {
     fn record(&self) -> Option<Record>;
 
     /// Receives the status at each tick. It must not block.
-    fn report(&self, status: &Status);
+    fn report(&self, status: &StandbyStatus);
 
     /// Whether the process is shutting down, so that the feeder must stop.
     fn is_stopping(&self) -> bool;

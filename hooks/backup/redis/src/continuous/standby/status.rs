@@ -1,8 +1,8 @@
 //! Describes the standby, and names the most important reason why it is not a current copy.
 
-use midships_backup::continuous::{Chain, RecordingDirectory, shown};
+use midships_backup::continuous::{LogChain, RecordingDirectory, shown};
 use midships_engine::step::Problem;
-use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Status};
+use midships_model::redis::cluster_standby::{Cause, StandbyProblem, StandbyStatus};
 use midships_model::redis::other_site::CHECK_SOURCE;
 
 use super::choice::{SelectedRecording, end, is_live};
@@ -23,8 +23,8 @@ pub(super) fn of(
     seen: &StandbyObservation,
     choice: &SelectedRecording,
     plan: Option<&ReplicationInstructions>,
-) -> Status {
-    let mut status = Status::default();
+) -> StandbyStatus {
+    let mut status = StandbyStatus::default();
     status
         .configuration
         .clone_from(&seen.settings().configuration);
@@ -202,7 +202,7 @@ pub(super) fn without_chain(seen: &StandbyObservation) -> StandbyProblem {
 }
 
 /// Why the recording cannot be sent to a standby server.
-pub(super) fn failure(seen: &StandbyObservation, chain: &Chain) -> Option<StandbyProblem> {
+pub(super) fn failure(seen: &StandbyObservation, chain: &LogChain) -> Option<StandbyProblem> {
     let (server, problem) = seen
         .servers
         .iter()
@@ -256,7 +256,7 @@ pub(super) fn diverged(seen: &StandbyObservation) -> Option<StandbyProblem> {
     ))
 }
 
-fn ended(seen: &StandbyObservation, chain: &Chain) -> Option<StandbyProblem> {
+fn ended(seen: &StandbyObservation, chain: &LogChain) -> Option<StandbyProblem> {
     let (start, _) = chain.window()?;
     if start > seen.delayed()
         && RecordingDirectory::start_of(&chain.id)

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use jiff::Timestamp;
-use midships_backup::continuous::{Chain, shown};
+use midships_backup::continuous::{LogChain, shown};
 use midships_engine::step::Problem;
 use midships_model::redis::cluster_standby::{Cause, StandbyProblem, Stop, StopResponse};
 use midships_model::redis::other_site::{self, Following};
@@ -173,7 +173,7 @@ fn check_demoted(
 ) -> Result<(), StandbyProblem> {
     let recording = seen.recording;
     let newest = recording.chains.last();
-    let is_whole = |chain: &Chain| {
+    let is_whole = |chain: &LogChain| {
         newest.is_some_and(|it| it.id == chain.id) && chain.head.site().is_complete()
     };
     let following = match choice.chain {
@@ -213,7 +213,7 @@ fn check_demoted(
 
 fn check_time(
     seen: &StandbyObservation,
-    chain: &Chain,
+    chain: &LogChain,
     time: i64,
     choice: &SelectedRecording,
 ) -> Result<(), StandbyProblem> {

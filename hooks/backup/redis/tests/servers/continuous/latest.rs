@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use midships_backup::catalog::Catalog;
+use midships_backup::catalog::BackupCatalog;
 use midships_backup_redis::backup;
 use midships_backup_redis::continuous::history::Search;
 use midships_backup_redis::continuous::point::RecoveryTarget;
@@ -53,7 +53,7 @@ fn latest_is_refused_after_the_data_was_lost() {
     let destination = recorder.site.destination().unwrap();
     in_task(|control| backup::create(control, &servers(&[&server]), &destination, Duration::ZERO))
         .unwrap();
-    let catalog = Catalog::read(&destination.store).unwrap();
+    let catalog = BackupCatalog::read(&destination.store).unwrap();
     assert!(
         recorder
             .recording()

@@ -11,14 +11,14 @@ use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::codec::{DecryptionKeys, Encoding};
 use midships_backup::continuous::now;
-use midships_backup::draft::Destination;
+use midships_backup::draft::BackupDestination;
 use midships_backup::store::Store;
 use midships_backup_redis::ServerEndpoints;
-use midships_backup_redis::continuous::Recording;
+use midships_backup_redis::continuous::ContinuousBackup;
 use midships_backup_redis::continuous::point::RecoveryTarget;
-use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
+use midships_backup_redis::continuous::recorder::{self, RecorderLimits, RecordingStatus, Site};
 use midships_backup_redis::continuous::replay::{ReplayEnvironment, ReplayOptions, ReplayedBackup};
-use midships_backup_redis::drill::Release;
+use midships_backup_redis::drill::RestoreDrillTarget;
 use midships_backup_redis::restore::OverwritePolicy::Never;
 use midships_model::redis::cluster_standby::Record;
 use tempfile::TempDir;
@@ -27,15 +27,15 @@ use crate::support::{Server, in_task, major, program, restore, servers, until};
 
 pub struct Surroundings {
     servers: ServerEndpoints,
-    settings: Settings,
-    pub destination: Mutex<Destination>,
-    pub status: Mutex<Status>,
+    settings: RecorderLimits,
+    pub destination: Mutex<BackupDestination>,
+    pub status: Mutex<RecordingStatus>,
     pub record: Mutex<Record>,
     is_stopping: AtomicBool,
 }
 
 impl Site for Surroundings {
-    fn settings(&self) -> &Settings {
+    fn settings(&self) -> &RecorderLimits {
         &self.settings
     }
 
@@ -43,7 +43,7 @@ impl Site for Surroundings {
         Ok(self.servers.clone())
     }
 
-    fn destination(&self) -> Result<Destination> {
+    fn destination(&self) -> Result<BackupDestination> {
         Ok(self.destination.lock().unwrap().clone())
     }
 
@@ -55,7 +55,7 @@ impl Site for Surroundings {
         self.is_stopping.load(Ordering::Relaxed)
     }
 
-    fn report(&self, status: &Status) {
+    fn report(&self, status: &RecordingStatus) {
         self.status.lock().unwrap().clone_from(status);
     }
 }
@@ -67,7 +67,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    pub fn start(list: &[&Server], choose: impl FnOnce(&mut Settings)) -> Self {
+    pub fn start(list: &[&Server], choose: impl FnOnce(&mut RecorderLimits)) -> Self {
         assert!(
             major() >= 7,
             "recording needs version 7.0; set MIDSHIPS_REDIS_SERVER, or pass `--skip continuous`"
@@ -75,10 +75,11 @@ impl Recorder {
         let directory = tempfile::tempdir().unwrap();
         std::fs::create_dir(directory.path().join("up")).unwrap();
         std::fs::write(directory.path().join("down"), "").unwrap();
-        let mut settings = Settings::new(directory.path().to_owned(), |line| println!("{line}"));
+        let mut settings =
+            RecorderLimits::new(directory.path().to_owned(), |line| println!("{line}"));
         settings.tick = Duration::from_millis(100);
         choose(&mut settings);
-        let destination = Destination {
+        let destination = BackupDestination {
             store: Store::directory(directory.path())
                 .unwrap()
                 .child("store/release"),
@@ -178,8 +179,8 @@ impl Recorder {
         )
     }
 
-    pub fn recording(&self) -> Recording {
-        Recording::read(
+    pub fn recording(&self) -> ContinuousBackup {
+        ContinuousBackup::read(
             &self.site.destination().unwrap().store,
             DecryptionKeys::default(),
         )
@@ -201,7 +202,7 @@ impl Recorder {
         let workshop = ReplayEnvironment {
             program: Path::new(&program),
             scratch: self.directory.path(),
-            release: configuration.map(|text| Release::new(text, 1)),
+            release: configuration.map(|text| RestoreDrillTarget::new(text, 1)),
         };
         in_task(|control| {
             recording.replay_with(

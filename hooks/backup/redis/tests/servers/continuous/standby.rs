@@ -9,7 +9,9 @@ use std::time::Duration;
 use midships_backup::continuous::now;
 use midships_client_redis::site_role::{RoleChangeCommand, give};
 use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{ANY_CHAIN, Cause, Dataset, FEEDER_PORT, FIRST_FENCE};
+use midships_model::redis::cluster_standby::{
+    ANY_CHAIN, Cause, FEEDER_PORT, FIRST_FENCE, SiteDataset,
+};
 
 use self::pair::Pair;
 use super::recorder::Recorder;
@@ -325,7 +327,7 @@ fn a_demotion_is_canceled_only_while_the_other_site_reports_that_it_is_a_standby
     let mut pair = Pair::new(2, 1, Duration::ZERO, HOUR);
     pair.recorder.stop();
     drop(std::fs::remove_dir_all(pair.recorder.chains()));
-    pair.site.record.lock().unwrap().handover = Some(Dataset::default());
+    pair.site.record.lock().unwrap().handover = Some(SiteDataset::default());
     pair.resume();
     assert_eq!(
         pair.await_trouble("cannot follow the other one").cause,

@@ -5,9 +5,9 @@ use std::io;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Instant;
 
-use super::reporter::Settings;
+use super::reporter::RecorderLimits;
 use super::schedule::UploadSchedule;
-use crate::continuous::{Frame, RecordingMetadata, SegmentBuffer, now};
+use crate::continuous::{RecordingMetadata, ReplicationFrame, SegmentBuffer, now};
 use crate::waiting::locked;
 
 /// While uploads lag, a segment grows to this size before it is sealed. That limits the number of
@@ -69,7 +69,7 @@ impl QueueState {
         let open = self.open.as_mut().filter(|_| self.head.ended.is_empty())?;
         let before = open.bytes();
         let time = now().max(self.head.last_frame.max(self.head.until) + 1);
-        if let Err(error) = open.push(Frame {
+        if let Err(error) = open.push(ReplicationFrame {
             shard,
             time,
             offset,
@@ -123,14 +123,14 @@ impl QueueState {
 
 /// A bounded buffer of segments on local disk.
 #[derive(Debug)]
-pub struct Queue {
-    settings: Settings,
+pub struct SegmentQueue {
+    settings: RecorderLimits,
     state: Mutex<QueueState>,
 }
 
-impl Queue {
+impl SegmentQueue {
     pub(super) fn new(
-        settings: &Settings,
+        settings: &RecorderLimits,
         head: RecordingMetadata,
         ready: Option<i64>,
     ) -> io::Result<Self> {

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use midships_model::manifest::values::Continuous;
+use midships_model::manifest::values::ContinuousBackupSettings;
 
 use crate::Result;
-use crate::continuous::{Gap, Timeline};
-use crate::draft::Destination;
+use crate::continuous::{RecordingTimeline, UnrestorablePeriod};
+use crate::draft::BackupDestination;
 use crate::waiting::locked;
 
 /// The suffix of a gap's cause when a backup was restored into empty servers.
@@ -23,7 +23,7 @@ const TICK_SECONDS: u32 = 3;
 /// The recorder's limits.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Settings {
+pub struct RecorderLimits {
     /// The local directory that buffers segments until they are uploaded.
     pub directory: PathBuf,
     /// The size limit of that buffer, in bytes.
@@ -42,16 +42,16 @@ pub struct Settings {
     is_write_once: bool,
 }
 
-impl Settings {
+impl RecorderLimits {
     /// The settings for the default values of `backup.continuous`.
     #[must_use]
     pub fn new(directory: PathBuf, log: fn(&str)) -> Self {
-        Self::of(&Continuous::default(), directory, log)
+        Self::of(&ContinuousBackupSettings::default(), directory, log)
     }
 
     /// The settings for the values of `backup.continuous`.
     #[must_use]
-    pub fn of(values: &Continuous, directory: PathBuf, log: fn(&str)) -> Self {
+    pub fn of(values: &ContinuousBackupSettings, directory: PathBuf, log: fn(&str)) -> Self {
         Self {
             directory,
             buffer_bytes: u64::from(values.buffer_megabytes) << 20,
@@ -79,11 +79,11 @@ impl Settings {
 /// The state of the recording.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
-pub struct Status {
+pub struct RecordingStatus {
     /// The latest time that can be restored, in Unix microseconds.
     pub recoverable: Option<i64>,
     /// The newest period that cannot be restored.
-    pub gap: Option<Gap>,
+    pub gap: Option<UnrestorablePeriod>,
     /// The current problems, by the activity that is failing.
     pub problems: BTreeMap<&'static str, String>,
     pub(super) handover: RoleChangeProgress,
@@ -93,15 +93,15 @@ pub struct Status {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct RoleChangeProgress {
-    /// See [`Status::drained`].
+    /// See [`RecordingStatus::drained`].
     pub drained: Option<(u64, String)>,
-    /// See [`Status::sealed`].
+    /// See [`RecordingStatus::sealed`].
     pub sealed: Option<String>,
-    /// See [`Status::announced`].
+    /// See [`RecordingStatus::announced`].
     pub announced: Option<u64>,
 }
 
-impl Status {
+impl RecordingStatus {
     /// Mutable access to the progress of a role change.
     pub fn handover_mut(&mut self) -> &mut RoleChangeProgress {
         &mut self.handover
@@ -136,28 +136,28 @@ impl Status {
 /// credentials.
 pub trait RecorderHost: Sync + Send {
     /// The recorder's limits and intervals.
-    fn settings(&self) -> &Settings;
+    fn settings(&self) -> &RecorderLimits;
 
     /// The release's directory and the encoding.
     ///
     /// # Errors
     /// When the store cannot be opened.
-    fn destination(&self) -> Result<Destination>;
+    fn destination(&self) -> Result<BackupDestination>;
 
     /// Whether the recorder must upload its buffered segments and return.
     fn is_stopping(&self) -> bool;
 
     /// Receives each new status. It must not block.
-    fn report(&self, status: &Status);
+    fn report(&self, status: &RecordingStatus);
 }
 
 /// Holds the status that a recorder's threads share, and reports each change to the host.
-pub struct Reporter<'a> {
+pub struct StatusReporter<'a> {
     host: Box<dyn RecorderHost + 'a>,
-    status: Mutex<Status>,
+    status: Mutex<RecordingStatus>,
 }
 
-impl<'a> Reporter<'a> {
+impl<'a> StatusReporter<'a> {
     /// Starts with an empty status.
     pub fn new(host: impl RecorderHost + 'a) -> Self {
         Self {
@@ -167,7 +167,7 @@ impl<'a> Reporter<'a> {
     }
 
     /// See [`RecorderHost::settings`].
-    pub fn settings(&self) -> &Settings {
+    pub fn settings(&self) -> &RecorderLimits {
         self.host.settings()
     }
 
@@ -180,9 +180,9 @@ impl<'a> Reporter<'a> {
     ///
     /// # Errors
     /// When the store cannot be opened.
-    pub fn destination(&self) -> Result<Destination> {
+    pub fn destination(&self) -> Result<BackupDestination> {
         let destination = self.host.destination()?;
-        Ok(Destination {
+        Ok(BackupDestination {
             store: destination.store.uploading_at_most(PARTS_IN_FLIGHT),
             ..destination
         })
@@ -194,7 +194,7 @@ impl<'a> Reporter<'a> {
     }
 
     /// Changes the status, and reports it.
-    pub fn update(&self, change: impl FnOnce(&mut Status)) {
+    pub fn update(&self, change: impl FnOnce(&mut RecordingStatus)) {
         let mut status = locked(&self.status);
         change(&mut status);
         self.host.report(&status);
@@ -218,8 +218,8 @@ impl<'a> Reporter<'a> {
 
     /// Updates the status with the newest recovery window and gap in the store. Ignores a gap that
     /// a restore into an unused release caused.
-    pub fn timeline(&self, timeline: &Timeline) {
-        let is_expected = |gap: &Gap| {
+    pub fn timeline(&self, timeline: &RecordingTimeline) {
+        let is_expected = |gap: &UnrestorablePeriod| {
             let mut windows = timeline.windows();
             gap.cause.ends_with(RESTORED)
                 && windows.any(|(chain, (_, to))| {

@@ -5,8 +5,8 @@
 
 use std::time::{Duration, Instant};
 
-use super::reporter::Settings;
-use crate::continuous::{RecordingMetadata, SiteState};
+use super::reporter::RecorderLimits;
+use crate::continuous::{CrossSiteRecordingState, RecordingMetadata};
 
 /// The ticks (polling intervals) between uploads while there are no writes. By default that is 30
 /// seconds, well below the age at which the alert and `doctor` report a stale recording.
@@ -29,12 +29,12 @@ pub(super) struct UploadSchedule {
 struct SealedSegment {
     time: Instant,
     through: i64,
-    site: SiteState,
+    site: CrossSiteRecordingState,
     ready: Option<i64>,
 }
 
 impl UploadSchedule {
-    pub fn new(settings: &Settings) -> Self {
+    pub fn new(settings: &RecorderLimits) -> Self {
         Self {
             tick: settings.tick,
             interval_ticks: settings.interval_ticks,
@@ -111,7 +111,7 @@ mod tests {
         slots: Option<&str>,
         writes: &dyn Fn(u32) -> bool,
     ) -> Vec<(u32, RecordingMetadata)> {
-        let mut settings = Settings::new(".".into(), |_| ());
+        let mut settings = RecorderLimits::new(".".into(), |_| ());
         settings.interval_ticks = seconds / 3;
         let (mut schedule, start, mut head) = (
             UploadSchedule::new(&settings),

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use midships_engine::task::Control;
 
-use super::writer::Writer;
+use super::writer::LogChainWriter;
 use crate::Result;
 use crate::continuous::{RecordingDirectory, RecordingMetadata, SegmentBuffer};
-use crate::draft::Destination;
+use crate::draft::BackupDestination;
 
 const POLL: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(1);
 
-impl Writer<'_> {
+impl LogChainWriter<'_> {
     /// Uploads segments until the queue is closed and empty.
     pub fn upload(&self, control: &Control) {
         let mut destination = None;
@@ -62,7 +62,7 @@ impl Writer<'_> {
     fn store(
         &self,
         control: &Control,
-        kept: &mut Option<Destination>,
+        kept: &mut Option<BackupDestination>,
         buffer: &SegmentBuffer,
         head: &RecordingMetadata,
     ) -> Result<bool> {

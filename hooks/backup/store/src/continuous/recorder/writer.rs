@@ -7,12 +7,12 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::pacing::{FullCopyBackoff, microseconds};
-use super::queue::Queue;
-use super::reporter::Reporter;
+use super::queue::SegmentQueue;
+use super::reporter::StatusReporter;
 use crate::Result;
 use crate::continuous::{FORMAT, RecordingDirectory, RecordingMetadata, WRITE_ONCE_FORMAT, now};
-use crate::draft::{BackupWriter, Destination};
-use crate::manifest::{Contents, Manifest};
+use crate::draft::{BackupDestination, BackupWriter};
+use crate::manifest::{BackupContents, Manifest};
 use crate::waiting::poll;
 
 const TRIM_RETRY: Duration = Duration::from_mins(10);
@@ -25,11 +25,11 @@ pub struct RetentionSchedule {
 }
 
 /// One recorder process's handle for appending to a chain.
-pub struct Writer<'a> {
+pub struct LogChainWriter<'a> {
     /// Receives the status and the log lines.
-    pub reporter: &'a Reporter<'a>,
+    pub reporter: &'a StatusReporter<'a>,
     /// The segments that are not in the store yet.
-    pub queue: Queue,
+    pub queue: SegmentQueue,
     /// The time of the newest base backup that an earlier recorder process stored in this
     /// recording.
     pub newest_base: Option<i64>,
@@ -38,12 +38,12 @@ pub struct Writer<'a> {
     pub(super) predecessor: String,
 }
 
-impl<'a> Writer<'a> {
+impl<'a> LogChainWriter<'a> {
     /// Starts a new chain (an uninterrupted recording).
     ///
     /// # Errors
     /// When the local disk fails.
-    pub fn begin(reporter: &'a Reporter, mut head: RecordingMetadata) -> Result<Self> {
+    pub fn begin(reporter: &'a StatusReporter, mut head: RecordingMetadata) -> Result<Self> {
         head.format = if reporter.settings().is_write_once() {
             WRITE_ONCE_FORMAT
         } else {
@@ -62,7 +62,10 @@ impl<'a> Writer<'a> {
     ///
     /// # Errors
     /// When the store or the local disk fails.
-    pub fn resume(reporter: &'a Reporter, pacing: &mut FullCopyBackoff) -> Result<Option<Self>> {
+    pub fn resume(
+        reporter: &'a StatusReporter,
+        pacing: &mut FullCopyBackoff,
+    ) -> Result<Option<Self>> {
         let destination = reporter.destination()?;
         let mut timeline = RecordingDirectory::beside(&destination.store)?.timeline()?;
         reporter.timeline(&timeline);
@@ -114,14 +117,14 @@ impl<'a> Writer<'a> {
     }
 
     fn new(
-        reporter: &'a Reporter,
+        reporter: &'a StatusReporter,
         chain: String,
         mut head: RecordingMetadata,
         bases: &[i64],
     ) -> Result<Self> {
         let settings = reporter.settings();
         let predecessor = std::mem::replace(&mut head.writer, RecordingDirectory::new_id());
-        let queue = Queue::new(settings, head, bases.first().copied()).map_err(|error| {
+        let queue = SegmentQueue::new(settings, head, bases.first().copied()).map_err(|error| {
             Problem::new(
                 settings.directory.display(),
                 error,
@@ -193,13 +196,13 @@ impl<'a> Writer<'a> {
     pub fn create_base(
         &self,
         control: &Control,
-        produce: &dyn Fn(&BackupWriter) -> Result<Contents>,
+        produce: &dyn Fn(&BackupWriter) -> Result<BackupContents>,
     ) -> Result<Manifest> {
         let destination = self.reporter.destination()?;
         let store = RecordingDirectory::beside(&destination.store)?
             .chain(&self.chain)
             .base_store();
-        let manifest = Destination {
+        let manifest = BackupDestination {
             store,
             ..destination
         }

@@ -1,9 +1,9 @@
 //! Interprets the status and Events of a probe pod, to predict whether the real pod would start.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
-use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::diagnosis::PodStartProblem;
 
-use super::pods::Replacement;
+use super::pods::ReplacementPod;
 use crate::checks::quota;
 use crate::objects::{condition, is_scaling_up, spec};
 
@@ -15,7 +15,7 @@ pub enum ProbeOutcome {
     /// The probe is inconclusive, for the given reason.
     Unknown(String),
     /// The real pod would fail the stage.
-    No(Finding),
+    No(PodStartProblem),
 }
 
 /// The former name of [`ProbeOutcome`].
@@ -26,7 +26,7 @@ impl ProbeOutcome {
     /// gave.
     #[must_use]
     pub fn no(reason: &str, message: &str) -> Self {
-        Self::No(Finding {
+        Self::No(PodStartProblem {
             object: String::new(),
             reason: reason.to_owned(),
             message: message.chars().take(600).collect(),
@@ -57,7 +57,7 @@ fn is_rejected_for_everyone(message: &str) -> bool {
 /// `may_raise_quota` if they may also change a quota.
 #[must_use]
 pub fn admission(
-    new: &Replacement<'_>,
+    new: &ReplacementPod<'_>,
     message: &str,
     is_early: bool,
     may_raise_quota: bool,
@@ -174,7 +174,7 @@ mod tests {
 
     #[test]
     fn a_rejection_counts_unless_the_apply_or_the_job_may_explain_it() {
-        let new = Replacement {
+        let new = ReplacementPod {
             component: String::new(),
             template: Pod::default(),
             current: None,

@@ -12,7 +12,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use midships_model::fields::quantity::thousandths;
 
 use crate::checks::quota::{self, ResourceAmounts, total};
-use crate::objects::{Object, spec};
+use crate::objects::{ObjectMetadataAccess, spec};
 
 /// The smallest limits with which the container runtime gets as far as trying to run the probe's
 /// command.
@@ -20,7 +20,7 @@ const MINIMUM_LIMITS: [(&str, u128); 2] = [("cpu", 100), ("memory", 32_000 << 20
 
 /// A server pod that is about to be created, with the pod that it replaces.
 #[derive(Clone, Debug)]
-pub struct Replacement<'a> {
+pub struct ReplacementPod<'a> {
     /// The chart component, such as `server` or `broker`.
     pub component: String,
     /// The pod that the new template describes.
@@ -133,7 +133,7 @@ pub fn complete(template: &Pod) -> Pod {
     pod
 }
 
-impl Replacement<'_> {
+impl ReplacementPod<'_> {
     /// Returns the quota usage that is released before the new pod is created.
     pub(crate) fn freed(&self) -> ResourceAmounts {
         quota::of_pods(self.removed.iter().copied().chain(self.old))
@@ -394,8 +394,8 @@ mod tests {
         }))
     }
 
-    fn replacing(old: &Pod, template: Pod) -> Replacement<'_> {
-        Replacement {
+    fn replacing(old: &Pod, template: Pod) -> ReplacementPod<'_> {
+        ReplacementPod {
             component: "server".to_owned(),
             template,
             current: None,

@@ -1,6 +1,6 @@
 //! The promotion of a standby whose master midships does not manage.
 
-use midships_model::redis::takeover::{SourceWrites, Takeover};
+use midships_model::redis::takeover::{SourceWritePolicy, TakeoverSettings};
 
 use super::*;
 
@@ -18,8 +18,8 @@ fn start() -> TwoSiteSimulation {
     sites.with(REMOTE, |one| one.extra = "slave0:ip=127.0.0.1,port=1,state=online\nslave1:ip=remote-replica,port=6379,state=online")
 }
 
-fn cutover(writes: SourceWrites) -> Desired {
-    let (mut desired, mut takeover) = (wanted(Primary, false), Takeover::default());
+fn cutover(writes: SourceWritePolicy) -> DesiredRelease {
+    let (mut desired, mut takeover) = (wanted(Primary, false), TakeoverSettings::default());
     (takeover.enabled, takeover.source_writes) = (true, writes);
     desired.requirements.takeover = Some(takeover);
     desired
@@ -31,7 +31,7 @@ fn fenced(sites: &TwoSiteSimulation) -> [bool; 2] {
 
 #[test]
 fn a_takeover_survives_crashes_without_loss() {
-    let desired = cutover(SourceWrites::Stop);
+    let desired = cutover(SourceWritePolicy::Stop);
     for run in [OperationTrigger::Before, OperationTrigger::Scheduled] {
         let (outcome, end) = start().run(desired.clone(), run);
         assert_eq!(
@@ -61,8 +61,11 @@ fn a_takeover_survives_crashes_without_loss() {
 
 #[test]
 fn an_unsafe_takeover_is_refused_before_the_source_changes() {
-    start().assert_refuses(&cutover(SourceWrites::Continue), "takeover.sourceWrites");
-    let mut restart = cutover(SourceWrites::Stop);
+    start().assert_refuses(
+        &cutover(SourceWritePolicy::Continue),
+        "takeover.sourceWrites",
+    );
+    let mut restart = cutover(SourceWritePolicy::Stop);
     restart.requirements.templates = [("server".to_owned(), "new".to_owned())].into();
     start().assert_refuses(&restart, "rolling restart");
     let own = local(1);
@@ -80,7 +83,7 @@ fn an_unsafe_takeover_is_refused_before_the_source_changes() {
     ] {
         start()
             .with(address, |one| one.extra = extra)
-            .assert_refuses(&cutover(SourceWrites::Stop), text);
+            .assert_refuses(&cutover(SourceWritePolicy::Stop), text);
     }
 }
 
@@ -103,7 +106,7 @@ fn the_source_accepts_writes_again_if_the_copy_differs() {
             "has 2 keys in database 3",
         ),
     ] {
-        let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
+        let (outcome, end) = sites.run(cutover(SourceWritePolicy::Stop), OperationTrigger::After);
         assert!(
             matches!(&outcome, Outcome::Unwound(it) if it.why.contains(text)),
             "{outcome}"
@@ -121,7 +124,8 @@ fn a_midships_source_gets_a_probe_period_to_record_its_fence_or_the_removal() {
         let [foreign, midships] = ["", "config_file:/run/redis/redis.conf"].map(|extra| {
             let mut sites = start().with(REPLICA, |one| one.extra = extra);
             sites.is_stalled = is_stalled;
-            let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
+            let (outcome, end) =
+                sites.run(cutover(SourceWritePolicy::Stop), OperationTrigger::After);
             assert_eq!(fenced(&end), [!is_stalled; 2], "{outcome}");
             end.now
         });
@@ -131,7 +135,7 @@ fn a_midships_source_gets_a_probe_period_to_record_its_fence_or_the_removal() {
 
 #[test]
 fn stopped_clients_are_verified_without_changing_the_source() {
-    let desired = cutover(SourceWrites::AlreadyStopped);
+    let desired = cutover(SourceWritePolicy::AlreadyStopped);
     let (outcome, end) = start().run(desired.clone(), OperationTrigger::After);
     assert!(
         outcome.to_string().contains("stop its clients"),
@@ -156,7 +160,7 @@ fn the_master_is_found_through_its_replica() {
             one.master = Some("remote-replica".to_owned());
         });
     }
-    let (outcome, end) = sites.run(cutover(SourceWrites::Stop), OperationTrigger::After);
+    let (outcome, end) = sites.run(cutover(SourceWritePolicy::Stop), OperationTrigger::After);
     assert_eq!(
         (end.writable(), fenced(&end)),
         (vec![local(0)], [true; 2]),

@@ -3,7 +3,9 @@
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_model::redis::cluster_standby::{Cause, STATUS, StandbyProblem, Status, StopResponse};
+use midships_model::redis::cluster_standby::{
+    Cause, STATUS, StandbyProblem, StandbyStatus, StopResponse,
+};
 use midships_model::redis::other_site::{self, Following, Presence};
 use midships_operations_redis::cluster_standby::SiteCommand;
 use midships_operations_redis::{Answer, Query};
@@ -129,7 +131,7 @@ impl Pair {
             }
         };
         let site = &mut self.sites[own];
-        let (record, now, mut status) = (site.record(), site.now, Status::default());
+        let (record, now, mut status) = (site.record(), site.now, StandbyStatus::default());
         let is_fed = site.servers.iter().any(|it| it.is_fed);
         let handover = record.handover.as_ref().map(|it| &it.chain);
         // Data that no feeder has sent is replaced only by a chain that continues it.

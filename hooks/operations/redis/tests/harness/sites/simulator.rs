@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::inventory::ReleaseInventory;
 use midships_client_kubernetes::{self as kubernetes, ConfigMap, StatefulSet};
 use midships_client_redis::site_role::RoleChangeCommand;
 use midships_client_redis::{self as redis, Information, Request, SLOTS, Slots};
@@ -10,11 +10,12 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::redis::cluster_standby::{
-    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, StandbyProblem, Status, StopResponse, Stream,
+    ANNOUNCED, Cause, DRAINED, Record, SEALED, STATUS, StandbyProblem, StandbyStatus, StopResponse,
+    Stream,
 };
 use midships_model::redis::other_site::Presence;
 use midships_operations_redis::cluster_standby::SiteCommand;
-use midships_operations_redis::{Answer, Command, Desired, Query, layout};
+use midships_operations_redis::{Answer, Command, DesiredRelease, Query, layout};
 
 pub const CHAIN: &str = "20260131T020000Z-0013fa";
 pub const TICK: u64 = 500;
@@ -90,7 +91,7 @@ fn silent(why: &str) -> Unanswered {
 }
 
 impl Site {
-    fn new(desired: &Desired) -> Self {
+    fn new(desired: &DesiredRelease) -> Self {
         let servers = desired.shards.iter().flat_map(|shard| {
             shard.servers.iter().map(|it| Server {
                 pod: it.pod.clone(),
@@ -128,7 +129,7 @@ impl Site {
     }
 
     /// A cluster whose clients keep writing.
-    pub fn primary(desired: &Desired) -> Self {
+    pub fn primary(desired: &DesiredRelease) -> Self {
         let mut site = Self::new(desired);
         let (layout, all) = (site.layout.clone(), 0..site.servers.len());
         for server in &mut site.servers {
@@ -142,7 +143,7 @@ impl Site {
     }
 
     /// A standby that has yet to apply the last writes.
-    pub fn standby(desired: &Desired) -> Self {
+    pub fn standby(desired: &DesiredRelease) -> Self {
         let mut site = Self::new(desired);
         site.has_feeder = true;
         for server in &mut site.servers {
@@ -303,7 +304,7 @@ impl Site {
     }
 
     fn feed(&mut self) {
-        let (record, mut status) = (self.record(), Status::default());
+        let (record, mut status) = (self.record(), StandbyStatus::default());
         let is_fed = self.servers.iter().any(|it| it.is_fed);
         let is_accepted =
             !self.declines || record.accepted.as_deref().is_some_and(|it| it != "used");
@@ -609,7 +610,7 @@ impl Simulation for Site {
             Query::Kubernetes(kubernetes::Query::StatefulSets { .. }) => {
                 Answer::Kubernetes(kubernetes::Answer::StatefulSets(self.stateful_sets()))
             }
-            Query::Inventory(_) => Answer::Inventory(Inventory::default()),
+            Query::Inventory(_) => Answer::Inventory(ReleaseInventory::default()),
             Query::Redis {
                 address,
                 request: Request::Nodes,

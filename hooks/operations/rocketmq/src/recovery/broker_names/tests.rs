@@ -2,13 +2,13 @@
 
 use crate::desired::Phase;
 use crate::recovery::{RecoveryOperation, RecoveryTask};
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{desired, version};
 use crate::surveying::{nothing, refusal, surveyed};
 
 #[test]
 fn only_an_upgrade_that_adds_a_taken_name_is_refused() {
-    let mut cluster = Cluster::standing(&desired(2, 1, 1, true), version("5.4.0"));
+    let mut cluster = SimulatedCluster::standing(&desired(2, 1, 1, true), version("5.4.0"));
     cluster.register_stranger("shop-rocketmq-broker-2");
     let check = |groups| {
         RecoveryOperation::new(

@@ -4,11 +4,11 @@
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::step::PlanningOutcome;
 
-use super::helm::{Helm, master, values};
+use super::helm::{SimulatedHelm, master, values};
 use super::platform::ResourceShortage;
 use crate::Phase;
 use crate::remove_brokers::RemoveBrokers;
-use crate::simulation::Cluster;
+use crate::simulation::SimulatedCluster;
 use crate::simulation::scenario::{with_name_server_template, with_size, with_template};
 use crate::surveying::{assessed, surveyed};
 
@@ -22,7 +22,7 @@ fn assert_fails(result: Result<(), String>, text: &str) {
 #[test]
 fn an_install_succeeds_whichever_of_its_pods_start_late() {
     for late in 0..1 << 6 {
-        let mut helm = Helm::new(ResourceShortage::Nodes);
+        let mut helm = SimulatedHelm::new(ResourceShortage::Nodes);
         helm.meanwhile(|platform| {
             platform.delays = (0..6).map(|pod| (late >> pod & 1) * 9_000).collect();
         });
@@ -34,7 +34,7 @@ fn an_install_succeeds_whichever_of_its_pods_start_late() {
 #[test]
 fn bad_value_way_out() {
     let good = values(1, 1, 0);
-    let mut helm = Helm::serving(ResourceShortage::Nodes, &good);
+    let mut helm = SimulatedHelm::serving(ResourceShortage::Nodes, &good);
     helm.deadline = 300;
     assert!(
         helm.upgrade(&with_template(good.clone(), "crashing", "5.4.0"))
@@ -46,7 +46,7 @@ fn bad_value_way_out() {
 
 #[test]
 fn rollback_undoes_a_crashing_version_with_larger_volumes_and_more_name_servers() {
-    let mut helm = Helm::serving(ResourceShortage::Nodes, &values(1, 1, 0));
+    let mut helm = SimulatedHelm::serving(ResourceShortage::Nodes, &values(1, 1, 0));
     helm.deadline = 400;
     let bad = with_name_server_template(with_template(values(2, 1, 0), "crashing", "5.5.0"), "n2");
     assert!(helm.upgrade(&with_size(bad, 20_480, 2)).is_err());
@@ -61,7 +61,7 @@ fn members_that_never_started_are_removed() {
         ResourceShortage::Nodes,
         ResourceShortage::Storage,
     ] {
-        let mut helm = Helm::serving(shortage, &values(2, 2, 1));
+        let mut helm = SimulatedHelm::serving(shortage, &values(2, 2, 1));
         for rolls_back in [true, false] {
             assert_fails(helm.upgrade(&values(3, 3, 2)), "name-server-2");
             if rolls_back {
@@ -77,7 +77,7 @@ fn members_that_never_started_are_removed() {
 
 #[test]
 fn a_broker_that_helm_forgot_is_drained_and_deleted() {
-    let mut helm = Helm::serving(ResourceShortage::Nodes, &values(2, 1, 0));
+    let mut helm = SimulatedHelm::serving(ResourceShortage::Nodes, &values(2, 1, 0));
     assert!(helm.upgrade(&values(3, 2, 1)).is_err());
     helm.upgrade(&values(2, 1, 0)).unwrap();
     helm.assert_healthy();
@@ -85,7 +85,7 @@ fn a_broker_that_helm_forgot_is_drained_and_deleted() {
 
 #[test]
 fn a_wrong_storage_class_is_corrected_only_while_no_data_exists() {
-    let mut helm = Helm::new(ResourceShortage::Nodes);
+    let mut helm = SimulatedHelm::new(ResourceShortage::Nodes);
     let mut good = values(1, 1, 1);
     good.allow_restart = false;
     let mut bad = with_template(good.clone(), "pending", "5.4.0");
@@ -98,7 +98,7 @@ fn a_wrong_storage_class_is_corrected_only_while_no_data_exists() {
 
 #[test]
 fn wrong_name_server_addresses_are_corrected() {
-    let mut helm = Helm::new(ResourceShortage::Nodes);
+    let mut helm = SimulatedHelm::new(ResourceShortage::Nodes);
     let mut bad = values(0, 1, 0);
     bad.name_servers = vec!["typo:9876".to_owned()];
     assert_fails(helm.upgrade(&bad), "typo:9876");
@@ -113,7 +113,7 @@ fn unread_messages_block_scale_in_unless_they_are_discarded() {
         ("stopped group", "billing"),
         ("down", "may hold unread messages"),
     ] {
-        let mut helm = Helm::serving(ResourceShortage::Nodes, &values(1, 2, 0));
+        let mut helm = SimulatedHelm::serving(ResourceShortage::Nodes, &values(1, 2, 0));
         helm.meanwhile(|platform| match fault {
             "no group" => platform.store_unread(&master(1)),
             "stopped group" => platform.edit(|cluster| cluster.with_stopped("billing")),
@@ -129,7 +129,7 @@ fn unread_messages_block_scale_in_unless_they_are_discarded() {
 
 #[test]
 fn a_drain_verifies_its_preconditions_again() {
-    let mut cluster = Helm::serving(ResourceShortage::Nodes, &values(1, 2, 0))
+    let mut cluster = SimulatedHelm::serving(ResourceShortage::Nodes, &values(1, 2, 0))
         .platform()
         .cluster;
     let PlanningOutcome::Steps(steps) = surveyed(
@@ -139,8 +139,9 @@ fn a_drain_verifies_its_preconditions_again() {
         panic!("no plan");
     };
     let closed = cluster.with_closed(&master(1));
-    let verdict =
-        |mut cluster: Cluster| format!("{:?}", assessed(steps.last().unwrap(), &mut cluster));
+    let verdict = |mut cluster: SimulatedCluster| {
+        format!("{:?}", assessed(steps.last().unwrap(), &mut cluster))
+    };
     assert!(verdict(closed.clone()).starts_with("Wait"));
     let letters = closed
         .clone()
@@ -162,7 +163,7 @@ fn a_drain_verifies_its_preconditions_again() {
 
 #[test]
 fn the_only_copy_on_a_replica_is_reported_and_kept() {
-    let mut helm = Helm::serving(ResourceShortage::Nodes, &values(1, 2, 1));
+    let mut helm = SimulatedHelm::serving(ResourceShortage::Nodes, &values(1, 2, 1));
     helm.meanwhile(|platform| platform.lose_volume(&master(1)));
     assert_eq!(helm.heal(), Ok(false));
     assert_fails(helm.upgrade(&values(1, 2, 1)), "lost its volume");
@@ -173,7 +174,7 @@ fn the_only_copy_on_a_replica_is_reported_and_kept() {
 #[test]
 fn self_healing_restores_topics_keys_and_write_permission() {
     let good = values(2, 2, 0);
-    let helm = Helm::serving(ResourceShortage::Nodes, &good);
+    let helm = SimulatedHelm::serving(ResourceShortage::Nodes, &good);
     helm.meanwhile(|platform| {
         platform.lose_volume(&master(0));
         platform.edit(|cluster| {
@@ -203,7 +204,7 @@ fn self_healing_restores_topics_keys_and_write_permission() {
 
 #[test]
 fn self_healing_leaves_a_group_that_is_empty_on_purpose() {
-    let helm = Helm::serving(ResourceShortage::Nodes, &values(1, 2, 0));
+    let helm = SimulatedHelm::serving(ResourceShortage::Nodes, &values(1, 2, 0));
     helm.meanwhile(|platform| platform.edit(|cluster| cluster.with_nothing(&master(1))));
     helm.assert_healthy();
 }

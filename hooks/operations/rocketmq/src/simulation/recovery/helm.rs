@@ -13,10 +13,10 @@ use super::platform::{ResourceShortage, SimulatedKubernetes};
 use crate::simulation::{BrokerState, scenario};
 use crate::steps::RocketmqStep;
 use crate::view::OPEN;
-use crate::{Desired, Phase, release};
+use crate::{DesiredRelease, Phase, release};
 
 /// Values with the given numbers of name servers, groups and replicas, and short waits.
-pub(super) fn values(name_servers: u32, groups: u32, replicas: u32) -> Desired {
+pub(super) fn values(name_servers: u32, groups: u32, replicas: u32) -> DesiredRelease {
     let mut desired = scenario::desired(name_servers, groups, replicas, true);
     (
         desired.route_refresh_seconds,
@@ -30,17 +30,17 @@ pub(super) fn master(group: u32) -> String {
     format!("shop-rocketmq-broker-{group}-master-0")
 }
 
-pub(super) struct Helm {
+pub(super) struct SimulatedHelm {
     pub(super) ground: SharedStateHandle<SimulatedKubernetes>,
     /// The last successful revision.
-    pub(super) deployed: Option<Desired>,
+    pub(super) deployed: Option<DesiredRelease>,
     /// The number of interactions with the simulated cluster, such as queries and commands, after
     /// which the post-upgrade Job is killed.
     pub(super) deadline: usize,
     revision: u64,
 }
 
-impl Helm {
+impl SimulatedHelm {
     pub(super) fn new(shortage: ResourceShortage) -> Self {
         let ground = Arc::new(Mutex::new(SharedState::new(SimulatedKubernetes::empty(
             shortage,
@@ -54,7 +54,7 @@ impl Helm {
     }
 
     /// An installed release with a topic, a producer and a consumer.
-    pub(super) fn serving(shortage: ResourceShortage, values: &Desired) -> Self {
+    pub(super) fn serving(shortage: ResourceShortage, values: &DesiredRelease) -> Self {
         let mut helm = Self::new(shortage);
         helm.upgrade(values).unwrap();
         for master in values.masters() {
@@ -83,9 +83,9 @@ impl Helm {
     }
 
     /// `helm upgrade --install`.
-    pub(super) fn upgrade(&mut self, values: &Desired) -> Result<(), String> {
+    pub(super) fn upgrade(&mut self, values: &DesiredRelease) -> Result<(), String> {
         self.revision += 1;
-        let mut desired = Desired {
+        let mut desired = DesiredRelease {
             revision: None,
             digest: String::new(),
             ..values.clone()
@@ -107,7 +107,11 @@ impl Helm {
         )
     }
 
-    fn release(&mut self, desired: Desired, compared_with: &Desired) -> Result<(), String> {
+    fn release(
+        &mut self,
+        desired: DesiredRelease,
+        compared_with: &DesiredRelease,
+    ) -> Result<(), String> {
         locked(&self.ground).simulation.discards = desired.drain.discard_unread;
         let hook = |phase, deadline| {
             self.job(

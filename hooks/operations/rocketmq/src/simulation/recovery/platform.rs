@@ -3,15 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes::inventory::{Change, Inventory, Volume};
+use midships_client_kubernetes::inventory::{Change, ReleaseInventory, Volume};
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
-use crate::simulation::{BrokerState, Cluster, Metadata, Queues, SimulatedBroker, TICK, scenario};
-use crate::{Answer, Command, Desired, Query};
+use crate::simulation::{
+    BrokerState, Metadata, Queues, SimulatedBroker, SimulatedCluster, TICK, scenario,
+};
+use crate::{Answer, Command, DesiredRelease, Query};
 
 /// The resource that the simulated Kubernetes cluster runs out of, which keeps a third broker
 /// group, a second replica or a third name server from starting.
@@ -27,7 +29,7 @@ pub(super) enum ResourceShortage {
 
 #[derive(Clone, Debug)]
 pub(super) struct SimulatedKubernetes {
-    pub(super) cluster: Cluster,
+    pub(super) cluster: SimulatedCluster,
     shortage: ResourceShortage,
     /// The creation time and StorageClass of each broker StatefulSet. Only the default class exists
     /// in the simulation, so the PVCs of a named class never bind.
@@ -63,7 +65,7 @@ impl SimulatedKubernetes {
     /// A namespace without the release.
     pub(super) fn empty(shortage: ResourceShortage) -> Self {
         Self {
-            cluster: Cluster::standing(
+            cluster: SimulatedCluster::standing(
                 &scenario::desired(0, 0, 0, true),
                 scenario::version("5.4.0"),
             ),
@@ -79,13 +81,13 @@ impl SimulatedKubernetes {
         }
     }
 
-    pub(super) fn edit(&mut self, edit: impl FnOnce(Cluster) -> Cluster) {
+    pub(super) fn edit(&mut self, edit: impl FnOnce(SimulatedCluster) -> SimulatedCluster) {
         self.cluster = edit(self.cluster.clone());
     }
 
     /// Applies the manifests for `desired`. Like Helm, it deletes only brokers that the earlier
     /// revision `compared_with` has.
-    pub(super) fn apply(&mut self, desired: &Desired, compared_with: &Desired) {
+    pub(super) fn apply(&mut self, desired: &DesiredRelease, compared_with: &DesiredRelease) {
         for broker in compared_with
             .brokers
             .iter()
@@ -239,7 +241,7 @@ impl SimulatedKubernetes {
         }
     }
 
-    fn inventory(&self) -> Inventory {
+    fn inventory(&self) -> ReleaseInventory {
         let mut found = self.cluster.inventory();
         found
             .workloads

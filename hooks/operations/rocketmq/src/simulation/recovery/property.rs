@@ -2,12 +2,12 @@
 //!
 //! `MIDSHIPS_SEEDS=FIRST..END` selects other seeds. A failure prints its seed and its history.
 
-use midships_model::rocketmq::KeptVolumes;
+use midships_model::rocketmq::RetainedPvcPolicy;
 use sha2::{Digest, Sha256};
 
-use super::helm::{Helm, master, values};
+use super::helm::{SimulatedHelm, master, values};
 use super::platform::ResourceShortage;
-use crate::Desired;
+use crate::DesiredRelease;
 use crate::simulation::BrokerState;
 use crate::simulation::scenario::{with_name_server_template, with_setting, with_template};
 
@@ -23,7 +23,7 @@ impl SeededRandom {
         choices[usize::from(byte) % choices.len()].clone()
     }
 
-    fn values(&mut self) -> Desired {
+    fn values(&mut self) -> DesiredRelease {
         let sizes = values(
             self.pick(&[1, 2, 2, 2, 3]),
             self.pick(&[1, 2, 2, 3]),
@@ -48,7 +48,7 @@ impl SeededRandom {
     }
 }
 
-fn make_mistake(helm: &mut Helm, dice: &mut SeededRandom) {
+fn make_mistake(helm: &mut SimulatedHelm, dice: &mut SeededRandom) {
     let brokers = helm.platform().cluster.brokers.into_iter();
     let running: Vec<_> = brokers
         .filter(|broker| broker.state == BrokerState::Up)
@@ -85,11 +85,11 @@ fn make_mistake(helm: &mut Helm, dice: &mut SeededRandom) {
 }
 
 /// Working values that keep every broker that has served.
-fn good_values(helm: &Helm, name_servers: u32) -> Desired {
+fn good_values(helm: &SimulatedHelm, name_servers: u32) -> DesiredRelease {
     let served = helm.platform().served;
     let has = |part: &str| u32::from(served.iter().any(|pod| pod.contains(part)));
     let mut good = values(name_servers, 1 + has("-broker-1-"), has("-replica-"));
-    good.kept_volumes = KeptVolumes::Reuse;
+    good.kept_volumes = RetainedPvcPolicy::Reuse;
     good
 }
 
@@ -107,9 +107,9 @@ fn play(seed: u64) {
         is_installed.then_some(&first.digest)
     );
     let mut helm = if is_installed {
-        Helm::serving(shortage, &first)
+        SimulatedHelm::serving(shortage, &first)
     } else {
-        Helm::new(shortage)
+        SimulatedHelm::new(shortage)
     };
     for _ in 0..dice.pick(&[2, 3, 4]) {
         make_mistake(&mut helm, &mut dice);

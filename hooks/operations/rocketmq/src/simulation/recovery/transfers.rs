@@ -9,7 +9,7 @@ use midships_engine::runner;
 use midships_engine::simulation::{BEGINNING, SharedState, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_model::rocketmq_topic_transfer::{Afterwards, Values};
+use midships_model::rocketmq_topic_transfer::{SourceTopicPolicy, Values};
 
 use crate::simulation::scenario::version;
 use crate::simulation::topics::{TOPIC, TopicTransferSimulation, values, wish};
@@ -96,7 +96,7 @@ fn transfer_unread() {
     let (outcome, after) = transfer(
         unread.clone(),
         Values {
-            afterwards: Afterwards::KeepReadOnly,
+            afterwards: SourceTopicPolicy::KeepReadOnly,
             ..values()
         },
         0..0,

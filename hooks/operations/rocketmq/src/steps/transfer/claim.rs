@@ -8,11 +8,11 @@ use midships_engine::remedy::Remedy::UndoTransfer;
 use midships_engine::step::{Problem, Unanswered};
 use serde::{Deserialize, Serialize};
 
-use super::plan::Transfer;
+use super::plan::TopicTransferPlan;
 use crate::steps::condition::Assessment;
 use crate::steps::key_values::{delete_command, put_command};
 use crate::steps::verdicts::acting;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// The key-value namespace on the name servers that holds the transfer locks, by topic.
@@ -23,7 +23,7 @@ pub const CLAIMS: &str = "MIDSHIPS_TRANSFERS";
 #[serde(untagged)]
 pub enum TransferLock {
     /// A lock that this version can read completely.
-    Known(Box<Transfer>),
+    Known(Box<TopicTransferPlan>),
     /// A lock of which only the owner can be read.
     Owned {
         /// Namespace and full name of the release.
@@ -78,7 +78,7 @@ pub(crate) fn query(server: &str) -> Query {
     Query::rocketmq(server, request())
 }
 
-pub(super) fn queries(transfer: &Transfer) -> impl Iterator<Item = Query> {
+pub(super) fn queries(transfer: &TopicTransferPlan) -> impl Iterator<Item = Query> {
     transfer.name_servers.iter().map(|server| query(server))
 }
 
@@ -86,14 +86,17 @@ pub(super) fn queries(transfer: &Transfer) -> impl Iterator<Item = Query> {
 pub(crate) fn held(
     server: &str,
     topic: &str,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<TransferLock>, Unanswered> {
     let claims = view.key_values(server, CLAIMS)?;
     Ok(claims.get(topic).map(|text| TransferLock::read(text)))
 }
 
 /// The problem to report if another release holds the topic's lock.
-pub(super) fn foreign(transfer: &Transfer, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+pub(super) fn foreign(
+    transfer: &TopicTransferPlan,
+    view: ObservationReader<'_>,
+) -> Result<Option<Problem>, Unanswered> {
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;
         if let Some(claim) = claim.filter(|claim| claim.owner() != transfer.owner) {
@@ -103,7 +106,7 @@ pub(super) fn foreign(transfer: &Transfer, view: View<'_>) -> Result<Option<Prob
     Ok(None)
 }
 
-pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
+pub(super) fn made(transfer: &TopicTransferPlan, view: ObservationReader<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &transfer.name_servers {
         if held(server, &transfer.topic, view)?.is_none() {
@@ -122,9 +125,9 @@ pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
 /// The commands that set or remove a name server key which records that the topic was made writable
 /// on the source again. The key contains a colon, so it cannot collide with a topic name.
 pub(super) fn mark_reopened(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     wanted: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let key = format!("{}:reopened", transfer.topic);
     let mut commands = Vec::new();
@@ -141,7 +144,7 @@ pub(super) fn mark_reopened(
     Ok(commands)
 }
 
-pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Assessment {
+pub(super) fn released(transfer: &TopicTransferPlan, view: ObservationReader<'_>) -> Assessment {
     let mut commands = mark_reopened(transfer, false, view)?;
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;

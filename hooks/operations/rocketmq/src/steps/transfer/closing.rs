@@ -3,7 +3,7 @@
 use midships_client_rocketmq::TopicConfiguration;
 use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
 
-use super::plan::Transfer;
+use super::plan::TopicTransferPlan;
 use super::routes;
 use super::topics::{entry_commands, masters_with_topic};
 use crate::desired::Broker;
@@ -11,11 +11,11 @@ use crate::metadata;
 use crate::query::Observation;
 use crate::steps::condition::Assessment;
 use crate::steps::verdicts::{acting, since};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, tell};
 
-pub(super) fn source_closed(transfer: &Transfer, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+pub(super) fn source_closed(transfer: &TopicTransferPlan, seen: &Observation) -> Assessment {
+    let view = ObservationReader::new(seen);
     let there = masters_with_topic(&transfer.topic, &transfer.source, view)?;
     let mut commands = entry_commands(transfer, |entry| &entry.wanted, view)?;
     commands.extend(read_only_commands(&there));
@@ -32,11 +32,11 @@ pub(super) fn source_closed(transfer: &Transfer, seen: &Observation) -> Assessme
 /// Waits until the topic's queues have not grown for long enough that no producer can still be
 /// using them.
 pub(super) fn wait_until_quiet(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     masters: &[&Broker],
     seen: &Observation,
 ) -> Result<Option<Verdict<Command>>, Unanswered> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let mut stored = 0;
     for master in masters {
         let places = &view
@@ -81,7 +81,10 @@ fn names(masters: &[&Broker]) -> String {
     names.join(", ")
 }
 
-pub(super) fn source_opened(transfer: &Transfer, view: View<'_>) -> Assessment {
+pub(super) fn source_opened(
+    transfer: &TopicTransferPlan,
+    view: ObservationReader<'_>,
+) -> Assessment {
     let wanted = &transfer.configuration;
     let mut commands = Vec::new();
     for master in &transfer.source {

@@ -15,10 +15,10 @@ use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Unanswered, Verdict};
-use midships_model::rocketmq_topic_transfer::{DeadLetters, Retried};
+use midships_model::rocketmq_topic_transfer::{DeadLetterPolicy, RetryMessagePolicy};
 use midships_operations_workloads::verdict::wait;
 
-use super::plan::{Transfer, UnreadMessagePolicy};
+use super::plan::{TopicTransferPlan, UnreadMessagePolicy};
 use super::routes;
 use super::topics::{ask_each, confirmed, deletions, retried_by_pop};
 use crate::desired::Broker;
@@ -27,7 +27,7 @@ use crate::metadata::{dead_letter_topic, retry_topic};
 use crate::query::Observation;
 use crate::steps::condition::Assessment;
 use crate::steps::verdicts::{acting, countdown, since};
-use crate::view::{BrokerSettings, View};
+use crate::view::{BrokerSettings, ObservationReader};
 use crate::vocabulary::{Query, set, tell};
 
 /// The broker setting that creates unknown subscription groups on demand. It can be changed at
@@ -52,7 +52,7 @@ pub(super) struct GroupDeletion<'a> {
 
 impl GroupDeletion<'_> {
     /// The topics to delete with the group.
-    fn topics(&self, transfer: &Transfer) -> Vec<String> {
+    fn topics(&self, transfer: &TopicTransferPlan) -> Vec<String> {
         let [old, new] = retried_by_pop(self.group, &transfer.topic);
         let mut topics = vec![retry_topic(self.group), old, new];
         if self.dead_letters_leave {
@@ -64,9 +64,9 @@ impl GroupDeletion<'_> {
 
 /// The queries that `departed` needs.
 pub(super) fn queries(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     departures: &[GroupDeletion<'_>],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Vec<Query> {
     let mut wanted = Vec::new();
     for departure in departures {
@@ -104,10 +104,10 @@ pub(super) fn queries(
 
 /// Whether a master has another topic that a group consumes.
 pub(super) fn is_used_elsewhere(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     group: &str,
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<bool, Unanswered> {
     let topics = view.topic_configurations(&master.address)?;
     let mut own = vec![
@@ -129,11 +129,11 @@ pub(super) fn is_used_elsewhere(
 
 /// Deletes the groups that no other topic uses, once their retry messages are consumed.
 pub(super) fn departed(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     departures: &[GroupDeletion<'_>],
     seen: &Observation,
 ) -> Assessment {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let mut removed = Vec::new();
     let mut listed = Vec::new();
     let mut left: Vec<&Broker> = Vec::new();
@@ -235,13 +235,15 @@ pub(crate) fn makes_groups(settings: &BrokerSettings<'_>) -> bool {
 /// Describes the unread messages that block the deletion of a retry topic. Messages that the user
 /// has chosen to discard do not block it.
 fn undelivered(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     departure: &GroupDeletion<'_>,
     topic: &str,
     masters: &[&Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<String>, Unanswered> {
-    if transfer.messages.retry == Retried::Discard || topic == dead_letter_topic(departure.group) {
+    if transfer.messages.retry == RetryMessagePolicy::Discard
+        || topic == dead_letter_topic(departure.group)
+    {
         return Ok(None);
     }
     for master in masters {
@@ -268,7 +270,7 @@ fn undelivered(
     Ok(None)
 }
 
-pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<GroupDeletion<'_>> {
+pub(super) fn departures_from_source(transfer: &TopicTransferPlan) -> Vec<GroupDeletion<'_>> {
     let groups = transfer.groups.iter();
     groups
         .map(|group| GroupDeletion {
@@ -284,12 +286,12 @@ pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<GroupDeletion<'
                 .iter()
                 .map(|master| master.name.as_str())
                 .collect(),
-            dead_letters_leave: transfer.messages.dead_letters == DeadLetters::Discard,
+            dead_letters_leave: transfer.messages.dead_letters == DeadLetterPolicy::Discard,
         })
         .collect()
 }
 
-pub(super) fn departures_from_target(transfer: &Transfer) -> Vec<GroupDeletion<'_>> {
+pub(super) fn departures_from_target(transfer: &TopicTransferPlan) -> Vec<GroupDeletion<'_>> {
     let groups = transfer.groups.iter();
     groups
         .map(|group| GroupDeletion {

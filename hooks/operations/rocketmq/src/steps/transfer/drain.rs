@@ -14,11 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{ConsumerConnections, Request};
 use midships_engine::step::{Memory, Moment, Progress, Unanswered, Verdict};
-use midships_model::rocketmq_topic_transfer::{Pending, Retried};
+use midships_model::rocketmq_topic_transfer::{PendingMessagePolicy, RetryMessagePolicy};
 use midships_operations_workloads::verdict::wait_with;
 
 use super::departure::is_used_elsewhere;
-use super::plan::{Transfer, UnreadMessagePolicy};
+use super::plan::{TopicTransferPlan, UnreadMessagePolicy};
 use super::topics::{ask_each, retried_by_pop};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, MasterBacklog, UndeliveredMessages};
@@ -26,7 +26,7 @@ use crate::metadata::{is_system_group, retry_topic};
 use crate::query::Observation;
 use crate::steps::condition::Assessment;
 use crate::steps::verdicts::since;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// The maximum number of recipients that a progress message lists.
@@ -68,7 +68,11 @@ struct DelayLevelProgress {
 }
 
 /// The queries needed to count the backlog, given the responses so far.
-pub(super) fn queries(transfer: &Transfer, masters: &[&Broker], view: View<'_>) -> Vec<Query> {
+pub(super) fn queries(
+    transfer: &TopicTransferPlan,
+    masters: &[&Broker],
+    view: ObservationReader<'_>,
+) -> Vec<Query> {
     let mut wanted = Vec::new();
     for request in [
         Request::BrokerConfiguration,
@@ -113,9 +117,9 @@ pub(super) fn queries(transfer: &Transfer, masters: &[&Broker], view: View<'_>) 
 
 /// The groups that consume the topic at a master.
 fn groups<'a>(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     consuming(&transfer.topic, master, view)
 }
@@ -124,7 +128,7 @@ fn groups<'a>(
 pub(crate) fn consuming<'a>(
     topic: &str,
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<BTreeSet<&'a str>, Unanswered> {
     let known = view.subscription_groups(&master.address)?;
     let offsets = view.consumer_offsets(&master.address)?;
@@ -141,7 +145,7 @@ pub(crate) fn consuming<'a>(
 }
 
 /// A group's retry topics that may hold messages of the topic.
-fn retried(transfer: &Transfer, group: &str) -> impl Iterator<Item = String> {
+fn retried(transfer: &TopicTransferPlan, group: &str) -> impl Iterator<Item = String> {
     [retry_topic(group)]
         .into_iter()
         .chain(retried_by_pop(group, &transfer.topic))
@@ -153,9 +157,9 @@ fn is_broadcasting(connections: Option<&ConsumerConnections>) -> bool {
 
 /// Counts the backlog on those of the masters that have the topic.
 pub(super) fn count_backlog(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     masters: &[&Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Backlog, Unanswered> {
     let mut left = Backlog::default();
     for master in masters {
@@ -187,7 +191,7 @@ pub(super) fn count_backlog(
             // Wait for a group's retry messages only if it consumes no other topic. Otherwise the
             // group stays on this broker and still receives them, and the retries of its other
             // topics might never end.
-            if transfer.messages.retry == Retried::Wait
+            if transfer.messages.retry == RetryMessagePolicy::Wait
                 && !is_used_elsewhere(transfer, group, master, view)?
             {
                 consumed.extend(topics.get(&retry_topic(group)));
@@ -219,7 +223,7 @@ pub(super) fn count_backlog(
 /// A broker's undelivered timer messages, which exist only since 5.0.0.
 pub(crate) fn timed(
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<UndeliveredMessages>, Unanswered> {
     let version = view.settings(&master.address)?.version;
     if Request::TimerMetrics.is_known_by(version) {
@@ -230,22 +234,22 @@ pub(crate) fn timed(
 }
 
 /// How many messages were ever stored in the queues of a topic.
-fn written(master: &Broker, topic: &str, view: View<'_>) -> Result<i64, Unanswered> {
+fn written(master: &Broker, topic: &str, view: ObservationReader<'_>) -> Result<i64, Unanswered> {
     let places = &view.topic_statistics(&master.address, topic)?.queues;
     Ok(places.iter().map(|place| place.maximum_offset).sum())
 }
 
 fn kept_by_the_broker(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     master: &Broker,
     pops_any: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
     left: &mut Backlog,
 ) -> Result<(), Unanswered> {
     let [_, revived] = lag::internal_groups(master);
     let mut own = MasterBacklog::default();
     lag::internal(master, view, &mut own)?;
-    if transfer.messages.half != Pending::Discard {
+    if transfer.messages.half != PendingMessagePolicy::Discard {
         left.remainders.extend(own.remainders);
     }
     let timed = timed(master, view)?;
@@ -257,7 +261,7 @@ fn kept_by_the_broker(
         left.handed_out.extend(own.handed_out);
         left.places += own.places;
     }
-    if transfer.messages.delayed == Pending::Discard {
+    if transfer.messages.delayed == PendingMessagePolicy::Discard {
         return Ok(());
     }
     for (level, done, remainder) in lag::delayed(master, view)? {
@@ -316,8 +320,12 @@ impl Backlog {
 
 /// Waits until the masters are drained. Reports the backlog, the consumption rate and the estimated
 /// time left.
-pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observation) -> Assessment {
-    let left = count_backlog(transfer, masters, View::new(seen))?;
+pub(super) fn drained(
+    transfer: &TopicTransferPlan,
+    masters: &[&Broker],
+    seen: &Observation,
+) -> Assessment {
+    let left = count_backlog(transfer, masters, ObservationReader::new(seen))?;
     if !left.remainders.is_empty() {
         return Ok(consuming_goes_on(&left, &seen.memory, seen.now));
     }

@@ -5,27 +5,29 @@ use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::{remembering, wait};
 
 use super::closing::source_closed;
-use super::plan::{MovedGroup, Transfer, TransferPart};
+use super::plan::{TopicTransferPlan, TransferStepKind, TransferredConsumerGroup};
 use super::topics::{ask_each, entry_commands, entry_queries, masters_with_topic};
 use super::{claim, routes};
 use crate::desired::Broker;
 use crate::query::Observation;
 use crate::steps::verdicts::{acting, since};
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query, tell};
 
 /// How long the target must be unavailable before that counts as an outage, in seconds.
 const OUTAGE_SECONDS: u64 = 5;
 
 /// Whether this step of a transfer runs while the topic is read-only on the source.
-pub(super) fn applies(part: TransferPart) -> bool {
+pub(super) fn applies(part: TransferStepKind) -> bool {
     matches!(
         part,
-        TransferPart::SourceClosed | TransferPart::SourceDrained | TransferPart::TopicDeleted
+        TransferStepKind::SourceClosed
+            | TransferStepKind::SourceDrained
+            | TransferStepKind::TopicDeleted
     )
 }
 
-pub(super) fn queries(transfer: &Transfer) -> Vec<Query> {
+pub(super) fn queries(transfer: &TopicTransferPlan) -> Vec<Query> {
     ask_each(
         transfer.source.iter().chain(&transfer.target),
         &Request::TopicConfigurations,
@@ -39,9 +41,9 @@ pub(super) fn queries(transfer: &Transfer) -> Vec<Query> {
 
 /// Why one of these masters does not accept writes to the topic, if so.
 pub(super) fn unwritable(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     masters: &[Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Option<String> {
     let accepts = |master: &Broker| -> Result<bool, Unanswered> {
         let settings = view.settings(&master.address)?;
@@ -66,14 +68,14 @@ pub(super) fn unwritable(
 
 /// Why the target cannot serve the subscription groups that the source still has, if so.
 pub(super) fn missing_group(
-    transfer: &Transfer,
-    view: View<'_>,
+    transfer: &TopicTransferPlan,
+    view: ObservationReader<'_>,
 ) -> Result<Option<String>, Unanswered> {
     for source in &transfer.source {
         let needed = view.subscription_groups(&source.address)?;
         for target in &transfer.target {
             let present = view.subscription_groups(&target.address)?;
-            let mut names = transfer.groups.iter().map(MovedGroup::name);
+            let mut names = transfer.groups.iter().map(TransferredConsumerGroup::name);
             if let Some(group) =
                 names.find(|name| needed.contains_key(*name) && !present.contains_key(*name))
             {
@@ -88,7 +90,11 @@ pub(super) fn missing_group(
 }
 
 /// The commands that make the topic writable on those of these masters that respond and still have it.
-pub(super) fn reopening(transfer: &Transfer, masters: &[Broker], view: View<'_>) -> Vec<Command> {
+pub(super) fn reopening(
+    transfer: &TopicTransferPlan,
+    masters: &[Broker],
+    view: ObservationReader<'_>,
+) -> Vec<Command> {
     let present = masters
         .iter()
         .flat_map(|master| masters_with_topic(&transfer.topic, [master], view).unwrap_or_default());
@@ -122,11 +128,11 @@ pub(super) fn after_outage(
 
 /// The verdict while the target is unavailable and the source may still have the topic.
 pub(super) fn target_outage(
-    transfer: &Transfer,
-    part: TransferPart,
+    transfer: &TopicTransferPlan,
+    part: TransferStepKind,
     seen: &Observation,
 ) -> Option<Verdict<Command>> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let why = format!("target {}", unwritable(transfer, &transfer.target, view)?);
     if masters_with_topic(&transfer.topic, &transfer.source, view)
         .is_ok_and(|there| there.is_empty())
@@ -158,10 +164,10 @@ pub(super) fn target_outage(
 /// of the target had reopened it. The pending wait is recorded in a key on the name servers,
 /// because a step's in-memory state does not survive a command or a crash.
 pub(super) fn reclosing(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     seen: &Observation,
 ) -> Result<Option<Verdict<Command>>, Unanswered> {
-    let view = View::new(seen);
+    let view = ObservationReader::new(seen);
     let is_open = masters_with_topic(&transfer.topic, &transfer.source, view)?
         .iter()
         .any(|(_, topic)| topic.is_written());
@@ -186,8 +192,8 @@ pub(super) fn reclosing(
 
 /// Returns a waiting verdict if clients could not find or consume the topic on the target.
 pub(super) fn target_incomplete(
-    transfer: &Transfer,
-    view: View<'_>,
+    transfer: &TopicTransferPlan,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Verdict<Command>>, Unanswered> {
     match missing_group(transfer, view)? {
         Some(why) => Ok(Some(wait(why))),

@@ -33,11 +33,11 @@ use self::topics::{
     ask_each, confirmed, deletions, entry_commands, entry_queries, masters_with_topic,
     replica_queries,
 };
-use super::condition::{Assessment, Condition};
+use super::condition::{Assessment, StepBehavior};
 use super::verdicts::acting;
 use crate::desired::Broker;
 use crate::query::Observation;
-use crate::view::{View, settings_query};
+use crate::view::{ObservationReader, settings_query};
 use crate::vocabulary::{Command, Query, tell};
 use crate::{lag, metadata};
 /// The former name of [`TransferLock`].
@@ -47,25 +47,34 @@ pub(crate) use claim::{held as held_claim, query as claim_query};
 pub(crate) use drain::{POP, consuming, timed};
 /// The former name of [`OrderEntryStages`].
 pub use plan::OrderEntryStages as MovedEntry;
+/// The former name of [`TopicTransferPlan`].
+pub use plan::TopicTransferPlan as Transfer;
+/// The former name of [`TransferStepKind`].
+pub use plan::TransferStepKind as TransferPart;
+/// The former name of [`TransferredConsumerGroup`].
+pub use plan::TransferredConsumerGroup as MovedGroup;
 /// The former name of [`UnreadMessagePolicy`].
 pub use plan::UnreadMessagePolicy as Unread;
-pub use plan::{MovedGroup, OrderEntryStages, Transfer, TransferPart, UnreadMessagePolicy};
+pub use plan::{
+    OrderEntryStages, TopicTransferPlan, TransferStepKind, TransferredConsumerGroup,
+    UnreadMessagePolicy,
+};
 
 pub(crate) use self::departure::{MAKES_GROUPS_SETTING, makes_groups};
 pub(crate) use self::topics::replicas;
 
 /// Performs one part of a transfer.
 pub(crate) struct TopicTransferStep<'a> {
-    pub transfer: &'a Transfer,
-    pub part: TransferPart,
+    pub transfer: &'a TopicTransferPlan,
+    pub part: TransferStepKind,
 }
 
-impl Condition for TopicTransferStep<'_> {
+impl StepBehavior for TopicTransferStep<'_> {
     fn limits(&self) -> Limits {
         self.part.limits(self.transfer)
     }
 
-    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query> {
+    fn queries(&self, undoing: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let Self { transfer, part } = *self;
         let topics = Request::TopicConfigurations;
         let statistics = Request::TopicStatistics {
@@ -80,7 +89,7 @@ impl Condition for TopicTransferStep<'_> {
         if claimed
             || matches!(
                 part,
-                TransferPart::TopicClaimed | TransferPart::ClaimReleased
+                TransferStepKind::TopicClaimed | TransferStepKind::ClaimReleased
             )
         {
             wanted.extend(claim::queries(transfer));
@@ -89,26 +98,26 @@ impl Condition for TopicTransferStep<'_> {
             wanted.extend(fallback::queries(transfer));
         }
         match (part, undoing) {
-            (TransferPart::GroupsInTarget, false) => {
+            (TransferStepKind::GroupsInTarget, false) => {
                 wanted.extend(ask_each(target, &Request::SubscriptionGroups));
             }
-            (TransferPart::GroupsInTarget, true) => {
+            (TransferStepKind::GroupsInTarget, true) => {
                 let departures = departures_from_target(transfer);
                 wanted.extend(departure::queries(transfer, &departures, view));
             }
-            (TransferPart::TopicInTarget, false) => {
+            (TransferStepKind::TopicInTarget, false) => {
                 wanted.extend(ask_each(target, &topics));
                 wanted.extend(ask_each(target, &Request::ConsumerOffsets));
                 wanted.extend(routes::route_queries(transfer, &transfer.topic));
                 wanted.extend(entry_queries(transfer));
             }
-            (TransferPart::TopicInTarget, true) => {
+            (TransferStepKind::TopicInTarget, true) => {
                 let masters = transfer.new_masters();
                 wanted.extend(drain::queries(transfer, &masters, view));
                 wanted.extend(routes::queries(transfer, &transfer.topic));
                 wanted.extend(entry_queries(transfer));
             }
-            (TransferPart::SourceClosed, false) => {
+            (TransferStepKind::SourceClosed, false) => {
                 wanted.extend(ask_each(source.iter().chain(target), &topics));
                 let there = masters_with_topic(&transfer.topic, source, view).unwrap_or_default();
                 let there = there.into_iter().map(|(master, _)| master);
@@ -116,19 +125,19 @@ impl Condition for TopicTransferStep<'_> {
                 wanted.extend(routes::route_queries(transfer, &transfer.topic));
                 wanted.extend(entry_queries(transfer));
             }
-            (TransferPart::SourceClosed, true) => {
+            (TransferStepKind::SourceClosed, true) => {
                 wanted.extend(ask_each(source, &topics));
                 wanted.extend(routes::route_queries(transfer, &transfer.topic));
                 wanted.extend(entry_queries(transfer));
             }
-            (TransferPart::SourceDrained, false) => {
+            (TransferStepKind::SourceDrained, false) => {
                 wanted.extend(source_drain());
             }
-            (TransferPart::TopicDeleted, false) => {
+            (TransferStepKind::TopicDeleted, false) => {
                 wanted.extend(source_drain());
                 wanted.extend(routes::queries(transfer, &transfer.topic));
             }
-            (TransferPart::GroupsDeleted, false) => {
+            (TransferStepKind::GroupsDeleted, false) => {
                 wanted.extend(ask_each(
                     source.iter().chain(target),
                     &Request::SubscriptionGroups,
@@ -136,16 +145,18 @@ impl Condition for TopicTransferStep<'_> {
                 let departures = departures_from_source(transfer);
                 wanted.extend(departure::queries(transfer, &departures, view));
             }
-            (TransferPart::RetryTopicsInTarget, false) => wanted.extend(ask_each(target, &topics)),
+            (TransferStepKind::RetryTopicsInTarget, false) => {
+                wanted.extend(ask_each(target, &topics))
+            }
             // No further queries are needed to take or release the transfer lock, or to undo a step
             // that only waits or comes after the point of no return. The target's retry topics need
             // no undo of their own, because they are deleted with their groups.
-            (TransferPart::TopicClaimed | TransferPart::ClaimReleased, _)
+            (TransferStepKind::TopicClaimed | TransferStepKind::ClaimReleased, _)
             | (
-                TransferPart::SourceDrained
-                | TransferPart::TopicDeleted
-                | TransferPart::GroupsDeleted
-                | TransferPart::RetryTopicsInTarget,
+                TransferStepKind::SourceDrained
+                | TransferStepKind::TopicDeleted
+                | TransferStepKind::GroupsDeleted
+                | TransferStepKind::RetryTopicsInTarget,
                 true,
             ) => {}
         }
@@ -163,7 +174,7 @@ impl Condition for TopicTransferStep<'_> {
         {
             return Ok(verdict);
         }
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         masters_stay(transfer, view)?;
         if part.undoable() {
             if let Some(problem) = claim::foreign(transfer, view)? {
@@ -177,26 +188,26 @@ impl Condition for TopicTransferStep<'_> {
         }
         if matches!(
             part,
-            TransferPart::SourceDrained | TransferPart::TopicDeleted
+            TransferStepKind::SourceDrained | TransferStepKind::TopicDeleted
         ) && let Some(verdict) = fallback::reclosing(transfer, seen)?
         {
             return Ok(verdict);
         }
         match part {
-            TransferPart::TopicClaimed => Ok(Verdict::Done),
-            TransferPart::GroupsInTarget => groups_in_target(transfer, view),
-            TransferPart::TopicInTarget => topic_in_target(transfer, view),
-            TransferPart::SourceClosed => source_closed(transfer, seen),
-            TransferPart::SourceDrained => {
+            TransferStepKind::TopicClaimed => Ok(Verdict::Done),
+            TransferStepKind::GroupsInTarget => groups_in_target(transfer, view),
+            TransferStepKind::TopicInTarget => topic_in_target(transfer, view),
+            TransferStepKind::SourceClosed => source_closed(transfer, seen),
+            TransferStepKind::SourceDrained => {
                 drain::drained(transfer, &transfer.source.iter().collect::<Vec<_>>(), seen)
             }
-            TransferPart::TopicDeleted => topic_deleted(transfer, seen),
-            TransferPart::GroupsDeleted => match fallback::missing_group(transfer, view)? {
+            TransferStepKind::TopicDeleted => topic_deleted(transfer, seen),
+            TransferStepKind::GroupsDeleted => match fallback::missing_group(transfer, view)? {
                 Some(why) => Ok(wait(why)),
                 None => departure::departed(transfer, &departures_from_source(transfer), seen),
             },
-            TransferPart::RetryTopicsInTarget => retry_topics_in_target(transfer, view),
-            TransferPart::ClaimReleased => claim::released(transfer, view),
+            TransferStepKind::RetryTopicsInTarget => retry_topics_in_target(transfer, view),
+            TransferStepKind::ClaimReleased => claim::released(transfer, view),
         }
     }
 
@@ -206,20 +217,20 @@ impl Condition for TopicTransferStep<'_> {
 
     fn undo(&self, seen: &Observation) -> Assessment {
         let Self { transfer, part } = *self;
-        let view = View::new(seen);
+        let view = ObservationReader::new(seen);
         masters_stay(transfer, view)?;
         match part {
-            TransferPart::TopicClaimed => claim::released(transfer, view),
-            TransferPart::GroupsInTarget => {
+            TransferStepKind::TopicClaimed => claim::released(transfer, view),
+            TransferStepKind::GroupsInTarget => {
                 departure::departed(transfer, &departures_from_target(transfer), seen)
             }
-            TransferPart::TopicInTarget => topic_out_of_target(transfer, seen),
-            TransferPart::SourceClosed => source_opened(transfer, view),
-            TransferPart::SourceDrained
-            | TransferPart::TopicDeleted
-            | TransferPart::GroupsDeleted
-            | TransferPart::RetryTopicsInTarget
-            | TransferPart::ClaimReleased => Ok(Verdict::Done),
+            TransferStepKind::TopicInTarget => topic_out_of_target(transfer, seen),
+            TransferStepKind::SourceClosed => source_opened(transfer, view),
+            TransferStepKind::SourceDrained
+            | TransferStepKind::TopicDeleted
+            | TransferStepKind::GroupsDeleted
+            | TransferStepKind::RetryTopicsInTarget
+            | TransferStepKind::ClaimReleased => Ok(Verdict::Done),
         }
     }
 
@@ -228,8 +239,8 @@ impl Condition for TopicTransferStep<'_> {
     /// undone.
     fn relief(&self, seen: &Observation) -> Vec<Command> {
         let Self { transfer, part } = *self;
-        let view = View::new(seen);
-        if part == TransferPart::TopicDeleted
+        let view = ObservationReader::new(seen);
+        if part == TransferStepKind::TopicDeleted
             && fallback::unwritable(transfer, &transfer.target, view).is_some()
         {
             fallback::reopening(transfer, &transfer.source, view)
@@ -249,7 +260,10 @@ impl Condition for TopicTransferStep<'_> {
 /// A former master's responses would not describe the new one, so the plan waits until it is
 /// re-elected or a new plan is made. Groups outside the transfer are not checked: they are only
 /// asked for their topics, which their replicas have too.
-fn masters_stay(transfer: &Transfer, view: View<'_>) -> Result<(), Unanswered> {
+fn masters_stay(
+    transfer: &TopicTransferPlan,
+    view: ObservationReader<'_>,
+) -> Result<(), Unanswered> {
     let mut masters = transfer.source.iter().chain(&transfer.target);
     masters.try_for_each(|master| match view.settings(&master.address) {
         Ok(settings) => settings.check_master(master),
@@ -257,7 +271,7 @@ fn masters_stay(transfer: &Transfer, view: View<'_>) -> Result<(), Unanswered> {
     })
 }
 
-fn groups_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
+fn groups_in_target(transfer: &TopicTransferPlan, view: ObservationReader<'_>) -> Assessment {
     let mut commands = Vec::new();
     for master in &transfer.target {
         let found = view.subscription_groups(&master.address)?;
@@ -273,7 +287,7 @@ fn groups_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
     ))
 }
 
-fn topic_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
+fn topic_in_target(transfer: &TopicTransferPlan, view: ObservationReader<'_>) -> Assessment {
     let mut commands = Vec::new();
     for master in transfer.new_masters() {
         let found = view
@@ -315,9 +329,9 @@ fn topic_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
 /// The requests that start every consumer group at the first message of the new queues, overwriting
 /// offsets left by an earlier topic of the same name.
 fn offsets_to_begin(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     master: &Broker,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Request>, Unanswered> {
     let found = view.consumer_offsets(&master.address)?;
     let configuration = &transfer.configuration;
@@ -340,8 +354,8 @@ fn offsets_to_begin(
     Ok(requests)
 }
 
-fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+fn topic_out_of_target(transfer: &TopicTransferPlan, seen: &Observation) -> Assessment {
+    let view = ObservationReader::new(seen);
     let masters = transfer.new_masters();
     let there = masters_with_topic(&transfer.topic, masters.iter().copied(), view)?;
     if !there.is_empty()
@@ -405,8 +419,8 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Assessment {
     ))
 }
 
-fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Assessment {
-    let view = View::new(seen);
+fn topic_deleted(transfer: &TopicTransferPlan, seen: &Observation) -> Assessment {
+    let view = ObservationReader::new(seen);
     let there = masters_with_topic(&transfer.topic, &transfer.source, view)?;
     let there: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
     if there.is_empty() {
@@ -438,7 +452,7 @@ fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Assessment {
     ))
 }
 
-fn retry_topics_in_target(transfer: &Transfer, view: View<'_>) -> Assessment {
+fn retry_topics_in_target(transfer: &TopicTransferPlan, view: ObservationReader<'_>) -> Assessment {
     let mut commands = Vec::new();
     for master in &transfer.target {
         let found = view.topic_configurations(&master.address)?;

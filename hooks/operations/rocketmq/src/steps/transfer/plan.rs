@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use midships_client_rocketmq::{ProductVersion, SubscriptionGroup, TopicConfiguration};
 use midships_engine::step::Limits;
-use midships_model::rocketmq_topic_transfer::Messages;
+use midships_model::rocketmq_topic_transfer::MessagePolicies;
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -26,7 +26,7 @@ const SLOW_POLL: u64 = 5_000;
 
 /// A topic transfer between broker groups, with the state found during planning.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Transfer {
+pub struct TopicTransferPlan {
     /// The topic's name.
     pub topic: String,
     /// The namespace and full name of the release that runs the transfer.
@@ -49,11 +49,11 @@ pub struct Transfer {
     /// enabled.
     pub makes_groups: BTreeSet<String>,
     /// The subscription groups that consume the topic.
-    pub groups: Vec<MovedGroup>,
+    pub groups: Vec<TransferredConsumerGroup>,
     /// The topic's queue list in `ORDER_TOPIC_CONFIG`, if it is an ordered topic.
     pub entry: Option<OrderEntryStages>,
     /// The policies for delayed, transactional, retry and dead-letter messages.
-    pub messages: Messages,
+    pub messages: MessagePolicies,
     /// The interval at which clients refresh their routes, in seconds.
     pub route_refresh_seconds: u64,
     /// How long consumers may take to drain the topic, in seconds.
@@ -78,7 +78,7 @@ pub enum UnreadMessagePolicy {
 
 /// A subscription group that consumes the topic, as it was found at the source.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct MovedGroup {
+pub struct TransferredConsumerGroup {
     /// The group's configuration on the source.
     pub configuration: SubscriptionGroup,
     /// The target's masters that did not have this subscription group.
@@ -89,7 +89,7 @@ pub struct MovedGroup {
     pub retry_new_at: BTreeSet<String>,
 }
 
-impl MovedGroup {
+impl TransferredConsumerGroup {
     pub(super) fn name(&self) -> &str {
         &self.configuration.name
     }
@@ -110,7 +110,7 @@ pub struct OrderEntryStages {
 /// A part of a transfer: a condition that one step establishes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TransferPart {
+pub enum TransferStepKind {
     /// Every name server has the transfer lock.
     TopicClaimed,
     /// The target has the subscription groups.
@@ -131,7 +131,7 @@ pub enum TransferPart {
     ClaimReleased,
 }
 
-impl TransferPart {
+impl TransferStepKind {
     /// All parts of a transfer, in order. With `keeps_source`, the deletions are omitted.
     pub fn all(keeps_source: bool) -> impl Iterator<Item = Self> {
         let all = [
@@ -175,7 +175,7 @@ impl TransferPart {
         )
     }
 
-    pub(super) fn limits(self, transfer: &Transfer) -> Limits {
+    pub(super) fn limits(self, transfer: &TopicTransferPlan) -> Limits {
         let turning = 3 * transfer.turn_seconds();
         let seconds = match self {
             Self::TopicClaimed | Self::RetryTopicsInTarget | Self::ClaimReleased => PROMPT_SECONDS,
@@ -212,7 +212,7 @@ impl TransferPart {
     }
 }
 
-impl Transfer {
+impl TopicTransferPlan {
     /// The time until every client has refreshed its routes and finished its in-flight requests.
     fn turn_seconds(&self) -> u64 {
         self.route_refresh_seconds + SETTLE_SECONDS

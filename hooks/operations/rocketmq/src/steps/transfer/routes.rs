@@ -11,14 +11,17 @@ use midships_client_rocketmq::{Request, TopicConfiguration};
 use midships_engine::step::{Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait;
 
-use super::plan::Transfer;
+use super::plan::TopicTransferPlan;
 use super::topics::ask_each;
 use crate::desired::Broker;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query, tell};
 
 /// The queries for a topic's route on every name server.
-pub(super) fn route_queries(transfer: &Transfer, topic: &str) -> impl Iterator<Item = Query> {
+pub(super) fn route_queries(
+    transfer: &TopicTransferPlan,
+    topic: &str,
+) -> impl Iterator<Item = Query> {
     let request = Request::TopicRoute {
         topic: topic.to_owned(),
     };
@@ -27,7 +30,7 @@ pub(super) fn route_queries(transfer: &Transfer, topic: &str) -> impl Iterator<I
 }
 
 /// The queries that `unlisted` needs.
-pub(super) fn queries(transfer: &Transfer, topic: &str) -> Vec<Query> {
+pub(super) fn queries(transfer: &TopicTransferPlan, topic: &str) -> Vec<Query> {
     let servers = transfer.name_servers.iter();
     let lists = servers.map(|server| Query::rocketmq(server, Request::ClusterInfo));
     route_queries(transfer, topic)
@@ -55,10 +58,10 @@ pub(super) fn announcement(topic: &TopicConfiguration, permission: u32) -> Reque
 /// Waits until every name server lists the topic as writable on these masters if `open`, or as not
 /// writable otherwise.
 pub(super) fn awaited(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     masters: &[Broker],
     open: bool,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Option<Verdict<Command>>, Unanswered> {
     for server in &transfer.name_servers {
         let route = view.topic_route(server, &transfer.topic)?;
@@ -81,10 +84,10 @@ pub(super) fn awaited(
 /// The commands that remove the `leaving` masters from a topic's route on every name server, and
 /// keep all other masters with the topic in it.
 pub(super) fn unlisted(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     topic: &str,
     leaving: &[&Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let leaves = |name: &str| leaving.iter().any(|master| master.name == name);
     let mut keepers = Vec::new();

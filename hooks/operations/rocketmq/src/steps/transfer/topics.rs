@@ -7,13 +7,13 @@ use midships_engine::step::{Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_operations_workloads::verdict::wait_with;
 
-use super::plan::{OrderEntryStages, Transfer};
+use super::plan::{OrderEntryStages, TopicTransferPlan};
 use crate::desired::Broker;
 use crate::metadata::retry_topic;
 use crate::query::Observation;
 use crate::steps::key_values::{order_queries, put_command};
 use crate::steps::verdicts::acting;
-use crate::view::View;
+use crate::view::ObservationReader;
 use crate::vocabulary::{Command, Query};
 
 /// RocketMQ 5.1.4, the first version whose replicas can delete a topic safely. Older ones reject
@@ -24,7 +24,7 @@ const REPLICAS_DELETE: ProductVersion = ProductVersion(441);
 pub(super) fn masters_with_topic<'a, 'b>(
     topic: &str,
     masters: impl IntoIterator<Item = &'b Broker>,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> Result<Vec<(&'b Broker, &'a TopicConfiguration)>, Unanswered> {
     let mut found = Vec::new();
     for master in masters {
@@ -65,7 +65,7 @@ pub(super) fn confirmed(
 pub(crate) fn replicas<'a>(
     name_servers: &[String],
     master: &Broker,
-    view: View<'a>,
+    view: ObservationReader<'a>,
 ) -> BTreeSet<&'a String> {
     let servers = name_servers.iter();
     let groups = servers.filter_map(|it| view.cluster_info(it).ok()?.brokers.get(&master.name));
@@ -77,9 +77,9 @@ pub(crate) fn replicas<'a>(
 
 /// The queries that [`deletions`] needs.
 pub(super) fn replica_queries(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     masters: &[Broker],
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Vec<Query> {
     let addresses = masters
         .iter()
@@ -96,10 +96,10 @@ pub(super) fn replica_queries(
 /// interrupted. A replica that does not respond, or is too old, is left to the `doctor` and
 /// `reconcile` commands.
 pub(super) fn deletions(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     master: &Broker,
     topic: &str,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Vec<Command> {
     let accepts = |address: &&String| {
         view.settings(address).is_ok_and(|settings| {
@@ -119,7 +119,7 @@ pub(super) fn deletions(
         .collect()
 }
 
-pub(super) fn entry_queries(transfer: &Transfer) -> Vec<Query> {
+pub(super) fn entry_queries(transfer: &TopicTransferPlan) -> Vec<Query> {
     match &transfer.entry {
         Some(_) => order_queries(&transfer.name_servers),
         None => Vec::new(),
@@ -128,9 +128,9 @@ pub(super) fn entry_queries(transfer: &Transfer) -> Vec<Query> {
 
 /// The commands that set the topic's entry of the order configuration on every name server.
 pub(super) fn entry_commands(
-    transfer: &Transfer,
+    transfer: &TopicTransferPlan,
     wanted: impl Fn(&OrderEntryStages) -> &String,
-    view: View<'_>,
+    view: ObservationReader<'_>,
 ) -> Result<Vec<Command>, Unanswered> {
     let mut commands = Vec::new();
     let Some(entry) = &transfer.entry else {

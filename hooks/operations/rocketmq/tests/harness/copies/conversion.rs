@@ -1,19 +1,23 @@
 //! The conversion of a group from fixed roles to controllers.
 
-use midships_model::manifest::values::Naming;
+use midships_model::manifest::values::BrokerNamingScheme;
 use midships_model::rocketmq::Values;
-use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::DesiredRelease;
 use serde_json::json;
 
 use super::*;
 
 /// A release whose first group is simulated. The brokers of a second one are only counted.
-fn release(has_controllers: bool, groups: u32) -> Desired {
+fn release(has_controllers: bool, groups: u32) -> DesiredRelease {
     let mut values = Values::default();
     (values.brokers.groups, values.brokers.replicas_per_group) = (groups, 2);
     values.controllers.enabled = has_controllers;
     let file = json!({"format": 1, "chart": "rocketmq", "chartVersion": "0.6.0", "release": "r", "namespace": "shop", "fullName": "r", "templates": {}, "values": values});
-    Desired::named(&serde_json::from_value(file).unwrap(), Naming::Roles, None)
+    DesiredRelease::named(
+        &serde_json::from_value(file).unwrap(),
+        BrokerNamingScheme::Roles,
+        None,
+    )
 }
 
 /// A group with fixed roles, whose master accepts two more messages while it stops.
@@ -29,7 +33,7 @@ fn fixed(ends: [u64; 3]) -> Group {
     group
 }
 
-fn outcome(start: &Group, task: Task, desired: Desired) -> (Outcome, Group) {
+fn outcome(start: &Group, task: Task, desired: DesiredRelease) -> (Outcome, Group) {
     run_operation(start, &CopyOperation::new(task, desired))
 }
 

@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_rocketmq::{ElectedBroker, Election};
+use midships_client_rocketmq::{ElectedBroker, MasterElectionState};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rocketmq::Broker;
 use midships_operations_rocketmq::copies::CHECKPOINT;
-use midships_operations_rocketmq::copies::comparison::{Comparison, Mismatch};
+use midships_operations_rocketmq::copies::comparison::{ReplicaComparison, ReplicaMismatchKind};
 use midships_operations_rocketmq::copies::queue_ends::Position;
 use midships_operations_rocketmq::copies::vocabulary::{
-    Answer, Command, CommitLogExtent, Pod, Query, Volume,
+    Answer, BrokerPodState, BrokerVolumeState, Command, CommitLogExtent, Query,
 };
 use midships_operations_workloads::discard::Lineage;
 
@@ -26,8 +26,8 @@ pub struct Server {
     /// The messages, by offset.
     pub log: BTreeMap<u64, u64>,
     pub queues: BTreeSet<String>,
-    pub volume: Volume,
-    pub pod: Pod,
+    pub volume: BrokerVolumeState,
+    pub pod: BrokerPodState,
     pub is_master: bool,
     /// Since when producers are routed away from it.
     pub closed: Option<Moment>,
@@ -148,8 +148,8 @@ impl Group {
             .or(is_rude.then_some("a master stops before its producers have left"));
     }
 
-    fn election(&self, now: Moment) -> Option<Election> {
-        let mut election = Election::default();
+    fn election(&self, now: Moment) -> Option<MasterElectionState> {
+        let mut election = MasterElectionState::default();
         for (id, &(index, is_in_sync)) in (1..).zip(&self.record) {
             let server = &self.servers[index];
             let alive = server.runs(now) && server.volume.id == Some(id);
@@ -227,15 +227,15 @@ impl Simulation for Group {
                 let [copy, own] = pair
                     .each_ref()
                     .map(|(broker, _)| self.server(broker).queues.clone());
-                let mut found = Comparison::default();
+                let mut found = ReplicaComparison::default();
                 for queue in own.symmetric_difference(&copy).cloned() {
                     match queue.as_str() {
                         DELETED => {
                             found.leftovers.insert(queue.clone());
-                            found.add_latent(true, Mismatch::Leftover, queue);
+                            found.add_latent(true, ReplicaMismatchKind::Leftover, queue);
                         }
-                        LOST => found.add(Mismatch::Surplus, queue),
-                        _ => found.add(Mismatch::Stale, queue),
+                        LOST => found.add(ReplicaMismatchKind::Surplus, queue),
+                        _ => found.add(ReplicaMismatchKind::Stale, queue),
                     }
                 }
                 Answer::Comparison(Some(found))

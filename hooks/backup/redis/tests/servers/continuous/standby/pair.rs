@@ -11,22 +11,24 @@ use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::now;
 use midships_backup::store::Store;
-use midships_backup_redis::continuous::standby::{self, Link, Member, Settings, Site};
+use midships_backup_redis::continuous::standby::{self, Link, Member, Site, StandbySettings};
 use midships_client_redis::{Client, Information};
-use midships_model::redis::cluster_standby::{Record, StandbyProblem, Status, Stop, StopResponse};
+use midships_model::redis::cluster_standby::{
+    Record, StandbyProblem, StandbyStatus, Stop, StopResponse,
+};
 
 use crate::continuous::recorder::Recorder;
 use crate::support::{Server, cluster, in_task, until};
 
 pub struct Surroundings {
-    settings: Settings,
+    settings: StandbySettings,
     store: Store,
     pub record: Mutex<Record>,
     is_stopping: AtomicBool,
 }
 
 impl Site for Surroundings {
-    fn settings(&self) -> &Settings {
+    fn settings(&self) -> &StandbySettings {
         &self.settings
     }
 
@@ -50,7 +52,7 @@ impl Site for Surroundings {
         Some(self.record.lock().unwrap().clone())
     }
 
-    fn report(&self, status: &Status) {
+    fn report(&self, status: &StandbyStatus) {
         self.record.lock().unwrap().status = Some(status.clone());
     }
 
@@ -81,7 +83,7 @@ impl Pair {
         shards: usize,
         per_shard: usize,
         delay: Duration,
-        choose: impl FnOnce(&mut midships_backup_redis::continuous::recorder::Settings),
+        choose: impl FnOnce(&mut midships_backup_redis::continuous::recorder::RecorderLimits),
     ) -> Self {
         let nodes = cluster(2);
         for node in &nodes {
@@ -100,7 +102,7 @@ impl Pair {
             Member::new(format!("pod-{index}"), it.address(), index / per_shard)
         });
         let directory = servers[0].directory.path().to_owned();
-        let mut settings = Settings::new(
+        let mut settings = StandbySettings::new(
             members.collect(),
             ("127.0.0.1".to_owned(), port),
             directory,
@@ -157,7 +159,7 @@ impl Pair {
         }
     }
 
-    pub fn status(&self) -> Status {
+    pub fn status(&self) -> StandbyStatus {
         self.site
             .record
             .lock()
