@@ -253,24 +253,26 @@ fn the_nearest_value_is_suggested_with_its_price() {
 
 #[test]
 fn a_smaller_volume_strands_only_a_release_that_cannot_replace_its_volumes() {
-    let offering = |exposed: &str| {
-        let text = format!(
-            "{{chart: redis-sentinel, name: plan, version: 1.0.0, title: Plan, description: A plan., others: Locked, exposed: [{exposed}]}}"
+    for (chart, outcome) in [
+        ("redis", UpgradeOutcome::Stranded),
+        ("redis-sentinel", UpgradeOutcome::NeedsNewValues),
+    ] {
+        let [old, new] = ["100Gi", "20Gi"].map(|maximum| {
+            examples::sound(&format!(
+                "{{chart: {chart}, name: plan, version: 1.0.0, title: P, description: P., others: Locked, \
+                 exposed: [{{path: persistence.storage.size, maximum: {maximum}}}]}}"
+            ))
+        });
+        let upgrade = compare(&old, &new, "persistence: {storage: {size: 50Gi}}");
+        assert_eq!(upgrade.outcome, outcome, "{upgrade:#?}");
+        let is_suggested = upgrade
+            .edits
+            .iter()
+            .any(|edit| edit.starts_with("set persistence.storage.replaceVolumes to true"));
+        assert_eq!(
+            is_suggested,
+            outcome == UpgradeOutcome::NeedsNewValues,
+            "{upgrade:#?}"
         );
-        examples::sound(&text)
-    };
-    let old = offering("{path: persistence.storage.size}");
-    let smaller = "{path: persistence.storage.size, maximum: 20Gi}";
-    let values = "persistence: {storage: {size: 50Gi}}";
-    let upgrade = compare(&old, &offering(smaller), values);
-    assert_eq!(upgrade.outcome, UpgradeOutcome::Stranded);
-    let new = offering(&format!(
-        "{smaller}, {{path: persistence.storage.replaceVolumes}}"
-    ));
-    let upgrade = compare(&old, &new, values);
-    assert_eq!(upgrade.outcome, UpgradeOutcome::NeedsNewValues);
-    assert!(
-        upgrade.edits[1].starts_with("set persistence.storage.replaceVolumes to true"),
-        "{upgrade:#?}"
-    );
+    }
 }

@@ -24,7 +24,7 @@ use crate::view::{ReleaseValues, User};
 /// be increased.
 pub const GROW_VOLUMES: &str = "grow_volumes";
 /// The operation that gives pods new PVCs. It requires `replaceVolumes` in the same group as the changed field.
-const REPLACE_VOLUMES: &str = "replace_volumes";
+pub(crate) const REPLACE_VOLUMES: &str = "replace_volumes";
 
 /// The effect of changing a field.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]

@@ -42,6 +42,8 @@ pub(crate) struct ServerDefinition {
     pub assess: fn(ReleaseValues<'_>, ReleaseValues<'_>, &mut UpgradeAssessment),
     /// Returns why a rolling restart is unsafe or disabled with these values, or `None` if it is allowed.
     pub restart_refusal: fn(ReleaseValues<'_>) -> Option<&'static str>,
+    /// The `storage` group of the data, if these values give the data only one copy.
+    pub single_copy_storage: fn(ReleaseValues<'_>) -> Option<&'static str>,
     /// The facts about the product, which are the same for all of its charts.
     pub product: &'static ProductFacts,
 }

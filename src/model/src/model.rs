@@ -255,7 +255,11 @@ impl ChartModel {
         UpgradeAssessment::of(changes(description, old, new), |assessment| {
             (self.assess)(old, new, assessment);
             if let Some(servers) = definitions::servers(self.chart) {
-                (servers.assess)(ReleaseValues::of(old), ReleaseValues::of(new), assessment);
+                let [old, new] = [old, new].map(ReleaseValues::of);
+                (servers.assess)(old, new, assessment);
+                if let [Some(_), Some(storage)] = [old, new].map(servers.single_copy_storage) {
+                    assessment.refuse_new_volumes(storage);
+                }
             }
         })
     }

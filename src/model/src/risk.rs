@@ -82,6 +82,23 @@ impl UpgradeAssessment {
         self.replace(paths, &ChangeEffect::Refused, reason);
     }
 
+    /// Refuses the changes that give pods new PVCs in a `storage` group whose data has no second copy to refill them from.
+    pub(crate) fn refuse_new_volumes(&mut self, storage: &str) {
+        let effect = ChangeEffect::Operation(crate::change::REPLACE_VOLUMES.to_owned());
+        let changes = self
+            .changes
+            .iter()
+            .filter(|change| change.effect == effect && is_within(&change.path, storage));
+        let paths: Vec<String> = changes.map(|change| change.path.clone()).collect();
+        self.refuse(
+            &paths,
+            (
+                "A PVC cannot be replaced while it has the only copy of the data. Add a replica first, or migrate to a new release.",
+                "PVC 中是数据的唯一副本，无法更换。请先添加副本，或迁移到新的 Release。",
+            ),
+        );
+    }
+
     /// Marks the changes at `paths` as restarting pods, for fields that need a restart only in certain configurations.
     pub(crate) fn mark_restart(&mut self, paths: &[&str]) {
         self.replace(paths, &ChangeEffect::Restart, crate::change::RESTARTS);

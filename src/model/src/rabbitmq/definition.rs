@@ -56,6 +56,9 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         }),
         assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
         restart_refusal,
+        single_copy_storage: |values| {
+            (values.replicas() == Some(1)).then_some("persistence.storage")
+        },
         product: &PRODUCT,
     }),
 };

@@ -51,6 +51,7 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         quorum: None,
         assess: |old, new, assessment| tls_change::assess(old, new, false, assessment),
         restart_refusal: |values| restart_refusal(values, None),
+        single_copy_storage: |_| Some("persistence.storage"),
         product: &PRODUCT,
     }),
 };

@@ -59,6 +59,9 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
             tls_change::assess(old, new, old.has_tls() != new.has_tls(), assessment);
         },
         restart_refusal: |values| restart_refusal(values, values.servers().replicas()),
+        single_copy_storage: |values| {
+            (values.servers().replicas() == Some(0)).then_some("persistence.storage")
+        },
         product: &PRODUCT,
     }),
 };

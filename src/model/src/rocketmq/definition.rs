@@ -90,6 +90,9 @@ pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
         }),
         assess,
         restart_refusal,
+        single_copy_storage: |values| {
+            (values.brokers().replicas_per_group() == Some(0)).then_some("brokers.storage")
+        },
         product: &PRODUCT,
     }),
 };
