@@ -1,8 +1,22 @@
 """Finds the changes to the public Rust API that break its users."""
 
+import re
 from collections.abc import Collection, Iterator
 
 from .rustdoc import Api
+
+
+def without_synthetic_names(signature: str) -> str:
+    """A signature without rustdoc's names for `impl Trait` parameters. They quote the source text of bounds that are compared anyway."""
+    kept, *parts = signature.split("is_synthetic(True)) name(")
+    for part in parts:
+        depth = 1
+        for parenthesis in re.finditer(r"[()]", part):
+            depth += 1 if parenthesis[0] == "(" else -1
+            if depth == 0:
+                kept += f"is_synthetic(True)){part[parenthesis.end() :]}"
+                break
+    return kept
 
 
 def breaks(released: Api, current: Api, additions: Collection[str]) -> Iterator[str]:
@@ -15,7 +29,7 @@ def breaks(released: Api, current: Api, additions: Collection[str]) -> Iterator[
         for member, text in old.items():
             if member not in new:
                 yield f"{path} lost `{member}`"
-            elif new[member] != text:
+            elif without_synthetic_names(new[member]) != without_synthetic_names(text):
                 yield f"{path}{member} changed from `{text}` to `{new[member]}`"
         for member in sorted(new.keys() - old.keys()):
             parent = member.rpartition("::")[0]

@@ -103,16 +103,16 @@ pub struct CheckReport<'a> {
     /// The chart that the values are for.
     pub chart: &'a str,
     /// Errors, sorted by position in the file. Empty if the values are valid.
-    pub findings: Vec<ReportedFinding<'a>>,
+    pub findings: Vec<Reported<'a>>,
     /// Warnings about values that are probably unintended.
-    pub warnings: Vec<ReportedFinding<'a>>,
+    pub warnings: Vec<Reported<'a>>,
 }
 
 /// An error or warning.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Reported")]
-pub struct ReportedFinding<'a> {
+pub struct Reported<'a> {
     /// The rule ID.
     pub rule: &'a str,
     /// The field's path in the values, such as `brokers.groups`; empty for the file as a whole.
@@ -175,7 +175,7 @@ impl<'a> CheckReport<'a> {
     /// Builds the report for a values file that was validated against a chart.
     #[must_use]
     pub fn new(file: &'a str, chart: &'a str, findings: &'a [Finding]) -> Self {
-        let reported = |finding: &'a Finding| ReportedFinding {
+        let reported = |finding: &'a Finding| Reported {
             rule: &finding.rule,
             path: &finding.path,
             range: SourceRange::of(finding.place),

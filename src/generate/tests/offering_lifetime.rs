@@ -266,7 +266,12 @@ fn text_that_would_not_stay_text_is_found() {
         {name: tier, title: T, help: T., choices: [gold, 'a #1'], sets: [commonAnnotations.tier]},
         {name: count, title: C, help: C., type: integer, sets: [commonLabels.count]}]";
     for (template, severity, phrase) in PLACEMENTS {
-        let manifest = json!(format!("kind: A\n{template}"));
+        let kind = if template.starts_with("kind:") {
+            ""
+        } else {
+            "kind: ConfigMap\n"
+        };
+        let manifest = json!(format!("{kind}{template}"));
         let found = findings(
             "redis",
             &format!("{fields}, locked: {{extraManifests: [{manifest}]}}"),

@@ -123,7 +123,7 @@ impl SigningKey {
         artifact: &Artifact,
         repository: &str,
         present: Option<&[u8]>,
-    ) -> Result<Option<Artifact>, NotSignatureManifestError> {
+    ) -> Result<Option<Artifact>, PresentError> {
         let statement = json!({
             "critical": {
                 "identity": { "docker-reference": repository },
@@ -182,18 +182,18 @@ pub(crate) fn signatures_tag(artifact: &Artifact) -> String {
 #[snafu(display(
     "the existing tag is not a signature manifest; delete it if it is unused, then publish again"
 ))]
-pub struct NotSignatureManifestError;
+pub struct PresentError;
 
 /// Extracts the layer descriptors of a signature manifest, one per signature.
-fn layers(manifest: &[u8]) -> Result<Vec<Value>, NotSignatureManifestError> {
+fn layers(manifest: &[u8]) -> Result<Vec<Value>, PresentError> {
     let mut manifest: Value = serde_json::from_slice(manifest)
         .ok()
-        .context(NotSignatureManifestSnafu)?;
+        .context(PresentSnafu)?;
     match manifest["layers"].take() {
         Value::Array(layers) if layers.iter().all(|layer| layer["digest"].is_string()) => {
             Ok(layers)
         }
-        _ => NotSignatureManifestSnafu.fail(),
+        _ => PresentSnafu.fail(),
     }
 }
 

@@ -11,7 +11,7 @@ use midships_operations_workloads::operation;
 use crate::desired::DesiredRelease;
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::restart::{ServerRestart, is_outdated};
+use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
 use crate::view::{ObservationReader, ask_nodes, ask_pods, ask_stateful_sets, describe_failures};
 use crate::vocabulary::Query;
@@ -31,10 +31,7 @@ impl RestartNodes {
     }
 
     /// The servers on an outdated revision, in shard order, each with whether it is a master.
-    fn outdated(
-        &self,
-        view: ObservationReader<'_>,
-    ) -> Result<Vec<(bool, ServerRestart)>, Unanswered> {
+    fn outdated(&self, view: ObservationReader<'_>) -> Result<Vec<(bool, Renewal)>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
         let mut outdated = Vec::new();
@@ -44,7 +41,7 @@ impl RestartNodes {
                 if is_outdated(server, &name, sets, pods)? {
                     let nodes = view.nodes(server)?;
                     let is_master = nodes.myself.is_master() && !nodes.myself.slots.is_empty();
-                    let renewal = ServerRestart {
+                    let renewal = Renewal {
                         cluster: self.desired.full_name.clone(),
                         stateful_set: name.clone(),
                         shard: shard.number,

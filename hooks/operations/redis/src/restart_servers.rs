@@ -12,7 +12,7 @@ use midships_operations_workloads::operation;
 use crate::desired::{DesiredRelease, Server};
 use crate::query::Observation;
 use crate::steps::RedisStep;
-use crate::steps::restart::{ServerRestart, is_outdated};
+use crate::steps::restart::{Renewal, is_outdated};
 use crate::survey::{absent, nothing, patient_limits};
 use crate::view::{
     ObservationReader, ask_pods, ask_replication, ask_stateful_sets, describe_failures,
@@ -40,11 +40,11 @@ impl RestartServers {
         stateful_set: &str,
         sets: &[StatefulSet],
         pods: &[Pod],
-    ) -> Result<Vec<ServerRestart>, Unanswered> {
+    ) -> Result<Vec<Renewal>, Unanswered> {
         let mut outdated = Vec::new();
         for server in servers {
             if is_outdated(server, stateful_set, sets, pods)? {
-                outdated.push(ServerRestart {
+                outdated.push(Renewal {
                     cluster: self.desired.full_name.clone(),
                     stateful_set: stateful_set.to_owned(),
                     shard: 0,
@@ -72,7 +72,7 @@ impl RestartServers {
         }
         // The sort is stable, so ties stay in pod order.
         outdated.sort_by_key(
-            |ServerRestart {
+            |Renewal {
                  cluster, server, ..
              }| (!view.is_unready(cluster, server), turn(server, view)),
         );
@@ -87,7 +87,7 @@ impl RestartServers {
                     pods,
                 )?);
             }
-            let alone = |renewal: ServerRestart| RedisStep::ServerRestarted {
+            let alone = |renewal: Renewal| RedisStep::ServerRestarted {
                 servers: vec![renewal.server.clone()],
                 watch: None,
                 renewal,

@@ -33,7 +33,7 @@ use self::dead_pods::ReleasePods;
 use self::leaving::SentinelScaleIn;
 use self::migration::{MigrateSlotsStep, SlotGoal};
 use self::passwords::RotationTargets;
-use self::restart::ServerRestart;
+use self::restart::Renewal;
 use self::workloads::StatefulSetChange;
 use crate::announcement::AnnouncedAddress;
 use crate::desired::{ProvidedPasswords, Server, Shard, Watch};
@@ -118,7 +118,7 @@ steps! {
             /// The shards of the cluster.
             shards: Vec<Shard>,
             /// The server and its pod.
-            renewal: ServerRestart,
+            renewal: Renewal,
         } as format!("node_restarted/{}", renewal.server.pod)
             => &restart::RestartClusterNodeStep { shards, renewal },
         /// A server outside a cluster is on the current revision, ready, and in sync with its
@@ -129,7 +129,7 @@ steps! {
             /// The Sentinels, if the release has any.
             watch: Option<Watch>,
             /// The server and its pod.
-            renewal: ServerRestart,
+            renewal: Renewal,
         } as format!("server_restarted/{}", renewal.server.pod)
             => &renewal::RestartServerStep { servers, watch: watch.as_ref(), renewal },
         /// A Sentinel is on the current revision, has a quorum, and knows all replicas.
@@ -139,7 +139,7 @@ steps! {
             /// The number of replicas that the Sentinel must know.
             replicas: usize,
             /// The Sentinel and its pod.
-            renewal: ServerRestart,
+            renewal: Renewal,
         } as format!("sentinel_restarted/{}", renewal.server.pod)
             => &renewal::RestartSentinelStep { watch, replicas: *replicas, renewal },
         /// The master of a Sentinel release is not being removed, and writes require no more

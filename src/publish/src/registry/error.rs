@@ -5,7 +5,7 @@ use snafu::Snafu;
 
 use crate::authorization;
 use crate::connection::{NoResponseError, causes};
-use crate::signature::NotSignatureManifestError;
+use crate::signature::PresentError;
 
 /// An error while parsing a destination, or while pushing to it.
 #[derive(Debug, Snafu)]
@@ -95,7 +95,7 @@ pub enum Error {
         /// `HOST/PATH/NAME:TAG` of the signatures.
         reference: String,
         /// The error from parsing the existing manifest.
-        source: NotSignatureManifestError,
+        source: PresentError,
     },
     /// The tag already exists with different content.
     #[snafu(display(

@@ -8,7 +8,7 @@ use midships_operations_workloads::verdict::wait;
 
 use super::condition::{Assessment, StepBehavior};
 use super::definitions;
-use super::restart::{RestartStage, ServerRestart, evicting, stage, wait_for_confirmation};
+use super::restart::{Renewal, RestartStage, evicting, stage, wait_for_confirmation};
 use crate::desired::{Server, Watch};
 use crate::guard::{self, EvictionPermit};
 use crate::query::Observation;
@@ -19,7 +19,7 @@ use crate::vocabulary::{Command, Query};
 pub(crate) struct RestartServerStep<'a> {
     pub servers: &'a [Server],
     pub watch: Option<&'a Watch>,
-    pub renewal: &'a ServerRestart,
+    pub renewal: &'a Renewal,
 }
 
 impl StepBehavior for RestartServerStep<'_> {
@@ -55,7 +55,7 @@ impl StepBehavior for RestartServerStep<'_> {
 pub(crate) struct RestartSentinelStep<'a> {
     pub watch: &'a Watch,
     pub replicas: usize,
-    pub renewal: &'a ServerRestart,
+    pub renewal: &'a Renewal,
 }
 
 impl StepBehavior for RestartSentinelStep<'_> {

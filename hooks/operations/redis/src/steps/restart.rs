@@ -24,7 +24,7 @@ const OUTDATED: &str = "outdated";
 
 /// The restart of one server's pod, as the plan stores it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ServerRestart {
+pub struct Renewal {
     /// The release's full name.
     pub cluster: String,
     /// The name of the pod's StatefulSet.
@@ -38,7 +38,7 @@ pub struct ServerRestart {
     pub seconds: u64,
 }
 
-impl ServerRestart {
+impl Renewal {
     pub(super) fn limits(&self) -> Limits {
         limits(self.seconds.max(Limits::default().seconds))
     }
@@ -69,7 +69,7 @@ pub(crate) enum RestartStage<'a> {
 /// # Errors
 /// Fails if the Kubernetes API did not respond, or the StatefulSet's status is not current.
 pub(crate) fn stage<'a>(
-    renewal: &ServerRestart,
+    renewal: &Renewal,
     seen: &'a Observation,
 ) -> Result<RestartStage<'a>, Unanswered> {
     let view = ObservationReader::new(seen);
@@ -116,7 +116,7 @@ pub(crate) fn is_outdated(
 /// Restarts one server of a cluster.
 pub(crate) struct RestartClusterNodeStep<'a> {
     pub shards: &'a [Shard],
-    pub renewal: &'a ServerRestart,
+    pub renewal: &'a Renewal,
 }
 
 impl StepBehavior for RestartClusterNodeStep<'_> {
@@ -170,7 +170,7 @@ pub(crate) fn evicting(clearance: EvictionPermit, pod: &str) -> Verdict<Command>
 /// Evicts an outdated server. A master with replicas switches over first.
 fn outdated(
     landscape: &ClusterTopology<'_>,
-    renewal: &ServerRestart,
+    renewal: &Renewal,
     pod: &Pod,
     pods: &[Pod],
     view: ObservationReader<'_>,
@@ -207,7 +207,7 @@ fn outdated(
 /// Waits until a restarted server has rejoined the cluster and is connected to its master.
 fn renewed(
     landscape: &ClusterTopology<'_>,
-    renewal: &ServerRestart,
+    renewal: &Renewal,
     view: ObservationReader<'_>,
     seen: &Observation,
 ) -> Verdict<Command> {

@@ -79,6 +79,9 @@ pub struct RedisPodClient {
     places: PodRoutes,
 }
 
+/// The former name of [`RedisPodClient`].
+pub use self::RedisPodClient as RedisPods;
+
 impl RedisPodClient {
     /// Runs a call on a dedicated connection, because the call may leave a blocked command behind.
     pub(crate) async fn on_connection<T>(

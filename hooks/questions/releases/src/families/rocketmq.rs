@@ -86,6 +86,9 @@ pub struct RocketmqPodClient {
     groups: usize,
 }
 
+/// The former name of [`RocketmqPodClient`].
+pub use self::RocketmqPodClient as RocketmqPods;
+
 impl RocketmqPodClient {
     /// The certificate that a server presents, if it can be reached and is trusted.
     pub(crate) async fn certificate(&self, address: &str) -> Option<CertificateDer<'static>> {

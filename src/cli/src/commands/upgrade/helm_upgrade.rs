@@ -290,10 +290,7 @@ impl<'a> HelmUpgrade<'a> {
         );
         let outdated = manifests::outdated(&self.tools.list(&["statefulsets,pods", &selector])?);
         let input = planned.input();
-        let values = input
-            .as_ref()
-            .map(Input::all_values)
-            .unwrap_or_default();
+        let values = input.as_ref().map(Input::all_values).unwrap_or_default();
         let kept = (ReleaseValues::of(&values).brokers().allow_restart() == Some(false))
             .then_some("broker");
         let pods = PodChanges::between(&self.applied.objects, &planned.objects, &outdated, kept);
