@@ -21,7 +21,7 @@ export function Found({ finding }) {
       <AlertTitle>{language.startsWith("zh") ? finding.titleZh : finding.title}</AlertTitle>
       {finding.evidence.map((line) => <Box key={line} sx={{ overflowWrap: "anywhere" }}>{line}</Box>)}
       <Box sx={{ mt: 1 }}>{finding.advice}</Box>
-      <Command text={finding.command} />
+      {finding.command && <Command text={finding.command} />}
     </Alert>
   );
 }

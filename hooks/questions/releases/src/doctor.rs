@@ -206,7 +206,8 @@ fn examine_objects(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
         found.add(
             FindingKind::Stopped,
             "the value stopped is true",
-            seen.set_value("Start the release.", "stopped", "false"),
+            seen.set_value("Start the release.", "stopped", "false")
+                .only_fix(),
         );
         for loss in long_stop::losses(
             &seen.desired,

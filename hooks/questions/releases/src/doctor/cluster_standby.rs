@@ -54,7 +54,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
         found.add(
             FindingKind::SiteRole,
             format!("this site was {report}"),
-            Remedy::inspect(advice, seen.cli("status", "")),
+            Remedy::advise(advice),
         );
     }
     if !is_standby(seen) || seen.is_stopped {

@@ -237,7 +237,7 @@ pub(super) fn examine_claims(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
             continue;
         };
         let remedy = seen.set_value(advice, &format!("{section}.storage.replaceVolumes"), "true");
-        found.add(FindingKind::VolumeOutdated, evidence, remedy);
+        found.add(FindingKind::VolumeOutdated, evidence, remedy.only_fix());
     }
 }
 

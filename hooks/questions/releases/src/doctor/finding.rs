@@ -30,7 +30,7 @@ pub struct Finding {
     pub evidence: Vec<String>,
     /// What to do.
     pub advice: String,
-    /// A shell command to paste.
+    /// A shell command to paste. Empty if no command helps.
     pub command: String,
     /// Whether the command fixes the fault. Otherwise it only shows more.
     pub is_fix: bool,
@@ -78,7 +78,11 @@ impl Display for Finding {
         for evidence in &self.evidence {
             writeln!(formatter, "  - {evidence}")?;
         }
-        writeln!(formatter, "  {}\n    {}", self.advice, self.command)
+        writeln!(formatter, "  {}", self.advice)?;
+        if !self.command.is_empty() {
+            writeln!(formatter, "    {}", self.command)?;
+        }
+        Ok(())
     }
 }
 
@@ -95,6 +99,20 @@ impl Remedy {
     pub fn after(mut self, command: &str) -> Self {
         self.command = format!("{command} && {}", self.command);
         self
+    }
+
+    /// Advice that no command helps to follow.
+    pub fn advise(advice: impl Into<String>) -> Self {
+        Self::inspect(advice, String::new())
+    }
+
+    /// Drops the command unless it fixes the fault.
+    pub fn only_fix(self) -> Self {
+        if self.is_fix {
+            self
+        } else {
+            Self::advise(self.advice)
+        }
     }
 
     /// A command that fixes the fault.

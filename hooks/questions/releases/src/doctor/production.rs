@@ -10,25 +10,22 @@ use super::cluster_standby;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::ReleaseSnapshot;
 
-fn remedy(seen: &ReleaseSnapshot, command: &str) -> Remedy {
-    let advice =
-        "If the release is used in production, see \"From defaults to production\" in the manual.";
-    Remedy::inspect(advice, seen.cli(command, ""))
-}
+const ADVICE: &str =
+    "If the release is used in production, see \"From defaults to production\" in the manual.";
 
 pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
     let (Some(family), values) = (seen.family(), seen.values()) else {
         return;
     };
     if let Some(why) = (family.lacks_failover)(&seen.desired.chart, values) {
-        found.add(FindingKind::NoFailover, why, remedy(seen, "topology"));
+        found.add(FindingKind::NoFailover, why, Remedy::advise(ADVICE));
     }
     let has_data = values.brokers().enabled() != Some(false) && !cluster_standby::is_standby(seen);
     if has_data && !values.backup().enabled() {
         found.add(
             FindingKind::NoBackup,
             "backup.enabled is false",
-            remedy(seen, "topology"),
+            Remedy::advise(ADVICE),
         );
     }
     if redirects_to_pod_ips(seen) {
@@ -36,7 +33,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
         found.add(
             FindingKind::PodIpRedirects,
             "pod IPs change at each restart, after which a client that does not refresh its topology, such as Lettuce 6.5, cannot connect",
-            seen.set_value(advice, "shards.announceHostnames", "true"),
+            seen.set_value(advice, "shards.announceHostnames", "true").only_fix(),
         );
     }
 }
@@ -66,7 +63,7 @@ pub(super) fn examine_queues(seen: &ReleaseSnapshot, queues: &Queues, found: &mu
         found.add(
             FindingKind::QueuesUnreplicated,
             evidence,
-            remedy(seen, "rabbitmq queues"),
+            Remedy::inspect(ADVICE, seen.cli("rabbitmq queues", "")),
         );
     }
 }
@@ -77,6 +74,24 @@ mod tests {
 
     use super::*;
     use crate::doctor::fixtures::{healthy, ids};
+
+    #[test]
+    fn a_notice_has_a_command_only_if_it_helps() {
+        let values = json!(redis_cluster::Values::default());
+        let mut seen = healthy(redis_cluster::CHART, values, &[]);
+        let notice = |seen: &ReleaseSnapshot, id: &str| {
+            let mut found = Diagnosis::default();
+            examine(seen, &mut found);
+            found.findings.into_iter().find(|it| it.id == id).unwrap()
+        };
+        let backup = notice(&seen, "no-backup");
+        assert!(backup.to_string().ends_with("in the manual.\n"), "{backup}");
+        assert_eq!(json!(backup)["command"], "");
+        seen.helm.revisions.clear();
+        let redirects = notice(&seen, "pod-ip-redirects");
+        assert!(redirects.advice.contains("Set shards.announceHostnames"));
+        assert_eq!(redirects.command, "");
+    }
 
     #[test]
     fn names_are_advised_only_where_the_value_would_replace_pod_ips() {

@@ -245,7 +245,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, flow: &MessageFlowStatistics, foun
             continue;
         }
         if dead_letters.contains(&own) {
-            let remedy = inspect(
+            let remedy = Remedy::advise(
                 "Find out why they failed. Then move them back with `rabbitmq redrive`, or run `rabbitmq purge`.",
             );
             found.add_as(

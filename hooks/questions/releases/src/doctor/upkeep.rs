@@ -52,10 +52,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
         found.add(
             FindingKind::VersionUnmaintained,
             evidence,
-            Remedy::inspect(
-                "Plan an upgrade, and back up first.",
-                seen.cli("topology", ""),
-            ),
+            Remedy::advise("Plan an upgrade, and back up first."),
         );
     }
 }
