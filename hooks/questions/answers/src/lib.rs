@@ -6,6 +6,10 @@
 mod kind;
 mod printable;
 mod table;
+#[cfg(test)]
+mod table_tests;
+#[doc(hidden)]
+pub mod terminal;
 mod time;
 
 use std::fmt;
@@ -14,6 +18,8 @@ use serde::Serialize;
 
 pub use kind::ProblemKind;
 pub use printable::printable;
+#[doc(hidden)]
+pub use table::table_with_optional;
 pub use table::{Column, NOTHING, or_nothing, table, with_problems};
 pub use time::moment;
 

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, NOTHING, Problem, QueryResult, printable, table, with_problems};
+use midships_answers::{
+    Column, NOTHING, Problem, QueryResult, printable, table_with_optional, with_problems,
+};
 use midships_client_rabbitmq::Client;
 use midships_client_rabbitmq::export::without_uris;
 use serde::Serialize;
@@ -213,7 +215,11 @@ fn tabulate<const N: usize>(fields: [ColumnMapping; N], entries: &[Map<String, V
     let rows = entries
         .iter()
         .map(|entry| fields.map(|field| cell(entry, &field)));
-    table(fields.map(|field| field.0), &rows.collect::<Vec<_>>())
+    table_with_optional(
+        fields.map(|field| field.0),
+        &rows.collect::<Vec<_>>(),
+        &["NODE", "CHANNELS", "TLS", "PROTOCOL", "TAG"],
+    )
 }
 
 fn cell(entry: &Map<String, Value>, (_, key, _): &ColumnMapping) -> String {

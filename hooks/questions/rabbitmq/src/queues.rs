@@ -2,7 +2,7 @@
 
 use futures::future::select_ok;
 use midships_answers::{
-    Column, Problem, ProblemKind, QueryResult, or_nothing, table, with_problems,
+    Column, Problem, ProblemKind, QueryResult, or_nothing, table_with_optional, with_problems,
 };
 use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
@@ -258,7 +258,10 @@ impl QueryResult for Queues {
             Column::Text("LEADER"),
         ];
         let rows: Vec<_> = self.queues.iter().map(Queue::row).collect();
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table_with_optional(columns, &rows, &["LEADER"]),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {

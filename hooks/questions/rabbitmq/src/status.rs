@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{join_all, try_join};
 use midships_answers::{
-    Column, NOTHING, Problem, ProblemKind, QueryResult, or_nothing, table, with_problems,
+    Column, NOTHING, Problem, ProblemKind, QueryResult, or_nothing, table_with_optional,
+    with_problems,
 };
 use midships_client_rabbitmq::{Client, Node, Overview};
 use serde::Serialize;
@@ -294,7 +295,10 @@ impl QueryResult for Status {
             Column::Number("UPTIME s"),
         ];
         let rows: Vec<_> = self.nodes.iter().map(ClusterMember::row).collect();
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table_with_optional(columns, &rows, &["VERSION", "UPTIME s"]),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, QueryResult, or_nothing, table, table_with_optional, with_problems,
+};
 use serde::Serialize;
 
 use crate::TargetServers;
@@ -282,7 +284,12 @@ impl QueryResult for Clients {
         } else {
             String::new()
         };
-        let text = format!("{totals}\n{}{end}", table(columns, &rows));
+        let connections = table_with_optional(
+            columns,
+            &rows,
+            &["USER", "KIND", "OUTPUT", "AGE", "DB", "INPUT", "LIBRARY"],
+        );
+        let text = format!("{totals}\n{connections}{end}");
         with_problems(text, &self.problems)
     }
 

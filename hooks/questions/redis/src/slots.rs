@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, QueryResult, or_nothing, table, table_with_optional, with_problems,
+};
 use midships_client_redis::{SLOTS, Slot, Slots};
 use serde::Serialize;
 
@@ -210,7 +212,8 @@ impl QueryResult for Distribution {
             let empty = self.empty_slots.unwrap_or_default();
             format!("\n{}\nempty slots: {empty}\n", slot_table(fullest))
         });
-        let text = table(columns, &rows) + &fullest.unwrap_or_default();
+        let text =
+            table_with_optional(columns, &rows, &["KEYS/SLOT"]) + &fullest.unwrap_or_default();
         with_problems(text, &self.problems)
     }
 

@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use midships_answers::{Column, Problem, QueryResult, moment, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, QueryResult, moment, or_nothing, table_with_optional, with_problems,
+};
 use redis::Value;
 use serde::Serialize;
 
@@ -158,7 +160,10 @@ impl QueryResult for SlowLog {
             Column::Text("COMMAND"),
         ];
         let rows: Vec<_> = self.commands.iter().map(row).collect();
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table_with_optional(columns, &rows, &["CLIENT", "NAME"]),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {

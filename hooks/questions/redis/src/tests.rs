@@ -712,3 +712,36 @@ fn a_standby_without_its_primary_can_be_queried() {
         assert_eq!(found.keys.len(), expected);
     }
 }
+
+#[test]
+fn a_default_release_fits_a_terminal() {
+    let host = |component: &str, address: &str| {
+        let name = format!("orders-redis-sentinel-{component}");
+        let ordinal = &address[address.len() - 1..];
+        format!("{name}-{ordinal}.{name}.default.svc.cluster.local:6379")
+    };
+    let rename = |told: &mut Topology| {
+        for server in &mut told.servers {
+            server.address = host("server", &server.address);
+            server.master = server.master.as_ref().map(|it| host("server", it));
+        }
+        for sentinel in &mut told.sentinels {
+            sentinel.address = host("sentinel", &sentinel.address);
+            for set in &mut sentinel.sets {
+                set.master = set.master.as_ref().map(|it| host("server", it));
+            }
+        }
+    };
+    let simulation = Simulation::recorded("redis 6.2", "Sentinels");
+    let mut sentinels = topology(&simulation, "127.0.0.1:7783");
+    let mut cluster = topology(&Simulation::recorded("valkey 9.1", "a cluster"), THIRD);
+    rename(&mut sentinels);
+    rename(&mut cluster);
+    let text =
+        midships_answers::terminal::on_terminal(|| sentinels.text() + "\n" + &cluster.text());
+    assert!(
+        text.lines().all(|line| line.len() <= 120) && !text.contains('…'),
+        "{text}"
+    );
+    assert_snapshot!("terminal-text", text);
+}

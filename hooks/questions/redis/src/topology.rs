@@ -7,7 +7,9 @@ mod server;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::{Column, Problem, QueryResult, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, QueryResult, or_nothing, table_with_optional, with_problems,
+};
 use midships_client_redis::{Information, Node, Role, SLOTS, Slots};
 use serde::Serialize;
 
@@ -470,7 +472,21 @@ impl Topology {
             Column::Text(place),
         ];
         let rows: Vec<_> = self.servers.iter().map(row).collect();
-        table(columns, &rows)
+        table_with_optional(
+            columns,
+            &rows,
+            &[
+                "KEYS",
+                "MEMORY",
+                "CLIENTS",
+                "MAXMEMORY",
+                "VERSION",
+                "UPTIME",
+                "MASTER NAME",
+                "LAST ACK",
+                "OFFSET",
+            ],
+        )
     }
 
     fn table_of_sentinels(&self) -> String {
@@ -515,7 +531,7 @@ impl Topology {
                 ]);
             }
         }
-        table(columns, &rows)
+        table_with_optional(columns, &rows, &["MASTER NAME", "VERSION", "UPTIME"])
     }
 }
 

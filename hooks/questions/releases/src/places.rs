@@ -52,6 +52,7 @@ impl PodRoutes {
     pub(crate) fn of(pods: &[Pod], services: &[Service]) -> Self {
         let located = pods.iter().filter_map(|pod| {
             let address = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;
+            midships_answers::terminal::name_pod(&pod.name_any(), address);
             Some((
                 pod.name_any(),
                 (pod.namespace().unwrap_or_default(), address),

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, NOTHING, Problem, moment, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, NOTHING, Problem, moment, or_nothing, table, table_with_optional, with_problems,
+};
 use midships_client_rocketmq::{Answer, ProductVersion, Reply, Request};
 use serde::Serialize;
 
@@ -272,7 +274,19 @@ impl QueryResult for Clusters {
         let columns_of_servers = [Column::Text("NAME SERVER"), Column::Text("VERSION")];
         let text = format!(
             "{}\n{}",
-            table(columns, &rows),
+            table_with_optional(
+                columns,
+                &rows,
+                &[
+                    "IN SYNC",
+                    "IN/S",
+                    "OUT/S",
+                    "VERSION",
+                    "CLUSTER",
+                    "IN TODAY",
+                    "OUT TODAY"
+                ]
+            ),
             table(columns_of_servers, &servers)
         );
         with_problems(text, &self.problems)

@@ -7,7 +7,9 @@
 use std::ops::Range;
 
 use futures::future::LocalBoxFuture;
-use midships_answers::{Column, Problem, QueryResult, printable, table, with_problems};
+use midships_answers::{
+    Column, Problem, QueryResult, printable, table_with_optional, with_problems,
+};
 use midships_client_rocketmq::StoredMessage;
 use midships_client_rocketmq::request::TOOLS_GROUP;
 use midships_client_rocketmq::system::{DEAD_LETTER_PREFIX, RETRY_PREFIX};
@@ -202,7 +204,11 @@ impl QueryResult for DeadLetters {
             let rows: Vec<_> = messages.iter().map(Message::cells).collect();
             text = format!(
                 "{text}\n{}{}",
-                table(COLUMNS.map(Column::Text), &rows),
+                table_with_optional(
+                    COLUMNS.map(Column::Text),
+                    &rows,
+                    &["TAG", "BROKER/QUEUE/OFFSET"]
+                ),
                 contents(messages.iter())
             );
             if *waiting > rows.len() as u64 {

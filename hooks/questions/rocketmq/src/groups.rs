@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::{Column, Problem, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, or_nothing, table_with_optional, with_problems};
 use midships_client_rocketmq::{ClientConnection, ConsumerConnections, Reply, Request};
 use serde::Serialize;
 
@@ -205,7 +205,10 @@ impl QueryResult for Groups {
             ]
         };
         let rows: Vec<_> = self.groups.iter().map(row).collect();
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table_with_optional(columns, &rows, &["CONFIGURED ON", "OFFSETS ON"]),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {

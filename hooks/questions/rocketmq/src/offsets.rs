@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_answers::{Column, Problem, moment, or_nothing, table, with_problems};
+use midships_answers::{Column, Problem, moment, or_nothing, table_with_optional, with_problems};
 use midships_client_rocketmq::{QueueProgress, Reply, Request};
 use serde::Serialize;
 
@@ -121,7 +121,14 @@ impl QueryResult for Offsets {
             ]
         };
         let rows: Vec<_> = self.queues.iter().map(row).collect();
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table_with_optional(
+                columns,
+                &rows,
+                &["LAST CONSUMED", "MIN OFFSET", "PULL OFFSET"],
+            ),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {

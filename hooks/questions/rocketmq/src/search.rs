@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::{LocalBoxFuture, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
-use midships_answers::{Column, NOTHING, Problem, QueryResult, printable, table, with_problems};
+use midships_answers::{
+    Column, NOTHING, Problem, QueryResult, printable, table_with_optional, with_problems,
+};
 use midships_client_rocketmq::system::{
     DEAD_LETTER_PREFIX, RETRY_PREFIX, is_system_group, is_system_topic,
 };
@@ -345,7 +347,7 @@ impl QueryResult for SearchResult {
         let mut text = if rows.is_empty() {
             "No message matches.\n".to_owned()
         } else {
-            table(columns, &rows)
+            table_with_optional(columns, &rows, &["TAG", "BROKER/QUEUE/OFFSET"])
         };
         text += &contents(self.messages.iter().map(|found| &found.message));
         if self.is_cut_off {

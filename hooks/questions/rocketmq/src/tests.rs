@@ -220,3 +220,22 @@ fn only_so_many_questions_are_open_at_the_same_time() {
     assert!(topics.topics.len() > 200);
     assert_eq!(shop.most_open.get(), 16);
 }
+
+#[test]
+fn a_default_release_fits_a_terminal() {
+    let mut clusters = block_on(Clusters::ask(&shop(), &scope()));
+    for (index, broker) in clusters.brokers.iter_mut().enumerate() {
+        broker.cluster = "default_orders-rocketmq".to_owned();
+        broker.broker = format!("orders-rocketmq-broker-{index}");
+        broker.address = format!(
+            "{}-replica-1.default.svc.cluster.local:10911",
+            broker.broker
+        );
+    }
+    let text = midships_answers::terminal::on_terminal(|| clusters.text());
+    assert!(
+        text.lines().all(|line| line.len() <= 120) && !text.contains('…'),
+        "{text}"
+    );
+    assert_snapshot!("terminal-text", text);
+}

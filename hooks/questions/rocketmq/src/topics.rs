@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_answers::{Column, Problem, moment, or_nothing, table, with_problems};
+use midships_answers::{
+    Column, Problem, moment, or_nothing, table, table_with_optional, with_problems,
+};
 use midships_client_rocketmq::system::is_system_topic;
 use midships_client_rocketmq::{Reply, Request, TopicConfiguration};
 use serde::Serialize;
@@ -281,7 +283,7 @@ impl QueryResult for Topics {
                 }
             }
         }
-        let mut text = table(columns, &rows);
+        let mut text = table_with_optional(columns, &rows, &["UPDATED", "ORDERED"]);
         if !of_queues.is_empty() {
             let columns = [
                 Column::Text("BROKER"),
