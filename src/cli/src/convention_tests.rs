@@ -1,8 +1,10 @@
-//! The conventions that every command follows: flag names and examples.
+//! The conventions that every command follows: flag names, examples and completion.
 
 use clap::{Command, CommandFactory, Parser};
 
 use crate::arguments::Arguments;
+use crate::command_line;
+use crate::commands::completions::names_query;
 
 fn has(command: &Command, flag: &str) -> bool {
     command.get_arguments().any(|argument| {
@@ -72,5 +74,52 @@ fn optional_arguments_need_their_alternatives() {
     ] {
         let words = ["midships"].into_iter().chain(line.split(' '));
         assert_eq!(Arguments::try_parse_from(words).is_ok(), is_valid, "{line}");
+    }
+}
+
+#[test]
+fn every_command_accepts_yes() {
+    command_line().debug_assert();
+    for command in command_line().get_subcommands() {
+        assert!(
+            has(command, "yes") && has(command, "y"),
+            "{}",
+            command.get_name()
+        );
+    }
+    let words = "midships install cache redis --yes".split(' ');
+    assert!(command_line().try_get_matches_from(words).is_ok());
+}
+
+#[test]
+fn every_namespace_and_the_release_of_upgrade_are_completed() {
+    let mut program = command_line();
+    for command in program.get_subcommands().filter(|it| has(it, "namespace")) {
+        for flag in ["-n ", "--namespace ", "--namespace="] {
+            let line = format!("midships {} {flag}sh", command.get_name());
+            let (typed, arguments) = names_query(command_line(), &line).expect(&line);
+            assert_eq!((&*typed, &*arguments[1]), ("sh", "namespaces"), "{line}");
+        }
+    }
+    if program.find_subcommand("upgrade").is_none() {
+        let install = program.find_subcommand("install").unwrap().clone();
+        program = program.subcommand(install.name("upgrade"));
+    }
+    let query = |line| names_query(program.clone(), line);
+    let (typed, arguments) =
+        query("midships upgrade -n shop --context a:b --kubeconfig f or").unwrap();
+    assert_eq!((&*typed, &*arguments[1]), ("or", "configmaps"));
+    assert_eq!(
+        arguments[4..],
+        ["--namespace=shop", "--context=a:b", "--kubeconfig=f"]
+    );
+    assert!(query("midships upgrade ").is_some());
+    for line in [
+        "midships ",
+        "midships install ",
+        "midships upgrade --",
+        "midships upgrade r ",
+    ] {
+        assert_eq!(query(line), None, "{line}");
     }
 }

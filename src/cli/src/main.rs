@@ -21,7 +21,7 @@ mod set_values;
 use std::io;
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{Arg, ArgAction, CommandFactory, FromArgMatches};
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
@@ -30,14 +30,36 @@ use crate::commands::{
 };
 use crate::printer::Printer;
 
+/// The command line, with `--yes` for each command that never asks. It has no effect there, but scripts can pass it to every command.
+fn command_line() -> clap::Command {
+    Arguments::command().mut_subcommands(|command| {
+        if command
+            .get_arguments()
+            .any(|it| it.get_long() == Some("yes"))
+        {
+            return command;
+        }
+        let flag = Arg::new("yes").long("yes").short('y');
+        command.arg(flag.action(ArgAction::SetTrue).hide(true))
+    })
+}
+
 fn main() -> ExitCode {
     #[cfg(static_glibc)]
     midships_resolver::skip_modules();
-    // Clap exits the process itself for --help, --version and usage errors.
-    let arguments = Arguments::parse();
     let mut output = io::stdout().lock();
     let mut notes = io::stderr();
     let mut printer = Printer::new(&mut output, &mut notes);
+    if let [_, request, line] = &std::env::args_os().collect::<Vec<_>>()[..]
+        && request == completions::NAMES_REQUEST
+    {
+        let names = completions::names(command_line(), &line.to_string_lossy());
+        let is_listed = names.is_some_and(|all| all.iter().all(|it| printer.data(it).is_ok()));
+        return ExitCode::from(u8::from(!is_listed));
+    }
+    // Clap exits the process itself for --help, --version and usage errors.
+    let arguments = Arguments::from_arg_matches(&command_line().get_matches())
+        .unwrap_or_else(|error| error.exit());
     let result = match &arguments.command {
         Command::Install(options) => install::run(options, &mut printer),
         Command::Generate(options) => generate::run(options, &mut printer),
