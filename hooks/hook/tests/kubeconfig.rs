@@ -227,3 +227,19 @@ fn kubectl_refreshes_an_expired_oidc_token() {
         assert_eq!(at.run(&[]).unwrap(), token(1 << 33));
     }
 }
+
+#[test]
+fn completion_gives_up_on_a_cluster_that_does_not_respond() {
+    let mut at = Workstation::new();
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    at.server = format!("http://{}", silent.local_addr().unwrap());
+    let began = std::time::Instant::now();
+    let output = Command::new(env!("CARGO_BIN_EXE_midships-hook"))
+        .args(["__complete", "midships-hook doctor "])
+        .env_clear()
+        .env("KUBECONFIG", at.kubeconfig("config", &json!({})))
+        .output()
+        .unwrap();
+    assert!(output.status.success() && output.stdout.is_empty() && output.stderr.is_empty());
+    assert!(began.elapsed().as_secs() < 10);
+}

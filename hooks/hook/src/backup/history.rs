@@ -44,8 +44,8 @@ pub fn run(arguments: &HistoryArguments) -> Result<(), Failure> {
             OutputFormat::Json => log::say(
                 &json!({"events": events.iter().map(document).collect::<Vec<_>>()}).to_string(),
             ),
-            OutputFormat::Text if events.is_empty() => {}
-            OutputFormat::Text => {
+            OutputFormat::Text | OutputFormat::Wide if events.is_empty() => {}
+            OutputFormat::Text | OutputFormat::Wide => {
                 log::say(table(COLUMNS, &events.iter().map(row).collect::<Vec<_>>()).trim_end());
             }
         }

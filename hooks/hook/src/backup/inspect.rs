@@ -40,7 +40,7 @@ pub const TASK: Task = Task {
 /// messages are off, so that only the document is printed.
 pub fn task(output: OutputFormat) -> Task {
     match output {
-        OutputFormat::Text => TASK,
+        OutputFormat::Text | OutputFormat::Wide => TASK,
         OutputFormat::Json => Task {
             log: |_| (),
             ..TASK
@@ -91,7 +91,7 @@ pub fn conclude(output: OutputFormat, mut document: Value, problems: &[&Problem]
     document["problems"] = json!(problems);
     match output {
         OutputFormat::Json => log::say(&document.to_string()),
-        OutputFormat::Text => {
+        OutputFormat::Text | OutputFormat::Wide => {
             for problem in &problems {
                 log::say(&format!("problem: {problem}"));
             }
@@ -129,7 +129,7 @@ pub fn list(
         timeline.unwrap_or_default()
     };
     let backups = || found.iter().flatten();
-    if let OutputFormat::Text = output {
+    if let OutputFormat::Text | OutputFormat::Wide = output {
         let rows: Vec<_> = backups().map(row).collect();
         let text = table(COLUMNS, &rows);
         log::say(if rows.is_empty() {

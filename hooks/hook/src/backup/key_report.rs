@@ -35,7 +35,7 @@ pub fn run(arguments: &KeysArguments) -> Result<Exit, Failure> {
         )?);
         Ok(format!("read all keys of {}", source.name()))
     });
-    if let (OutputFormat::Text, Some(report)) = (output, report.get()) {
+    if let (OutputFormat::Text | OutputFormat::Wide, Some(report)) = (output, report.get()) {
         log::say(&text(report));
     }
     let document = report

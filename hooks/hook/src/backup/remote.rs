@@ -1,6 +1,7 @@
 //! Runs a backup command for a release in a Job, which has the release's Secrets and PVC, and prints its log.
 
 use clap::ValueEnum;
+use midships_answers::terminal;
 use midships_backup_redis::restore::Overwrite;
 use midships_engine::step::Problem;
 
@@ -9,7 +10,7 @@ use super::arguments::{
     SourceRelease,
 };
 use super::{preview, times};
-use crate::input::arguments::OutputFormat;
+use crate::input::arguments::{ON_TERMINAL, OutputFormat};
 use crate::kubernetes::{connection, job_log, lookup};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -200,8 +201,10 @@ async fn in_job(
             }
             arguments.extend(flags);
         };
+        let counts = matches!(verb, "create" | "drill");
+        let variable = (terminal::fits_tables() && !counts).then_some(ON_TERMINAL);
         client
-            .start_job(&cron_job, matches!(verb, "create" | "drill"), edit)
+            .start_job_with(&cron_job, counts, variable, edit)
             .await?
     };
     let job = job.ok_or_else(|| refuse(format!("CronJob {cron_job} does not exist"), remedy))?;

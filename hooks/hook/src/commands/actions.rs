@@ -32,9 +32,6 @@ pub enum ActionCommand {
         named: ReleaseArguments,
         /// Restart only this pod
         pod: Option<String>,
-        /// Accepted for scripts that pass it to every action. This one never asks
-        #[arg(long = "yes", short = 'y', hide = true)]
-        _yes: bool,
     },
     /// Move the master role to a replica without losing an acknowledged write.
     Switchover {
@@ -43,9 +40,6 @@ pub enum ActionCommand {
         /// The new master [default: every master hands over to its best replica]
         #[arg(long, value_name = "POD")]
         to: Option<String>,
-        /// Accepted for scripts that pass it to every action. This one never asks
-        #[arg(long = "yes", short = 'y', hide = true)]
-        _yes: bool,
     },
     /// Spread the queue leaders of a RabbitMQ release across its nodes.
     Rebalance(ReleaseArguments),
@@ -78,8 +72,8 @@ pub enum ActionCommand {
 pub fn run(request: &ActionCommand) -> Exit {
     let (named, action, pod) = match request {
         ActionCommand::Reconcile { named, .. } => (named, Action::Reconcile, None),
-        ActionCommand::Restart { named, pod, .. } => (named, Action::Restart, pod.as_deref()),
-        ActionCommand::Switchover { named, to, .. } => (named, Action::Switchover, to.as_deref()),
+        ActionCommand::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),
+        ActionCommand::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
         ActionCommand::Rebalance(named) => (named, Action::Rebalance, None),
         ActionCommand::Rebuild { named, .. } => (named, Action::Rebuild, None),
         ActionCommand::RecoverControllers { named, .. } => {

@@ -3,8 +3,13 @@
 use clap::{Arg, Command, Id, ValueHint};
 use clap_complete::Shell;
 
+use super::names::WantedNames;
+
 /// The name under which kubectl runs a program to complete `kubectl midships`.
 pub(super) const KUBECTL_COMPLETER: &str = "kubectl_complete-midships";
+
+/// The first argument with which the scripts ask for names. The second is the command line up to the cursor.
+pub(super) const NAMES_REQUEST: &str = "__complete";
 
 /// The last line of a response, which tells kubectl whether the shell may offer file names.
 const FILES: &str = ":0";
@@ -42,11 +47,65 @@ pub(super) fn script(shell: Shell, mut program: Command) -> String {
     clap_complete::generate(shell, &mut program, "midships-hook", &mut script);
     // Unify the two ways in which the Bash generator spells the hyphen in the program's name.
     // Otherwise the script's `case` labels would never match.
-    String::from_utf8_lossy(&script).replace("midships__subcmd__hook", "midships__hook")
+    let script =
+        String::from_utf8_lossy(&script).replace("midships__subcmd__hook", "midships__hook");
+    with_names(shell, &script)
+}
+
+/// Makes a generated script ask the program for names first. It falls back to its own words if that request fails.
+fn with_names(shell: Shell, script: &str) -> String {
+    let bash = r#"() {
+    local names
+    if names=$("$1" __complete "${COMP_LINE:0:COMP_POINT}" 2>/dev/null </dev/null); then
+        compopt +o default +o bashdefault 2>/dev/null
+        COMPREPLY=($names)
+        return 0
+    fi
+"#;
+    let zsh = r#"() {
+    local names
+    if names=$("$words[1]" __complete "${words[1,CURRENT-1]} $IPREFIX$PREFIX" 2>/dev/null </dev/null); then
+        compset -P '-*='
+        compadd -- ${(f)names}
+        return
+    fi
+"#;
+    let fish = r"function __midships_hook_names
+    set -l program (commandline -opc)[1]
+    command -q $program
+    and set -g __midships_hook_names (command $program __complete (commandline -cp | string join ' ') 2>/dev/null </dev/null)
+end
+complete -c midships-hook -n __midships_hook_names -f -a '$__midships_hook_names'
+complete -c midships-hook -n __midships_hook_names -s n -l namespace -x -a '$__midships_hook_names'
+";
+    match shell {
+        // Leave files to Bash itself, which ends a directory with a slash.
+        Shell::Bash => script
+            .replace(r#"$(compgen -f "${cur}")"#, "")
+            .replacen("() {\n", bash, 1),
+        Shell::Zsh => script.replacen("() {\n", zsh, 1),
+        Shell::Fish => format!("{script}{fish}"),
+        _ => script.to_owned(),
+    }
+}
+
+/// The names that complete a script's command line, or `None` if its last word is neither a release nor a namespace.
+pub(super) fn for_script(program: Command, line: &str) -> Option<Vec<String>> {
+    let mut words: Vec<_> = line.split_whitespace().skip(1).map(str::to_owned).collect();
+    if line.ends_with(' ') {
+        words.push(String::new());
+    }
+    Some(WantedNames::of(program, &words)?.list())
 }
 
 /// The response to kubectl, which passes the words after `kubectl midships`. The last word is the one to complete.
-pub(super) fn for_kubectl(mut program: Command, words: &[String]) -> String {
+pub(super) fn for_kubectl(program: &Command, words: &[String]) -> String {
+    if let Some(wanted) = WantedNames::of(program.clone(), words) {
+        let mut lines = wanted.list();
+        lines.push(NO_FILES.to_owned());
+        return lines.join("\n");
+    }
+    let mut program = visible(program);
     program.build();
     let (mut typed, earlier) = match words.split_last() {
         Some((last, earlier)) => (last.as_str(), earlier),

@@ -75,7 +75,7 @@ pub fn query_all<T: Send>(
         }
         drop(sender);
         while let Some(batch) = next_batch(&receiver, STRAGGLER) {
-            if output == OutputFormat::Text {
+            if output != OutputFormat::Json {
                 let gap = if all.is_empty() { "" } else { "\n" };
                 log::say(&format!("{gap}{}", show(&batch).trim_end()));
             }
@@ -222,7 +222,7 @@ pub fn finish<R: Serialize>(
             format!("release {name}"),
             "was not found in any cluster that responded; check the name and --namespace",
         );
-        if output == OutputFormat::Text {
+        if output != OutputFormat::Json {
             log::say(&format!("\nproblem: {absent}"));
         }
         all.push(absent);

@@ -113,3 +113,48 @@ fn big_keys_refuses_a_set_of_separators() {
     assert!(parse("x redis big-keys r --prefix-separator ::").is_ok());
     assert!(parse("x redis big-keys r --separators :.").is_err());
 }
+
+#[test]
+fn only_text_is_fitted_to_a_terminal() {
+    for (path, command) in commands() {
+        let output = command
+            .get_opts()
+            .find(|it| it.get_long() == Some("output"));
+        if let Some(output) = output {
+            assert_eq!(output.get_id(), "output", "{path}");
+            let formats = output.get_possible_values();
+            assert!(formats.iter().any(|it| it.get_name() == "wide"), "{path}");
+        }
+    }
+    for (line, is_fitted) in [
+        ("x topology r", true),
+        ("x topology r -o wide", false),
+        ("x redis clients r", true),
+        ("x redis clients r -o json", false),
+        ("x backup list r --output=wide", false),
+        ("x logs r --files", true),
+        ("x logs r --files -o wide", false),
+        ("x status r", true),
+        ("x report r", false),
+    ] {
+        let matches = command_line().try_get_matches_from(words(line)).unwrap();
+        assert_eq!(super::prints_text(&matches), is_fitted, "{line}");
+    }
+}
+
+#[test]
+fn every_command_accepts_yes() {
+    for (path, command) in commands() {
+        assert!(has(&command, "--yes") && has(&command, "-y"), "{path}");
+    }
+    for line in [
+        "x rebalance r --yes",
+        "x unlock r -y",
+        "x backup create r --yes",
+    ] {
+        assert!(
+            command_line().try_get_matches_from(words(line)).is_ok(),
+            "{line}"
+        );
+    }
+}

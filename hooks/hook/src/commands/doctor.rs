@@ -341,7 +341,7 @@ fn examine_fleet(selected: &ReleaseSelection, contexts: &[String]) -> Exit {
     });
     let examined: Vec<_> = examined.collect();
     let sites = LinkedSites::around(&all, &examined);
-    if selected.output == OutputFormat::Text && !sites.sites.is_empty() {
+    if selected.output != OutputFormat::Json && !sites.sites.is_empty() {
         log::say(sites.text().trim_end());
     }
     let exit = contexts::finish(

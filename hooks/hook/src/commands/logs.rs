@@ -52,6 +52,9 @@ pub struct LogsArguments {
     /// Number of lines from the end [default: 200 of a container log, all of a file]
     #[arg(long, value_name = "LINES", conflicts_with_all = ["files", "saved"], value_parser = clap::value_parser!(u32).range(1..))]
     tail: Option<u32>,
+    /// Format of the lists; `wide` does not fit them to a terminal
+    #[arg(id = "output", long = "output", short = 'o', value_name = "OUTPUT", value_parser = ["text", "wide"], default_value = "text")]
+    _output: String,
 }
 
 /// Prints logs. The exit code is 1 if some could not be read.

@@ -13,6 +13,7 @@ mod examples;
 mod help;
 mod logs;
 mod make_password;
+mod names;
 mod place;
 mod plan;
 mod releases;
@@ -22,13 +23,16 @@ mod status;
 mod unlock;
 mod watch;
 
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
-use clap::{Command, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{
+    Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches, Parser, Subcommand,
+};
 use midships_client_kubernetes::Selection;
 use midships_engine::remedy::{Deployer, Deployment};
 
-use crate::input::arguments::{JobInput, Phase, RequestedAction};
+use crate::input::arguments::{JobInput, ON_TERMINAL, Phase, RequestedAction};
 use crate::input::desired::is_offline;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -144,12 +148,27 @@ enum TopLevelCommand {
 
 /// The complete command line: the shared subcommands, then those of each family.
 fn command_line() -> Command {
-    let command = help::grouped(families::add_commands(Arguments::command()));
+    let command = help::grouped(accept_yes(families::add_commands(Arguments::command())));
     if is_started_as("kubectl-midships") {
         examples::add_to_help(command, "kubectl midships").bin_name("kubectl midships")
     } else {
         examples::add_to_help(command, "midships-hook")
     }
+}
+
+/// Adds `--yes`, without any effect, to each command that never asks. Scripts can then pass it to every command.
+fn accept_yes(command: Command) -> Command {
+    if command.has_subcommands() {
+        return command.mut_subcommands(accept_yes);
+    }
+    if command
+        .get_arguments()
+        .any(|it| it.get_short() == Some('y'))
+    {
+        return command;
+    }
+    let flag = Arg::new("yes").long("yes").short('y');
+    command.arg(flag.action(ArgAction::SetTrue).hide(true))
 }
 
 fn is_started_as(name: &str) -> bool {
@@ -161,6 +180,13 @@ fn is_started_as(name: &str) -> bool {
 pub fn dispatch() -> Result<Exit, clap::Error> {
     if is_started_as(completion::KUBECTL_COMPLETER) {
         return Ok(complete_for_kubectl());
+    }
+    if let [_, request, line] = &std::env::args_os().collect::<Vec<_>>()[..]
+        && request == completion::NAMES_REQUEST
+    {
+        let names = completion::for_script(command_line(), &line.to_string_lossy());
+        names.iter().flatten().for_each(|name| log::say(name));
+        return Ok(names.map_or(Exit::Failed, |_| Exit::Done));
     }
     let matches = command_line().try_get_matches()?;
     let mut selection = Selection::default();
@@ -184,6 +210,10 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
     selection.make_current();
     if is_offline() {
         Deployment::by(Deployer::ArgoCd).make_current();
+    }
+    let is_terminal = std::io::stdout().is_terminal() || std::env::var_os(ON_TERMINAL).is_some();
+    if is_terminal && prints_text(&matches) {
+        midships_answers::terminal::fit_tables();
     }
     if let Some(exit) = families::dispatch(&matches) {
         return exit;
@@ -222,6 +252,15 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
     })
 }
 
+/// Whether the output format is `text`, as it is for a command that offers no choice. `report` writes a file instead.
+fn prints_text(matches: &ArgMatches) -> bool {
+    if let Some((name, inner)) = matches.subcommand() {
+        return name != "report" && prints_text(inner);
+    }
+    let formats = matches.try_get_raw("output").ok().flatten();
+    formats.into_iter().flatten().all(|format| format == "text")
+}
+
 fn completions(shell: clap_complete::Shell, include_hidden: bool) -> Exit {
     let mut program = command_line();
     if !include_hidden {
@@ -234,8 +273,7 @@ fn completions(shell: clap_complete::Shell, include_hidden: bool) -> Exit {
 fn complete_for_kubectl() -> Exit {
     let words = std::env::args_os().skip(1);
     let words: Vec<_> = words.map(|it| it.to_string_lossy().into_owned()).collect();
-    let program = completion::visible(&command_line());
-    log::say(&completion::for_kubectl(program, &words));
+    log::say(&completion::for_kubectl(&command_line(), &words));
     Exit::Done
 }
 

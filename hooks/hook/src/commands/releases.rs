@@ -350,7 +350,7 @@ pub fn topology(arguments: &TopologyArguments) -> Exit {
     with_release(namespace, &arguments.release, async |person, place| {
         let report = questions::doctor::topology(person, place).await?;
         Ok(match (arguments.output, &report.graph) {
-            (TopologyFormat::Text, _) => print(&report, OutputFormat::Text),
+            (TopologyFormat::Text | TopologyFormat::Wide, _) => print(&report, OutputFormat::Text),
             (TopologyFormat::Json, _) => print(&report, OutputFormat::Json),
             (TopologyFormat::Graphviz, Some(graph)) => draw(graph, &report),
             (TopologyFormat::Graphviz, None) => {

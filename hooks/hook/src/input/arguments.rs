@@ -102,8 +102,10 @@ impl Phase {
 /// The output format of a query.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum OutputFormat {
-    /// Human-readable tables
+    /// Human-readable tables, which fit 120 columns on a terminal
     Text,
+    /// Tables with all columns and full addresses, as in a pipe
+    Wide,
     /// One JSON document
     Json,
 }
@@ -111,8 +113,10 @@ pub enum OutputFormat {
 /// Output format for a topology.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum TopologyFormat {
-    /// Human-readable tables
+    /// Human-readable tables, which fit 120 columns on a terminal
     Text,
+    /// Tables with all columns and full addresses, as in a pipe
+    Wide,
     /// A JSON document
     Json,
     /// A Graphviz DOT graph
@@ -130,6 +134,9 @@ pub fn address(text: &str) -> Result<String, String> {
         )
     }
 }
+
+/// The environment variable that tells a Job that its log is shown on a terminal.
+pub const ON_TERMINAL: &str = "MIDSHIPS_ON_TERMINAL";
 
 /// The name of the Job that this process runs in, if any.
 pub fn job_name() -> Option<String> {

@@ -55,7 +55,7 @@ impl ConfirmedWrite<'_> {
         preview: Result<Preview, Refusal>,
         perform: futures::future::LocalBoxFuture<'_, Result<WriteResult, Refusal>>,
     ) -> Exit {
-        let (mut job, is_text) = (None, self.output == OutputFormat::Text);
+        let (mut job, is_text) = (None, self.output != OutputFormat::Json);
         let show = if is_text { log::say } else { log::complain };
         let (status, message, exit) = match &preview {
             Err(refusal) => failure(refusal),

@@ -18,7 +18,7 @@ pub fn unusable(option: &str, problem: &Problem) -> Exit {
 /// Prints a response as text or JSON, and returns its exit code.
 pub fn print(told: &(impl QueryResult + Serialize), output: OutputFormat) -> Exit {
     match output {
-        OutputFormat::Text => log::say(told.text().trim_end()),
+        OutputFormat::Text | OutputFormat::Wide => log::say(told.text().trim_end()),
         OutputFormat::Json => match serde_json::to_string_pretty(told) {
             Ok(text) => log::say(&text),
             Err(error) => {

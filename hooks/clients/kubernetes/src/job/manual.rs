@@ -1,7 +1,7 @@
 //! Starts a Job from a CronJob, as `kubectl create job --from` does, and follows it.
 
 use k8s_openapi::api::batch::v1::{CronJob, Job, JobSpec};
-use k8s_openapi::api::core::v1::{Pod, PodSpec, PodStatus};
+use k8s_openapi::api::core::v1::{Container, EnvVar, Pod, PodSpec, PodStatus};
 use kube::Resource;
 use kube::api::{ListParams, LogParams};
 
@@ -40,9 +40,32 @@ impl Client {
         counts: bool,
         edit: impl FnOnce(&mut Vec<String>),
     ) -> Result<Option<String>> {
+        self.start_job_with(cron_job, counts, None, edit).await
+    }
+
+    /// Like [`Client::start_job`], with an environment variable that is set to `1`. Unlike an argument, an older image ignores it.
+    ///
+    /// # Errors
+    /// When a request fails.
+    #[doc(hidden)]
+    pub async fn start_job_with(
+        &self,
+        cron_job: &str,
+        counts: bool,
+        variable: Option<&str>,
+        edit: impl FnOnce(&mut Vec<String>),
+    ) -> Result<Option<String>> {
         let job = self
             .start_edited(cron_job, counts, |job| {
-                edit(arguments(without_retries(job)));
+                let pod = without_retries(job);
+                edit(arguments(pod));
+                if let Some(name) = variable {
+                    container(pod).env.get_or_insert_default().push(EnvVar {
+                        name: name.to_owned(),
+                        value: Some("1".to_owned()),
+                        value_from: None,
+                    });
+                }
             })
             .await?;
         Ok(job.and_then(|job| job.metadata.name))
@@ -245,13 +268,15 @@ fn without_retries(job: &mut JobSpec) -> &mut PodSpec {
 }
 
 fn arguments(pod: &mut PodSpec) -> &mut Vec<String> {
+    container(pod).args.get_or_insert_default()
+}
+
+fn container(pod: &mut PodSpec) -> &mut Container {
     if pod.containers.is_empty() {
         pod.containers.push(<_>::default());
     }
     let own = pod.containers.iter().position(|it| it.name == CONTAINER);
-    pod.containers[own.unwrap_or(0)]
-        .args
-        .get_or_insert_default()
+    &mut pod.containers[own.unwrap_or(0)]
 }
 
 fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {

@@ -101,7 +101,7 @@ async fn run_query(
         QueryCommand::Topology { output, .. } => {
             let topology = Topology::ask(network, scope).await;
             match output {
-                TopologyFormat::Text => print(&topology, OutputFormat::Text),
+                TopologyFormat::Text | TopologyFormat::Wide => print(&topology, OutputFormat::Text),
                 TopologyFormat::Json => print(&topology, OutputFormat::Json),
                 TopologyFormat::Graphviz => draw(&topology.graph(), &topology),
             }
