@@ -4,7 +4,7 @@ version: 1.0.0
 title: Redis Cluster
 description: Redis or Valkey, sharded over several masters.
 others: Locked
-hidden: [hook.image, imageRegistry, imagePullSecrets]
+hidden: [hook.image, imageRegistry, imagePullSecrets, outside.loadBalancers]
 presets:
   version: Redis 8.8
   shards: {announceHostnames: true}
@@ -47,11 +47,6 @@ exposed:
   - path: shards.announceHostnames
     help: Keep clients connected across restarts. Turn it off if they cannot resolve cluster DNS names.
     helpZh: 使客户端在重启后仍能连接。客户端无法解析集群 DNS 名称时请关闭。
-  - path: outside.loadBalancers
-    title: External access
-    titleZh: 集群外访问
-    help: Create a load balancer for each server. Your DNS must map the servers' host names to them.
-    helpZh: 为每个节点创建一个负载均衡器。须在 DNS 中将节点主机名解析到对应地址。
   - path: connectionSecret.enabled
     title: Connection Secret
     titleZh: 连接信息 Secret

@@ -56,11 +56,6 @@ questions:
     group: "Basic"
     type: "enum"
     options: ["512Mi", "1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
-  - variable: outside.loadBalancers
-    label: "External access"
-    description: "Create a load balancer for each server. Your DNS must map the servers' host names to them."
-    group: "Basic"
-    type: "boolean"
   - variable: connectionSecret.enabled
     label: "Connection Secret"
     description: "Store the address and password in a Secret for your applications."

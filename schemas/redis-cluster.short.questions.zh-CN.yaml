@@ -56,11 +56,6 @@ questions:
     group: "基本"
     type: "enum"
     options: ["512Mi", "1Gi", "2Gi", "4Gi", "8Gi", "16Gi", "32Gi", "64Gi"]
-  - variable: outside.loadBalancers
-    label: "集群外访问"
-    description: "为每个节点创建一个负载均衡器。须在 DNS 中将节点主机名解析到对应地址。"
-    group: "基本"
-    type: "boolean"
   - variable: connectionSecret.enabled
     label: "连接信息 Secret"
     description: "将地址和密码存入 Secret，供应用使用。"
