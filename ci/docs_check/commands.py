@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path
 
+from . import helm
 from .markdown import Page, Problem
 
 PAGES = ("docs/runbook.md", "docs/failed-upgrades.md")
@@ -44,7 +45,7 @@ def usage_error(words: list[str], programs: dict[str, Path], *, on_call: bool) -
             # With --help, clap would not report missing arguments. This way, the command stops at the missing kubeconfig.
             errors = run([str(programs["midships-hook"]), *arguments]).stderr
             return errors if "Usage: " in errors or "try '--help'" in errors else ""
-        case ["midships" | "bin/midships", *arguments] if not on_call:
+        case ["midships" | "bin/midships", *arguments]:
             result = run([str(programs["midships"]), *arguments, "--help"])
             return result.stderr or "it is rejected" if result.returncode else ""
         case ["kubectl", "krew", *_] if not on_call:
@@ -56,12 +57,12 @@ def usage_error(words: list[str], programs: dict[str, Path], *, on_call: bool) -
             result = run([str(programs[name]), *own, "--help"])
             return result.stderr or "it is rejected" if result.returncode else ""
         case [name, *_] if on_call and name not in UNCHECKED:
-            return "use kubectl, kubectl midships or helm"
+            return "use kubectl, kubectl midships, midships or helm"
     return ""
 
 
 def check(page: Page, programs: dict[str, Path], *, on_call: bool = True) -> Iterator[Problem]:
-    """Yields a problem for each command that its program rejects. An on-call page may use only kubectl and Helm."""
+    """Yields a problem for each command that its program rejects. An on-call page may use only midships, kubectl and Helm."""
     errors: dict[str, str] = {}
     for line, words in find(page):
         text = shlex.join(words)
@@ -69,3 +70,12 @@ def check(page: Page, programs: dict[str, Path], *, on_call: bool = True) -> Ite
             errors[text] = " ".join(usage_error(words, programs, on_call=on_call).strip().split("\n\n")[0].split())
         if errors[text]:
             yield Problem(page.path, line, f"`{text}`: {errors[text]}")
+
+
+def check_upgrades(page: Page, midships: Path) -> Iterator[Problem]:
+    """Yields a problem for each `midships upgrade` in a shell block that the program rejects."""
+    for block in (block for block in page.blocks if block.language == "sh"):
+        for offset, command in helm.every_command(block.text):
+            own = helm.END.split(command)[0]
+            if helm.UPGRADE.match(own) and (error := usage_error(shlex.split(own), {"midships": midships}, on_call=False)):
+                yield Problem(page.path, block.line + 1 + offset, f"`{own}`: {error.strip().splitlines()[0]}")

@@ -5,13 +5,17 @@ import re
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
 
 from . import helm
 from .markdown import Block, Page, Problem, code_spans
+
+# An inline `midships upgrade` cannot name its chart, so one of these must accept its values.
+SERVER_CHARTS = ("redis", "redis-sentinel", "redis-cluster", "rocketmq", "rabbitmq")
+ANY_CHART = "any server chart"
 
 
 @dataclass(frozen=True)
@@ -22,14 +26,15 @@ class Example:
     line: int
     chart: str
     values: str
-    # The example that a Helm command builds on, if it reuses the release's values.
+    # The example that a command builds on, if it reuses the release's values.
     reused: str = ""
 
 
 def find(page: Page) -> Iterator[Example | Problem]:
     """Yields every values example, and a problem for anything that might be one but cannot be checked."""
-    shell = [(line, span) for line, text in page.prose for span in code_spans(text)]
+    shell = [(line, span, ANY_CHART) for line, text in page.prose for span in code_spans(text)]
     blocks: list[Example] = []
+    marked = ""
     for block in page.blocks:
         if block.marker.startswith("example="):
             continue
@@ -41,14 +46,19 @@ def find(page: Page) -> Iterator[Example | Problem]:
             except (ValueError, yaml.YAMLError) as error:
                 yield Problem(page.path, block.line, str(error))
         elif block.language:
-            shell.append((block.line + 1, block.text))
+            if marker := re.fullmatch(r"chart=(\S+)", block.marker):
+                marked = marker[1]
+            shell.append((block.line + 1, block.text, marked))
         else:
             yield Problem(page.path, block.line, "code block has no language; use yaml, sh, text or another")
-    for line, text in shell:
+    for line, text, default in shell:
         for offset, command in helm.commands(text):
             try:
-                chart, values = helm.parse(command)
-                earlier = [block.values for block in blocks if block.chart == chart and block.line < line and "reuse-values" in command]
+                named, values = helm.parse(command)
+                if not (chart := named or default):
+                    raise ValueError("name the release's chart; open the block with ```sh chart=CHART")
+                reuses = not named or "reuse-values" in command
+                earlier = [block.values for block in blocks if block.chart == chart and block.line < line and reuses]
                 yield Example(page.path, line + offset, chart, json.dumps(values), "".join(earlier[-1:]))
             except ValueError as error:
                 yield Problem(page.path, line + offset, str(error))
@@ -79,6 +89,10 @@ def values_in(block: Block) -> Iterator[tuple[str, str]]:
 
 def validate(example: Example, midships: Path, offerings: Path) -> list[Problem]:
     """Checks an example alone. One that is incomplete is checked again with the values that it reuses."""
+    if example.chart == ANY_CHART:
+        if all(check(replace(example, chart=chart), midships, offerings) for chart in SERVER_CHARTS):
+            return [Problem(example.path, example.line, f"no server chart accepts {example.values}")]
+        return []
     problems = check(example, midships, offerings)
     if not (problems and example.reused):
         return problems

@@ -1,4 +1,4 @@
-"""Extracts the chart and the --set values from Helm commands in shell text, and checks that upgrades name a version."""
+"""Extracts the chart and the --set values from Helm and midships commands, and checks that Helm upgrades name a version."""
 
 import json
 import re
@@ -9,8 +9,9 @@ from typing import Any
 
 from .markdown import Page, Problem, code_spans
 
-# `midships install` takes the release, the chart and --set as Helm does.
-START = r"\b(?:helm|midships(?= +install\b)) +"
+# `midships install` takes the release, the chart and --set as Helm does. `midships upgrade` takes no chart.
+START = r"\b(?:helm|midships(?= +(?:install|upgrade)\b)) +"
+UPGRADE = re.compile(r"midships +upgrade\b")
 COMMAND = re.compile(START + r"(?:\\\n|.)*")
 # A comma separates assignments unless it is escaped or inside a {list}.
 ASSIGNMENT = re.compile(r"(?:\\.|\{[^}]*\}|[^,])+")
@@ -45,19 +46,20 @@ def check_versions(page: Page) -> Iterator[Problem]:
 
 
 def parse(command: str) -> tuple[str, dict[str, Any]]:
-    """Returns a command's chart name and values. Raises ValueError for syntax that cannot be checked."""
+    """Returns a command's chart name (empty for `midships upgrade`) and values. Raises ValueError for syntax that cannot be checked."""
     words: list[str] = []
     for word in takewhile(lambda word: word not in {"|", "&&", "||", ";", ">"}, shlex.split(command, comments=True)):
         words.extend(word.split("=", 1) if word.startswith("--set") else [word])
-    positional = [word for word in words if word != "--install"][:4]
-    if len(positional) < 4 or any(word.startswith("-") for word in positional):
+    count = 3 if UPGRADE.match(command) else 4
+    positional = [word for word in words if word != "--install"][:count]
+    if len(positional) < count or any(word.startswith("-") for word in positional):
         raise ValueError("write the release and the chart before any flag")
     values: dict[str, Any] = {}
     for flag, argument in pairwise(words):
         if flag.startswith("--set"):
             for assignment in [argument] if flag == "--set-json" else ASSIGNMENT.findall(argument):
                 assign(values, flag, assignment)
-    return positional[3].rsplit("/", 1)[-1], values
+    return "".join(positional[3:]).rsplit("/", 1)[-1], values
 
 
 def assign(values: dict[str, Any], flag: str, assignment: str) -> None:

@@ -77,6 +77,7 @@ def main() -> int:
         problems += references.check_excerpts(ROOT, page)
         problems += references.check_messages(page, messages)
         problems += helm.check_versions(page)
+        problems += commands.check_upgrades(page, midships)
     programs = command_programs(hook) | {"midships": midships}
     for name in commands.PAGES:
         problems += commands.check(Page(ROOT / name), programs)

@@ -94,6 +94,17 @@ class Examples(PageTest):
         page = self.page("```sh\nbin/midships install r a --upgrade --set x=1\nkubectl midships redis keys r --set name\n```\n")
         self.assertEqual(list(examples.find(page)), [Example(page.path, 2, "a", '{"x": 1}')])
 
+    def test_midships_upgrade_takes_the_last_marked_chart(self) -> None:
+        page = self.page("".join(f"```sh {marker}\nmidships upgrade r --set x=1\n```\n" for marker in ["", "chart=a", "", "chart=b"]))
+        self.assertEqual([item.chart if isinstance(item, Example) else None for item in examples.find(page)], [None, "a", "a", "b"])
+
+    def test_one_server_chart_must_accept_an_inline_upgrade(self) -> None:
+        [example] = [item for item in examples.find(self.page("`midships upgrade r --set x=1`")) if isinstance(item, Example)]
+        refused = [Problem(example.path, 1, "refused")]
+        for results, count in ([refused, []], 0), ([refused] * len(examples.SERVER_CHARTS), 1):
+            with mock.patch.object(examples, "check", side_effect=results):
+                self.assertEqual(len(examples.validate(example, Path("midships"), self.root)), count)
+
     def test_findings_warnings_and_crashes_all_fail(self) -> None:
         item = {"path": "x", "found": "1", "rule": "a-rule"}
         for code, output, expected in [
@@ -125,12 +136,19 @@ class Commands(PageTest):
         problems = commands.check(self.page(f"```sh\n{accepted}\n{rejected}\n```\n"), {name: self.root / name for name in scripts})
         self.assertEqual([problem.line for problem in problems], [4, 5, 6, 7])
 
-    def test_other_pages_may_use_midships_and_any_other_program(self) -> None:
+    def test_upgrades_must_parse_on_any_page(self) -> None:
+        midships = self.root / "midships"
+        midships.write_text('#!/bin/sh\n[ "$*" = "upgrade r --help" ]\n')
+        midships.chmod(0o755)
+        page = self.page("```sh\nmidships upgrade r && a\nmidships upgrade r --no-hooks\nhelm upgrade r c\n```\n")
+        self.assertEqual([problem.line for problem in commands.check_upgrades(page, midships)], [3])
+
+    def test_other_pages_may_use_any_other_program(self) -> None:
         midships = self.root / "midships"
         midships.write_text('#!/bin/sh\n[ "$*" = "install r c --help" ]\n')
         midships.chmod(0o755)
         page = self.page("```sh\nbin/midships install r c\ntar -xf a\nmidships install r c --no-such-flag\n```\n")
-        for on_call, lines in [(False, [4]), (True, [2, 3, 4])]:
+        for on_call, lines in [(False, [4]), (True, [3, 4])]:
             self.assertEqual([problem.line for problem in commands.check(page, {"midships": midships}, on_call=on_call)], lines)
 
 
