@@ -40,9 +40,9 @@ def pending(trial: Trial, major: int) -> None:
     run_cases(trial, major, [failed_rollback, upgrade_killed, refused_rollback, rollback_killed, job_without_pod])
 
 
-@scenario("advice-journal", HELMS, needs_power=True, needs_program="jq", product="redis")
+@scenario("advice-journal", HELMS, needs_power=True, product="redis")
 def journal(trial: Trial, major: int) -> None:
-    """The printed commands recover from a damaged and from a deleted journal, and both `plan` recipes of the manual work."""
+    """The printed commands recover from a damaged and from a deleted journal, and the manual's dry run and `plan` recipe work."""
     run_cases(trial, major, [damaged_journal, deleted_journal])
 
 
@@ -324,12 +324,12 @@ def damaged_journal(reader: Reader) -> None:
     """Also runs the manual's dry run of an upgrade."""
     release = reader.release
     reader.install()
-    dry_run = Guide(release, "reference/cli.md", {"demo-rocketmq": release.full_name, "demo $CHARTS/rocketmq": "trial $CHARTS/redis"})
-    (dry_run.home / "values.yaml").write_text(json.dumps(merged(release.values, CHANGE)))
-    dry_run.run("--dry-run=server")
-    reader.kubectl("wait", "pod/plan", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=90s")
-    planned = reader.paste("kubectl logs plan && kubectl delete pod,configmap plan")
-    reader.trial.check("configure" in planned, f"the dry run does not show the change: {planned}")
+    dry_run = Guide(release, "reference/cli.md", {"upgrade orders": f"upgrade {release.name}"})
+    (dry_run.home / "change.yaml").write_text(json.dumps(CHANGE))
+    said = dry_run.run("--dry-run")
+    preview, _ = json.JSONDecoder().raw_decode(said, said.index("{"))
+    reader.trial.equal([change["path"] for change in preview["changes"]], ["tuning.maxClients"], "changes in the dry run")
+    reader.trial.check(preview["plan"] is not None, f"the dry run has not planned the pre-upgrade Job: {said}")
     reader.trial.equal(reader.setting("maxclients"), "10000", "the setting after the dry run")
 
     reader.kubectl("patch", "configmap", f"{release.full_name}-journal", "--patch", json.dumps({"data": {"plan": "{"}}))

@@ -9,7 +9,6 @@ import shlex
 import subprocess
 import tempfile
 import textwrap
-import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +19,7 @@ BLOCK = re.compile(r"^ *```(\w+)[^\n]*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
 class Guide:
-    """A page, and a working directory in which `helm` and `kubectl` lead to a release's namespace."""
+    """A page, and a working directory in which `midships`, `helm` and `kubectl` lead to a release's namespace."""
 
     def __init__(self, release: ChartRelease, page: str, examples: dict[str, str] | None = None) -> None:
         """`examples` replaces the page's example addresses and names."""
@@ -35,6 +34,7 @@ class Guide:
         for name, command, first in (("helm", bed.helm(), plain), ("kubectl", bed.kubectl, "")):
             (self.home / name).write_text(f'#!/bin/sh\n{first}exec {shlex.join(command)} --namespace {release.namespace} "$@"\n')
             (self.home / name).chmod(0o755)
+        (self.home / "midships").symlink_to(program("midships"))
 
     def _block(self, language: str, phrase: str) -> str:
         found = [body for kind, body in self._blocks if kind == language and phrase in body]
@@ -68,7 +68,6 @@ class Guide:
         script = self._block("sh", phrase)
         self.release.trial.note(f"guide: {script.splitlines()[0]}")
         environment = {**os.environ, "PATH": f"{self.home}:{os.environ['PATH']}", "CHARTS": self.release.bed.publish()}
-        environment["CHART_VERSION"] = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
         pipe = subprocess.PIPE
         return subprocess.Popen(["bash", "-ec", script], cwd=self.home, env=environment, stdout=pipe, stderr=subprocess.STDOUT, text=True)
 

@@ -18,12 +18,15 @@ from .redis_release import PORT, SENTINEL, RedisRelease
 from .trial import Trial, scenario, until
 
 ADDRESS = "orders-redis"
-# Stands in for Helm. After each install or upgrade, it replaces the source's pod, and gives the writer time to find the new one.
-RESTARTING_HELM = """#!/bin/sh
+# Stands in for Helm and for midships. After each install or upgrade of the page, it replaces the source's pod, and gives the writer time to
+# find the new one. It ignores the Helm commands that midships runs.
+RESTARTING = """#!/bin/sh
 set -e
-plain-helm "$@"
+name=$(basename "$0")
+"plain-$name" "$@"
+case "$name $1" in "helm install" | "midships upgrade") ;; *) exit ;; esac
 pod=pod/orders-redis-server-0
-if [ "$1" != get ] && [ "$1" != uninstall ] && kubectl delete $pod; then
+if kubectl delete $pod; then
   timeout 300 sh -c "until kubectl wait --for condition=Ready $pod; do sleep 1; done"
   echo 'the source has restarted'
   sleep 3
@@ -75,10 +78,11 @@ def master(release: RedisRelease) -> str:
 
 def follow_procedure(guide: Guide, old: RedisRelease, new: RedisRelease) -> None:
     """Runs the section "Redis failover" under writes."""
-    trial, helm = old.trial, guide.home / "helm"
-    helm.rename(guide.home / "plain-helm")
-    helm.write_text(RESTARTING_HELM)
-    helm.chmod(0o755)
+    trial = old.trial
+    for command in (guide.home / "helm", guide.home / "midships"):
+        command.rename(guide.home / f"plain-{command.name}")
+        command.write_text(RESTARTING)
+        command.chmod(0o755)
     with writing(guide, old) as acknowledged:
         said = guide.run("helm install orders-ha") + guide.run("takeover.sourceWrites=Stop")
         guide.run("replication.role=None")
