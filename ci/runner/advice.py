@@ -56,7 +56,8 @@ def in_template(source: str, *, is_script: bool) -> set[str]:
 
 def messages(root: Path) -> Iterator[tuple[str, set[str]]]:
     """Yields each source file that advises commands, with those."""
-    sources = [*root.glob("hooks/**/src/**/*.rs"), *root.glob("src/cli/src/commands/install/*.rs")]
+    cli = (path for name in ("helm", "install", "upgrade") for path in root.glob(f"src/cli/src/commands/{name}/*.rs"))
+    sources = [*root.glob("hooks/**/src/**/*.rs"), *cli]
     templates = [path for path in (root / TEMPLATES).rglob("*") if path.is_file() and path.suffix in ("", ".sh", ".yaml")]
     for path in sorted(sources + templates):
         name = path.relative_to(root).as_posix()
