@@ -159,6 +159,11 @@ impl SetFlagAssignment {
         self.keys().collect::<Vec<_>>().join(".")
     }
 
+    /// Whether the path has a list index.
+    pub fn has_index(&self) -> bool {
+        self.keys().count() < self.path.len()
+    }
+
     fn keys(&self) -> impl Iterator<Item = &str> {
         self.path.iter().map_while(|step| match step {
             PathSegment::Key(key) => Some(key.as_str()),

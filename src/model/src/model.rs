@@ -257,6 +257,9 @@ impl ChartModel {
             if let Some(servers) = definitions::servers(self.chart) {
                 let [old, new] = [old, new].map(ReleaseValues::of);
                 (servers.assess)(old, new, assessment);
+                if new.allow_data_loss_on_stop() {
+                    assessment.warn_of_lossy_stop(new.stopped());
+                }
                 if let [Some(_), Some(storage)] = [old, new].map(servers.single_copy_storage) {
                     assessment.refuse_new_volumes(storage);
                 }

@@ -82,6 +82,19 @@ impl UpgradeAssessment {
         self.replace(paths, &ChangeEffect::Refused, reason);
     }
 
+    /// Warns of the consent to lose data in a stop, when it is given and whenever a stop can use it.
+    pub(crate) fn warn_of_lossy_stop(&mut self, stops: bool) {
+        let paths = ["allowDataLossOnStop", "stopped"];
+        self.warn(
+            RiskKind::DataLoss,
+            &paths[..=usize::from(stops)],
+            (
+                "A stop loses the data that is not saved on a volume, which is all data without persistence.",
+                "停止时，未保存到卷上的数据将丢失；未启用持久化时即全部数据。",
+            ),
+        );
+    }
+
     /// Refuses the changes that give pods new PVCs in a `storage` group whose data has no second copy to refill them from.
     pub(crate) fn refuse_new_volumes(&mut self, storage: &str) {
         let effect = ChangeEffect::Operation(crate::change::REPLACE_VOLUMES.to_owned());
@@ -184,6 +197,13 @@ fn shared_risk(change: &FieldChange) -> Option<(RiskKind, Text<'static>)> {
             ),
         ));
     }
+    if path == "stopped" && *new == true {
+        let text = (
+            "All pods stop until the release is started again.",
+            "所有 Pod 将停止，直到再次启动该 Release。",
+        );
+        return Some((RiskKind::Downtime, text));
+    }
     if name == "enforced" && *new == true {
         let text = match group {
             "tls" => (
@@ -218,7 +238,7 @@ fn shared_risk(change: &FieldChange) -> Option<(RiskKind, Text<'static>)> {
             "A shard that has lost all its volumes comes back empty.",
             "丢失全部卷的分片将以空数据恢复。",
         ),
-        _ if (name.starts_with("discard") && *new == true)
+        _ if (name.starts_with("discard") && group != "replication" && *new == true)
             || (group == "messages" && *new == "Discard")
             || (group == "consumers" && *new == "Ignore") =>
         {

@@ -168,7 +168,8 @@ macro_rules! groups {
 groups! {
     /// The values of a release. A group that its chart lacks reads as absent.
     ReleaseValues {
-        access_control: AccessControl<'a>, alerts: Alerts<'a>, authentication: Authentication<'a>, backup: Backup<'a>,
+        access_control: AccessControl<'a>, alerts: Alerts<'a>, allow_data_loss_on_stop: bool,
+        authentication: Authentication<'a>, backup: Backup<'a>,
         brokers: Brokers<'a>, cluster_domain: Option<&'a str>, common_annotations: &'a Value, controllers: Controllers<'a>,
         fullname_override: &'a str, haproxy: Haproxy<'a>, hook: Hook<'a>, image_registry: Option<&'a str>, master_name: &'a str,
         name_override: &'a str, name_servers: NameServers<'a>, outside: Outside<'a>, persistence: Persistence<'a>,

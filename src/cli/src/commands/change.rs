@@ -136,7 +136,19 @@ pub(super) fn describe(changes: &[Change], risks: &[Risk]) -> Vec<String> {
 fn lines_of(value: &Value) -> Vec<String> {
     match value {
         Value::String(text) => text.lines().map(str::to_owned).collect(),
-        Value::Array(items) => items.iter().flat_map(lines_of).collect(),
+        // Each line of an item names it, so that a line that moves to another item counts as changed.
+        Value::Array(items) => (items.iter().enumerate())
+            .flat_map(|(index, item)| {
+                let label = match (item.is_object(), item["name"].as_str()) {
+                    (false, _) => String::new(),
+                    (true, Some(name)) => format!("[{name}] "),
+                    (true, None) => format!("[{index}] "),
+                };
+                lines_of(item)
+                    .into_iter()
+                    .map(move |line| format!("{label}{line}"))
+            })
+            .collect(),
         Value::Object(members) if !members.is_empty() => {
             write_yaml(value).lines().map(str::to_owned).collect()
         }

@@ -20,6 +20,12 @@ redis | {} | {tuning: {databases: 2}, tls: {secretName: a}} | DataLoss Downtime 
 redis | {} | {memory: {percent: 30}} | Precondition
 redis | {memory: {policy: allkeys-lru}} | {memory: {policy: allkeys-lru, percent: 30}} | DataLoss
 redis | {haproxy: {enabled: true}} | {} | Downtime
+redis | {} | {stopped: true} | Downtime
+redis | {stopped: true} | {} | safe
+redis | {persistence: {storage: {mode: EmptyDir}}} | {persistence: {storage: {mode: EmptyDir}}, stopped: true, allowDataLossOnStop: true} | DataLoss Downtime
+rabbitmq | {allowDataLossOnStop: true} | {stopped: true, allowDataLossOnStop: true} | DataLoss Downtime
+rocketmq | {} | {allowDataLossOnStop: true} | DataLoss
+redis | {} | {persistence: {storage: {className: fast, replaceVolumes: true}}} | refused
 redis | {} | {persistence: {storage: {onUninstall: Delete}}} | DataLoss
 redis | {version: Redis 8.0} | {version: Redis 6.2} | refused
 redis | {server: {image: {tag: 6.2.1}}} | {version: Redis 6.2, server: {image: {tag: 6.2.1}}} | Downtime

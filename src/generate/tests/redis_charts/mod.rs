@@ -175,7 +175,10 @@ fn announced_host_names_have_services_and_change_nothing_where_they_do_not_apply
             let values = format!("{{shards: {{announceHostnames: {is_set}}}, {other}}}");
             let rendered = made("redis-cluster", program, root.path(), &values, &[]);
             let lines = |part: &str| -> Vec<String> {
-                let matching = rendered.lines().filter(|line| line.contains(part));
+                // The Jobs' Roles list the names of all possible Services, whether or not those exist.
+                let matching = rendered
+                    .lines()
+                    .filter(|line| line.contains(part) && !line.trim().starts_with("- orders-"));
                 matching.map(ToOwned::to_owned).collect()
             };
             let announced = ["-outside", "endpoint-type", "  type: "].map(lines);

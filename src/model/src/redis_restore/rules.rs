@@ -88,6 +88,7 @@ impl ChartValues for Values {
                 "target",
                 "liveSource",
                 "release",
+                "source",
                 "backup",
                 "files",
                 "overwrite",

@@ -55,11 +55,7 @@ impl HelmRun {
             let status = child
                 .try_wait()
                 .map_err(|error| not_started(helm, &error))?;
-            for line in logs
-                .lines
-                .try_iter()
-                .filter(|line| !line.starts_with(SUMMARY))
-            {
+            for line in logs.lines.try_iter().filter(|line| is_progress(line)) {
                 let line = without_time(&line);
                 printer.note(format_args!("{:4} s  {line}", began.elapsed().as_secs()));
                 shown.insert(line.to_owned());
@@ -98,6 +94,18 @@ impl HelmRun {
             shown,
         })
     }
+}
+
+/// Whether a line of a Job's log reports work. The summary of a failure is shown at the end instead.
+fn is_progress(line: &str) -> bool {
+    let is_routine = [
+        "nothing to do: ",
+        "Done: no changes needed",
+        "lease taken, ",
+    ]
+    .iter()
+    .any(|text| line.contains(text));
+    !(is_routine || line.ends_with("): planning") || line.starts_with(SUMMARY))
 }
 
 /// A line of a Job's log, without the time with which it may begin.
@@ -157,7 +165,9 @@ impl<'a> JobLogs<'a> {
     fn attach(&mut self, pods: &[Value]) {
         for pod in pods {
             let is_followed = self.followed.iter().any(|(known, _)| known == name(pod));
-            if is_followed || !self.is_own(pod) || pod["status"]["phase"] == "Pending" {
+            // The preflight Job's log is that of a throwaway server, which would be mistaken for the release's.
+            let is_shown = self.is_own(pod) && !job(pod).ends_with("-preflight");
+            if is_followed || !is_shown || pod["status"]["phase"] == "Pending" {
                 continue;
             }
             let mut kubectl = self.kubectl_logs(pod);

@@ -12,7 +12,7 @@ use snafu::ResultExt;
 use crate::arguments::UpgradeOptions;
 use crate::commands::helm::revision::Revision;
 use crate::commands::helm::tools::{output, problem, registry_flags, text};
-use crate::commands::{Error, ReadSnafu, write};
+use crate::commands::{Error, ReadSnafu, WriteSnafu, read, write};
 
 /// Writes the chart that Helm has stored with a revision into a directory.
 pub fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> {
@@ -61,28 +61,35 @@ pub fn reference(options: &UpgradeOptions, name: &str) -> Option<String> {
     (options.chart.clone()).or_else(|| options.registry.as_ref().map(in_registry))
 }
 
-/// Downloads a chart into a directory, unless it is a local one. Returns its path.
+/// Downloads or copies a chart into a directory, and returns the path of its archive.
 pub fn fetch(
     reference: &str,
     options: &UpgradeOptions,
     directory: &Path,
 ) -> Result<PathBuf, Error> {
-    if Path::new(reference).exists() {
-        return Ok(reference.into());
-    }
     let path = directory;
-    fs::create_dir(path).context(ReadSnafu { path })?;
-    let flags = registry_flags(
-        options.version.as_deref(),
-        options.plain_http,
-        options.ca_file.as_deref(),
-    );
-    output(
-        Command::new("helm")
-            .args(["pull", reference, "--destination"])
-            .arg(path)
-            .args(flags),
-    )?;
+    fs::create_dir(path).context(WriteSnafu { path })?;
+    if Path::new(reference).is_file() {
+        write(&path.join("chart.tgz"), &read(reference.as_ref())?)?;
+    } else if Path::new(reference).is_dir() {
+        output(
+            Command::new("helm")
+                .args(["package", reference, "--destination"])
+                .arg(path),
+        )?;
+    } else {
+        let flags = registry_flags(
+            options.version.as_deref(),
+            options.plain_http,
+            options.ca_file.as_deref(),
+        );
+        output(
+            Command::new("helm")
+                .args(["pull", reference, "--destination"])
+                .arg(path)
+                .args(flags),
+        )?;
+    }
     let archive = fs::read_dir(path)
         .context(ReadSnafu { path })?
         .flatten()

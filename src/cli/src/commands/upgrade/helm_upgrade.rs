@@ -5,27 +5,23 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::thread;
 
-use midships_generate::write_yaml;
-use midships_model::charts;
-use midships_model::input::Input;
-use midships_model::view::ReleaseValues;
 use serde_json::{Value, json};
 use snafu::ResultExt;
 
-use super::managed::{AppliedChart, merged};
-use super::manifests::{self, PodChanges};
+use super::managed::AppliedChart;
 use super::preview::UpgradePreview;
-use super::{chart, plan};
+use super::{chart, effects, manifests, plan};
 use crate::arguments::UpgradeOptions;
 use crate::commands::helm::history::{self, History};
 use crate::commands::helm::progress::{HelmRun, without_time};
 use crate::commands::helm::revision::Revision;
 use crate::commands::helm::tools::{
     ClusterCommandBuilder, add_values, parse_json_output, problem, registry_flags,
-    shell_command_line, text, try_output, version_numbers,
+    shell_command_line, try_output, version_numbers,
 };
 use crate::commands::{Error, WriteSnafu, write};
 use crate::printer::Printer;
+use crate::set_values::{self, SetFlagAssignment};
 
 /// The minutes that Helm waits beyond a Job's deadline, so that the Job reports its own failure.
 const TIMEOUT_MARGIN: u64 = 2;
@@ -43,8 +39,8 @@ pub struct HelmUpgrade<'a> {
     live: Option<AppliedChart>,
     /// The revision whose manifests are in the cluster. It can be a failed one.
     applied: Revision,
-    /// The supplied values of the last successful revision, if `applied` is a later one.
-    reused: Option<Value>,
+    /// The last successful revision, whose values Helm reuses, if `applied` is a later one.
+    reused: Option<Revision>,
     scratch: &'a Path,
     /// The chart to upgrade to.
     chart: PathBuf,
@@ -87,7 +83,6 @@ impl<'a> HelmUpgrade<'a> {
         if let Some(reference) = chart::reference(options, applied.chart()) {
             chart = chart::fetch(&reference, options, &scratch.join("pulled"))?;
         }
-        let reused = reused.map(|revision| revision.supplied().clone());
         Ok(Self {
             options,
             tools,
@@ -116,7 +111,7 @@ impl<'a> HelmUpgrade<'a> {
         let mut helm = self.helm(&self.chart, "--reset-then-reuse-values");
         add_values(&mut helm, &options.values, &options.flags);
         let (planned, edits) = thread::scope(|scope| {
-            let edits = scope.spawn(|| self.require_no_post_renderer());
+            let edits = scope.spawn(|| self.compare_rendering());
             (dry_run(&mut helm), edits.join())
         });
         let planned = planned?;
@@ -125,28 +120,65 @@ impl<'a> HelmUpgrade<'a> {
             let named = history::paths_set_by(&options.values, &options.flags);
             history::require_no_revert(
                 &options.release,
-                [reused, self.applied.supplied(), planned.supplied()],
+                [
+                    reused.supplied(),
+                    self.applied.supplied(),
+                    planned.supplied(),
+                ],
                 &named,
             )?;
         }
-        edits.map_err(|_| problem("the search for a post-renderer has crashed; pass --no-post-renderer if there is none"))??;
-        self.describe_values(&planned, preview)?;
-        self.describe_pods(&planned, preview)?;
+        let edits = edits.map_err(|_| {
+            problem("the search for a post-renderer has crashed; use Helm itself")
+        })??;
+        self.require_whole_lists(&planned)?;
+        *preview = effects::of_values(&self.applied, &planned)?;
+        preview.notes.extend(edits);
+        self.describe_failure(&planned, preview)?;
+        let selector = format!("--selector=app.kubernetes.io/instance={}", options.release);
+        let live = self
+            .tools
+            .list(&["statefulsets,pods", &selector, "--show-managed-fields"])?;
+        effects::add_objects(&self.applied, &planned, &live, preview);
         preview.helm_command = Some(self.equivalent_command(&planned));
-        if let Some(live) = self
-            .live
-            .as_ref()
-            .filter(|_| !options.skip_plan && preview.predicted.is_empty())
-        {
-            printer.note("Planning the pre-upgrade Job");
-            match plan::run(self.tools, &planned, &live.object, self.scratch) {
-                Ok(plan) => preview.plan = plan,
-                Err(why) => preview
-                    .notes
-                    .push(format!("The pre-upgrade Job could not be planned: {why}")),
-            }
-        }
+        self.describe_plan(&planned, preview, printer);
         Ok(planned)
+    }
+
+    /// Adds the plan of the pre-upgrade Job. `plan` reproduces the Job only for running servers that keep their volumes.
+    fn describe_plan(
+        &self,
+        planned: &Revision,
+        preview: &mut UpgradePreview,
+        printer: &mut Printer<'_>,
+    ) {
+        let is_wanted =
+            !self.options.skip_plan && (preview.predicted.is_empty() || preview.is_uncertain);
+        let (true, Some(live), Some(new)) = (is_wanted, &self.live, planned.input()) else {
+            return;
+        };
+        let old = &live.input;
+        let plan = if old.rendering.is_stopped() || new.rendering.is_stopped() {
+            Err(problem(
+                "it makes other checks for a release that stops or is stopped",
+            ))
+        } else if preview.replaces_volumes() {
+            Err(problem("it makes other checks before it replaces volumes"))
+        } else {
+            printer.note("Planning the pre-upgrade Job");
+            plan::run(self.tools, planned, &live.object, self.scratch)
+        };
+        match plan {
+            Ok(plan) => preview.plan = plan,
+            Err(why) => preview
+                .notes
+                .push(format!("The pre-upgrade Job was not planned: {why}")),
+        }
+        // Unlike `plan`, the Job tolerates a Secret that the upgrade creates, and restarts that a new chart does not need.
+        if let Some(plan) = &mut preview.plan {
+            plan.is_certain &= !new.rendering.creates_secrets
+                && old.desired.chart_version == new.desired.chart_version;
+        }
     }
 
     /// The start of a `helm upgrade` command, with the user's post-renderer.
@@ -186,30 +218,72 @@ impl<'a> HelmUpgrade<'a> {
     }
 
     /// Helm does not record a post-renderer, so this compares the stored manifests with a new rendering of the same chart and values.
-    fn require_no_post_renderer(&self) -> Result<(), Error> {
-        if self.options.post_renderer.is_some() || self.options.no_post_renderer {
-            return Ok(());
-        }
+    /// If the user has said what to do about a post-renderer, a difference is returned as a note.
+    fn compare_rendering(&self) -> Result<Option<String>, Error> {
         let mut helm =
             self.helm_with(&self.scratch.join("stored"), &self.applied, "applied.json")?;
+        let which = if self.options.post_renderer.is_some() {
+            "another"
+        } else {
+            "a"
+        };
         let evidence = match dry_run(&mut helm) {
             Ok(rendered) => {
                 match manifests::edits(&self.applied.objects, &rendered.objects).as_slice() {
-                    [] => return Ok(()),
+                    [] => return Ok(None),
                     edits => format!(
-                        "seems to have used a post-renderer: {}",
+                        "seems to have used {which} post-renderer: {}",
                         edits[..edits.len().min(MAX_EDITS)].join(", ")
                     ),
                 }
             }
             Err(why) => format!(
-                "may have used a post-renderer, because its values cannot be rendered again ({why})"
+                "may have used {which} post-renderer, because its values cannot be rendered again ({why})"
             ),
         };
+        let number = &self.applied.record["version"];
+        if self.options.post_renderer.is_some() || self.options.no_post_renderer {
+            return Ok(Some(format!(
+                "Revision {number} {evidence}. This upgrade undoes that."
+            )));
+        }
         Err(problem(format!(
-            "revision {} {evidence}. Pass the same --post-renderer and --post-renderer-args, or --no-post-renderer to upgrade without one",
-            self.applied.record["version"]
+            "revision {number} {evidence}. Pass the same --post-renderer and --post-renderer-args, or --no-post-renderer to upgrade without one"
         )))
+    }
+
+    /// Helm builds a list that a flag indexes from nothing, so the flag would drop the items and keys that it does not repeat.
+    fn require_whole_lists(&self, planned: &Revision) -> Result<(), Error> {
+        let flags = self.options.flags.in_order().into_iter();
+        let settings = flags.flat_map(|(_, arguments, syntax)| {
+            arguments
+                .iter()
+                .filter_map(move |text| set_values::parse(text, syntax).ok())
+        });
+        let indexed: Vec<String> = settings
+            .flatten()
+            .filter(SetFlagAssignment::has_index)
+            .map(|setting| setting.field())
+            .collect();
+        for (path, sides) in history::differences(self.applied.supplied(), planned.supplied()) {
+            let [Some(Value::Array(old)), Some(Value::Array(new))] = sides else {
+                continue;
+            };
+            let loses_key = |(old, new): (&Value, &Value)| {
+                old.as_object()
+                    .is_some_and(|old| old.keys().any(|key| new.get(key).is_none()))
+            };
+            if indexed.contains(&path)
+                && (new.len() < old.len()
+                    || new.contains(&Value::Null)
+                    || old.iter().zip(new).any(loses_key))
+            {
+                return Err(problem(format!(
+                    "{path}: Helm replaces the whole list, so an index would drop the rest of it; pass the complete list with --set-json or --values"
+                )));
+            }
+        }
+        Ok(())
     }
 
     fn require_same_chart(&self, planned: &Revision) -> Result<(), Error> {
@@ -232,82 +306,35 @@ impl<'a> HelmUpgrade<'a> {
         Ok(())
     }
 
-    fn describe_values(
+    /// Accounts for a failed last revision, whose work may be unfinished although its manifests are applied.
+    fn describe_failure(
         &self,
         planned: &Revision,
         preview: &mut UpgradePreview,
     ) -> Result<(), Error> {
-        let computed = |revision: &Revision| {
-            let supplied = json!(revision.supplied().as_object().cloned().unwrap_or_default());
-            merged(&[
-                &write_yaml(&revision.record["chart"]["values"]),
-                &write_yaml(&supplied),
-            ])
-        };
-        let (old, new) = (computed(&self.applied)?, computed(planned)?);
-        match self.applied.input().zip(planned.input()) {
-            // The hook's input has the values of the base chart, also for an offering.
-            Some((old, new)) => preview.assess(
-                &new.desired.chart,
-                [&old.desired.chart_version, &new.desired.chart_version],
-                [&old.all_values(), &new.all_values()],
-            ),
-            None => preview.assess(
-                planned.chart(),
-                [self.applied.version(), planned.version()],
-                [&old, &new],
-            ),
-        }
-        preview.add_other_changes(&old, &new);
-        let versions =
-            [&self.applied, planned].map(|revision| json!({ "chart version": revision.version() }));
-        preview.add_other_changes(&versions[0], &versions[1]);
-        if let Some(failed) = self
+        let Some(failed) = self
             .history
             .revisions
             .last()
             .filter(|newest| newest["status"] == "failed")
-        {
-            // The Job compares with the servers, which a failed upgrade may have left between two revisions.
-            preview.is_uncertain = true;
-            preview.notes.push(format!(
-                "Revision {} has failed. The changes are relative to revision {}, whose manifests are applied.",
-                failed["revision"], self.applied.record["version"]
-            ));
+        else {
+            return Ok(());
+        };
+        // The Job compares with the servers, which may be between two revisions.
+        preview.is_uncertain = true;
+        preview.notes.push(format!(
+            "Revision {} has failed. The changes are relative to revision {}, whose manifests are applied.",
+            failed["revision"], self.applied.record["version"]
+        ));
+        if let Some(successful) = &self.reused {
+            preview.add_risks_of(effects::of_values(successful, planned)?);
+        } else if self.history.successful().is_none() {
+            preview.is_assessed = false;
+            preview.notes.push(
+                "No revision has succeeded, so this repeats the install, with all its risks."
+                    .to_owned(),
+            );
         }
-        let known = text(&self.applied.record, "/info/notes");
-        let warnings = text(&planned.record, "/info/notes")
-            .lines()
-            .filter(|line| line.starts_with("WARNING") && !known.contains(line));
-        preview.notes.extend(warnings.map(str::to_owned));
-        Ok(())
-    }
-
-    fn describe_pods(&self, planned: &Revision, preview: &mut UpgradePreview) -> Result<(), Error> {
-        let selector = format!(
-            "--selector=app.kubernetes.io/instance={}",
-            self.options.release
-        );
-        let outdated = manifests::outdated(&self.tools.list(&["statefulsets,pods", &selector])?);
-        let input = planned.input();
-        let values = input.as_ref().map(Input::all_values).unwrap_or_default();
-        let kept = (ReleaseValues::of(&values).brokers().allow_restart() == Some(false))
-            .then_some("broker");
-        let pods = PodChanges::between(&self.applied.objects, &planned.objects, &outdated, kept);
-        if let Some(input) = input.filter(|_| !pods.restart.is_empty()) {
-            preview.pause =
-                charts::product(&input.desired.chart).map(|product| product.restart_pause);
-            if input.rendering.resizes_pods {
-                preview.notes.push("A pod that only gets more CPU or memory is resized without a restart, where that is possible.".to_owned());
-            }
-            if self.applied.version() != planned.version() {
-                preview.notes.push(
-                    "A pod keeps running if the new chart changes nothing that needs a restart."
-                        .to_owned(),
-                );
-            }
-        }
-        preview.pods = Some(pods);
         Ok(())
     }
 

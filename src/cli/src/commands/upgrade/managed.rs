@@ -38,19 +38,6 @@ impl AppliedChart {
         Ok(charts.collect())
     }
 
-    /// Argo CD or Flux, if one of them has applied the chart.
-    pub fn git_ops_tool(&self) -> Option<&'static str> {
-        let metadata = &self.object["metadata"];
-        let mut managers = metadata["managedFields"].as_array().into_iter().flatten();
-        if metadata["labels"]["helm.toolkit.fluxcd.io/name"].is_string() {
-            Some("Flux")
-        } else {
-            (metadata["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
-                || managers.any(|entry| entry["manager"] == "argocd-controller"))
-            .then_some("Argo CD")
-        }
-    }
-
     /// The keys under which a parent chart has this chart's values, outermost first.
     fn keys(&self, stored: Option<&Revision>) -> Vec<String> {
         // Helm begins each object with a comment such as `# Source: shop/charts/cache/templates/applied.yaml`.
@@ -72,6 +59,19 @@ impl AppliedChart {
                 .cloned())
             .collect(),
         }
+    }
+}
+
+/// Argo CD or Flux, if one of them has applied an object.
+pub fn git_ops_tool(object: &Value) -> Option<&'static str> {
+    let metadata = &object["metadata"];
+    let mut managers = metadata["managedFields"].as_array().into_iter().flatten();
+    if metadata["labels"]["helm.toolkit.fluxcd.io/name"].is_string() {
+        Some("Flux")
+    } else {
+        (metadata["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
+            || managers.any(|entry| entry["manager"] == "argocd-controller"))
+        .then_some("Argo CD")
     }
 }
 

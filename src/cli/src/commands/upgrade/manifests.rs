@@ -18,6 +18,9 @@ pub struct PodChanges {
     pub restart: Vec<String>,
     pub add: Vec<String>,
     pub remove: Vec<String>,
+    /// The `midships/component` labels of the pods in `restart`.
+    #[serde(skip)]
+    pub restarting_components: BTreeSet<String>,
 }
 
 impl PodChanges {
@@ -45,6 +48,12 @@ impl PodChanges {
                     .is_some_and(|old| old != *template || outdated.contains(*name))
         });
         Self {
+            restarting_components: restarts
+                .clone()
+                .map(|(_, template)| {
+                    text(template, "/metadata/labels/midships~1component").to_owned()
+                })
+                .collect(),
             restart: restarts.map(|(name, _)| name.clone()).collect(),
             add: only_in(&new, &old),
             remove: only_in(&old, &new),
@@ -53,7 +62,7 @@ impl PodChanges {
 }
 
 /// The template of each long-running pod, by its name.
-fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
+pub fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
     let mut pods = BTreeMap::new();
     for object in objects {
         let (name, template) = (text(object, "/metadata/name"), &object["spec"]["template"]);
@@ -67,6 +76,18 @@ fn pods(objects: &[Value]) -> BTreeMap<String, &Value> {
         }
     }
     pods
+}
+
+/// The pods of the StatefulSets whose volume claim templates change.
+pub fn with_new_claims(old: &[Value], new: &[Value]) -> Vec<String> {
+    let claims = |set: &Value| set["spec"]["volumeClaimTemplates"].clone();
+    let name = |set: &Value| (set["kind"].clone(), set["metadata"]["name"].clone());
+    let is_changed = |set: &&Value| {
+        old.iter()
+            .any(|old| name(old) == name(set) && claims(old) != claims(set))
+    };
+    let changed: Vec<Value> = new.iter().filter(is_changed).cloned().collect();
+    pods(&changed).into_keys().collect()
 }
 
 /// The pods that do not run their StatefulSet's current template, given the live StatefulSets and pods.
@@ -85,6 +106,36 @@ pub fn outdated(live: &[Value]) -> BTreeSet<String> {
     });
     pods.map(|pod| text(pod, "/metadata/name").to_owned())
         .collect()
+}
+
+/// The live StatefulSets in whose pod spec a field belongs to someone else than Helm or the hook.
+pub fn edited_by_hand(live: &[Value]) -> Vec<Value> {
+    let is_foreign = |entry: &Value| {
+        let (manager, spec) = (text(entry, "/manager"), &entry["fieldsV1"]["f:spec"]);
+        // Helm's name as a manager is that of its binary, but it has always set the selector.
+        let is_own = manager.starts_with("helm")
+            || manager.starts_with("midships")
+            || spec.get("f:selector").is_some();
+        !is_own && spec["f:template"].get("f:spec").is_some()
+    };
+    let is_edited = |set: &&Value| {
+        set["metadata"]["managedFields"]
+            .as_array()
+            .is_some_and(|entries| entries.iter().any(is_foreign))
+    };
+    live.iter().filter(is_edited).cloned().collect()
+}
+
+/// The kind and name of each object that Helm deletes, except for those of the hook Jobs.
+pub fn deleted(old: &[Value], new: &[Value]) -> Vec<String> {
+    let new = comparable(new);
+    let gone = comparable(old).into_iter().filter(|(name, object)| {
+        let metadata = &object["metadata"];
+        !new.contains_key(name)
+            && metadata["annotations"]["helm.sh/resource-policy"] != "keep"
+            && metadata["labels"]["midships/component"] != "hook"
+    });
+    gone.map(|(name, _)| name).collect()
 }
 
 /// Describes how a revision's stored objects differ from those that its chart renders for the same values.
@@ -173,6 +224,34 @@ mod tests {
             pod("job", "j", ""),
         ];
         assert_eq!(outdated(&live), ["old".to_owned()].into());
+    }
+
+    #[test]
+    fn only_another_manager_of_the_pod_spec_is_an_edit_by_hand() {
+        for (manager, spec, count) in [
+            ("kubectl-set", json!({"f:template": {"f:spec": {}}}), 1),
+            (
+                "kubectl-rollout",
+                json!({"f:template": {"f:metadata": {}}}),
+                0,
+            ),
+            ("helm", json!({"f:template": {"f:spec": {}}}), 0),
+            (
+                "terraform",
+                json!({"f:selector": {}, "f:template": {"f:spec": {}}}),
+                0,
+            ),
+        ] {
+            let set = json!({"metadata": {"managedFields": [{"manager": manager, "fieldsV1": {"f:spec": spec}}]}});
+            assert_eq!(edited_by_hand(&[set]).len(), count, "{manager}");
+        }
+    }
+
+    #[test]
+    fn a_kept_object_is_not_deleted() {
+        let claim = |name: &str, policy: &str| json!({"kind": "PersistentVolumeClaim", "metadata": {"name": name, "annotations": {"helm.sh/resource-policy": policy}}});
+        let old = [claim("a", ""), claim("b", "keep"), claim("c", "")];
+        assert_eq!(deleted(&old, &old[2..]), ["PersistentVolumeClaim a"]);
     }
 
     #[test]

@@ -3,13 +3,16 @@
 //! The command has no way of its own to change a release. It only stops an upgrade early: the chart and its hook Jobs make every check again.
 
 mod chart;
+mod effects;
 mod helm_upgrade;
 mod managed;
 mod manifests;
 mod plan;
 mod preview;
 
-use std::io::{self, IsTerminal, Write};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
+use std::path::Path;
 use std::time::Duration;
 use std::{env, thread};
 
@@ -22,9 +25,11 @@ use super::helm::history::History;
 use super::helm::interrupt;
 use super::helm::revision::{OWN_IMAGES, Revision};
 use super::helm::tools::{ClusterCommandBuilder, problem};
-use super::{CommandOutcome, Error, OutputSnafu, WriteSnafu};
+use super::{CommandOutcome, Error, OutputSnafu, ReadSnafu, WriteSnafu};
 use crate::arguments::UpgradeOptions;
 use crate::printer::Printer;
+
+const TERMINAL: &str = "/dev/tty";
 
 /// Prints the preview to standard output. Unless that refuses the change, it asks on a terminal, and runs Helm.
 ///
@@ -62,6 +67,11 @@ pub fn run(options: &UpgradeOptions, printer: &mut Printer<'_>) -> Result<Comman
         return Err(problem(format!(
             "release {name} has the chart {}, which is not a midships chart; use `helm upgrade`",
             newest.chart()
+        )));
+    }
+    if let Some(tool) = newest.objects.iter().find_map(managed::git_ops_tool) {
+        return Err(problem(format!(
+            "the values of release {name} belong to {tool}, and its chart cannot be previewed; change them in Git"
         )));
     }
     history.require_idle(&tools, name)?;
@@ -106,7 +116,10 @@ fn owner(charts: &[AppliedChart], newest: Option<&Revision>) -> Option<&'static 
             .then_some("the tool that applies its manifests"),
         Some(newest) => has_subcharts(newest).then_some("its parent chart"),
     };
-    charts.iter().find_map(AppliedChart::git_ops_tool).or(other)
+    charts
+        .iter()
+        .find_map(|chart| managed::git_ops_tool(&chart.object))
+        .or(other)
 }
 
 /// Whether a revision's chart has subcharts, which Helm does not store.
@@ -156,16 +169,20 @@ fn show(
     Ok(preview.refusals.is_empty())
 }
 
-/// Asks the user, if there is a terminal. Standard output must be one too, because a script usually captures it.
+/// Asks the user, if the input is a terminal. A pipe after the command, as to `tee`, does not skip the question.
 fn confirm(options: &UpgradeOptions) -> Result<(), Error> {
-    if options.yes
-        || !(io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal())
-    {
-        return Ok(());
-    }
+    let has_piped_values =
+        options.values.iter().any(|path| path == Path::new("-")) && io::stderr().is_terminal();
+    let input: Box<dyn Read + Send> = match (options.yes, io::stdin().is_terminal()) {
+        (false, true) => Box::new(io::stdin()),
+        (false, false) if has_piped_values => {
+            Box::new(File::open(TERMINAL).context(ReadSnafu { path: TERMINAL })?)
+        }
+        _ => return Ok(()),
+    };
     write!(io::stderr(), "Continue? [y/N] ").context(OutputSnafu)?;
     // A caught signal does not end a blocked read, so another thread reads.
-    let reader = thread::spawn(|| io::stdin().lines().next());
+    let reader = thread::spawn(|| BufReader::new(input).lines().next());
     while !reader.is_finished() {
         interrupt::check()?;
         thread::sleep(Duration::from_millis(50));

@@ -36,8 +36,9 @@ pub struct JobPlan {
     /// Why the Job would refuse the upgrade.
     #[serde(skip)]
     pub refusals: Vec<String>,
-    /// Whether the Job would first finish or roll back an earlier plan, which can change its decision.
-    pub has_unfinished_plan: bool,
+    /// Whether the Job would decide in the same way. It may not if it must first finish or roll back an earlier plan.
+    #[serde(skip)]
+    pub is_certain: bool,
 }
 
 impl JobPlan {
@@ -65,7 +66,7 @@ impl JobPlan {
                 .to_owned()
         };
         Ok(Self {
-            has_unfinished_plan: log.contains("this unfinished plan"),
+            is_certain: !log.contains("this unfinished plan"),
             refusals: refusals.iter().map(reason).collect(),
             lines: lines.into_iter().map(str::to_owned).collect(),
         })
@@ -84,17 +85,17 @@ pub fn run(
     };
     let file = scratch.join("plan.json");
     write(&file, json!(pod).to_string().as_bytes())?;
-    let pod = output(
+    let name = output(
         tools
             .kubectl()
             .args(["create", "--output=name", "--filename"])
             .arg(file),
     )?;
-    let plan = wait(tools, &pod);
+    let plan = wait(tools, &name, &pod);
     output(
         tools
             .kubectl()
-            .args(["delete", &pod, "--wait=false", "--grace-period=1"]),
+            .args(["delete", &name, "--wait=false", "--grace-period=1"]),
     )?;
     plan.map(Some)
 }
@@ -164,7 +165,28 @@ fn pod(planned: &Revision, applied: &Value) -> Option<Pod> {
     Some(pod)
 }
 
-fn wait(tools: &ClusterCommandBuilder, name: &str) -> Result<JobPlan, Error> {
+/// Rewrites the messages about a mounted Secret, which `plan` words for a user who has passed its directory.
+fn with_secret_names(log: &str, pod: &Pod) -> Option<String> {
+    let spec = pod.spec.as_ref()?;
+    let lines = log
+        .lines()
+        .map(|line| line.split(", or pass --credentials").next().unwrap_or(line));
+    let mut log = lines.collect::<Vec<_>>().join("\n");
+    for mount in spec.containers.first()?.volume_mounts.iter().flatten() {
+        let volume = spec
+            .volumes
+            .iter()
+            .flatten()
+            .find(|volume| volume.name == mount.name);
+        if let Some(secret) = volume.and_then(|volume| volume.secret.as_ref()?.secret_name.as_ref())
+        {
+            log = log.replace(&mount.mount_path, &format!("Secret {secret}"));
+        }
+    }
+    Some(log)
+}
+
+fn wait(tools: &ClusterCommandBuilder, name: &str, created: &Pod) -> Result<JobPlan, Error> {
     let began = Instant::now();
     while began.elapsed().as_secs() < LIMIT_SECONDS.into() {
         sleep(POLL);
@@ -179,7 +201,10 @@ fn wait(tools: &ClusterCommandBuilder, name: &str) -> Result<JobPlan, Error> {
         let state = hook.and_then(|hook| hook.state).unwrap_or_default();
         if let Some(end) = state.terminated {
             let log = output(tools.kubectl().args(["logs", name, "--container=hook"]))?;
-            return JobPlan::parse(&log, end.exit_code.into());
+            return JobPlan::parse(
+                &with_secret_names(&log, created).unwrap_or(log),
+                end.exit_code.into(),
+            );
         }
         if let Some(reason) = state
             .waiting

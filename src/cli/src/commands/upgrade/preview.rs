@@ -28,6 +28,8 @@ pub struct UpgradePreview {
     pub risks: Vec<Risk>,
     /// `None` if the manifests were not rendered.
     pub pods: Option<PodChanges>,
+    /// The kind and name of each object that Helm deletes.
+    pub deleted_objects: Vec<String>,
     /// What clients notice of the restarts.
     pub pause: Option<&'static str>,
     /// `None` if the pre-upgrade Job was not planned.
@@ -107,6 +109,48 @@ impl UpgradePreview {
         }
     }
 
+    /// Adds the risks of another assessment that this one lacks.
+    pub fn add_risks_of(&mut self, other: Self) {
+        self.is_assessed &= other.is_assessed;
+        for risk in other.risks {
+            if self.risks.iter().all(|known| known.text != risk.text) {
+                self.risks.push(risk);
+            }
+        }
+        self.risks.sort_by_key(|risk| risk.kind);
+    }
+
+    /// Records the objects that Helm deletes. A PVC takes its data with it.
+    pub fn delete(&mut self, objects: Vec<String>) {
+        let claims: Vec<String> = objects
+            .iter()
+            .filter(|object| object.starts_with("PersistentVolume"))
+            .cloned()
+            .collect();
+        if !claims.is_empty() {
+            let (text, text_zh) = (
+                "Helm deletes this volume.".to_owned(),
+                "Helm 将删除该卷。".to_owned(),
+            );
+            self.risks.insert(
+                0,
+                Risk {
+                    kind: RiskKind::DataLoss,
+                    paths: claims,
+                    text,
+                    text_zh,
+                },
+            );
+        }
+        self.deleted_objects = objects;
+    }
+
+    /// Whether the upgrade gives pods new PVCs.
+    pub fn replaces_volumes(&self) -> bool {
+        let effect = Effect::Operation("replace_volumes".to_owned());
+        self.changes.iter().any(|change| change.effect == effect)
+    }
+
     /// Records why the effects of the changed values are unknown.
     pub fn cannot_assess(&mut self, why: &str) {
         self.notes
@@ -133,7 +177,7 @@ impl UpgradePreview {
             .any(|risk| risk.kind == RiskKind::DataLoss);
         if let Some(plan) = &mut self.plan {
             // `plan` assumes that the user has consented to no loss.
-            let is_certain = !loses_data && !plan.has_unfinished_plan;
+            let is_certain = !loses_data && plan.is_certain;
             for refusal in plan.refusals.drain(..) {
                 if is_certain {
                     self.predicted.push(refusal);
@@ -142,7 +186,9 @@ impl UpgradePreview {
                 }
             }
         }
-        if self.is_uncertain || options.skip_plan {
+        if self.is_uncertain || (options.skip_plan && self.managed_by.is_none()) {
+            // A refused change is assessed no further, so its risks are unknown if the Job accepts it.
+            self.is_assessed &= self.predicted.is_empty();
             self.notes
                 .extend(self.predicted.iter().map(|refusal| may_refuse(refusal)));
         } else {
@@ -209,6 +255,12 @@ impl UpgradePreview {
                     .is_empty()
                     .then(|| "No pod restarts.".to_owned()),
             );
+        }
+        if !self.deleted_objects.is_empty() {
+            lines.push(format!(
+                "Objects deleted: {}",
+                self.deleted_objects.join(", ").replace(prefix, "")
+            ));
         }
         lines.extend(self.pause.map(|pause| format!("Pause: {pause}")));
         match &self.plan {
