@@ -83,6 +83,7 @@ class Draw:
             delay=round(random.uniform(1, 20), 1) if accident and kind != "wait" else 0,
             surrounding=self.one_of(SURROUNDINGS, 0 if kind in UNDISTURBED else 0.3),
             is_loaded=kind not in (*UNDISTURBED, "tls") and accident != EXPIRY and random.random() < 0.5,
+            uses_command=(bool(change) or kind == "stop-and-start") and random.random() < 0.5,
         )
 
     def one_of(self, names: list[str], probability: float) -> str:

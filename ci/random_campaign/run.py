@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
+from threading import Event
 from typing import Any
 
 from judges.comparison import WHOLE, Excuse, Observation
@@ -28,6 +29,7 @@ from .shapes import QUEUES, has_copies
 from .steps import Step, Values
 from .subject import Outcome, Subject, release_of
 from .surroundings import denied_pods, surrounded
+from .upgrades import CheckedUpgrade
 from .writes import writing
 
 IGNORED = (*LOAD_NAMES, *QUEUES)
@@ -63,6 +65,7 @@ class Campaign:
     def perform(self, step: Step) -> None:
         """Runs a step, recovers as an operator would, and checks what clients see."""
         subject, release = self.subject, self.subject.release
+        step = replace(step, uses_command=step.uses_command and subject.has_upgrade_command)
         self.mark()
         before, preview = subject.identities(), subject.preview(step.values) if step.values and step.kind != "tls" else None
         start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -70,7 +73,8 @@ class Campaign:
             with surrounded(release, step.surrounding), self.accident(step):
                 outcome = self.operate(step)
             release.trial.note(outcome.summary)
-            self.outcomes[step.kind, "refused" if outcome.is_refusal else "failed" if outcome.code else "done"] += 1
+            end = "refused" if outcome.is_refusal else "failed" if outcome.code else "done"
+            self.outcomes[step.kind, f"{end} with `midships upgrade`" if step.uses_command else end] += 1
             if outcome.code and not (outcome.is_refusal or self.has_hit or step.surrounding):
                 raise Failed(f"an undisturbed command failed: {outcome.text[-3000:]}")
             if step.accident not in OF_SERVERS and step.kind not in ("stop-and-start", "tls"):
@@ -111,15 +115,22 @@ class Campaign:
             yield
             return
         name, release = self.subject.server(step.victim)["metadata"]["name"], self.subject.release
+        has_ended, pending = Event(), "owner=helm,status=pending-upgrade"
 
         def strike() -> None:
+            # The delay begins with Helm's revision. Otherwise, most accidents would meet only the previews.
+            while step.uses_command and not has_ended.wait(0.5) and not release.bed.api.list("secrets", release.namespace, pending):
+                pass
             time.sleep(step.delay)
             if pod := release.bed.api.get("pods", release.namespace, name):
                 self.has_hit = ACCIDENTS[step.accident](self.subject, pod)
 
         with ThreadPoolExecutor(1) as pool:
             accident = pool.submit(strike)
-            yield
+            try:
+                yield
+            finally:
+                has_ended.set()
             accident.result()
 
     def expire(self) -> None:
@@ -135,15 +146,15 @@ class Campaign:
 
     def operate(self, step: Step) -> Outcome:
         """Runs a step's command."""
-        subject, values = self.subject, self.subject.release.values
+        subject = self.subject
         match step.kind.partition(":")[0]:
             case "change" | "users":
-                return subject.deploy(merged(values, step.values))
+                return self.change(step, step.values)
             case "rollback":
                 earlier = [entry for entry in subject.history[:-1] if not entry[1].get("stopped")][-3:] or subject.history[:1]
                 return subject.roll_back(*earlier[step.target % len(earlier)])
             case "stop-and-start" | "tls":
-                return self.stop_and_start(step.values)
+                return self.stop_and_start(step)
             case "restore" | "transfer" as kind:
                 return self.restore() if kind == "restore" else self.transfer()
             case "wait":
@@ -153,14 +164,20 @@ class Campaign:
             case kind:
                 return subject.command(kind)
 
-    def stop_and_start(self, change: Values) -> Outcome:
+    def change(self, step: Step, change: Values, *, is_first: bool = True, is_retry: bool = False) -> Outcome:
+        """Changes values with the step's tool. After the step's first change, its accident or surrounding may begin or end at any time."""
+        if not step.uses_command:
+            return self.subject.deploy(merged(self.subject.release.values, change))
+        is_steady = not is_retry and (is_first or not (step.accident or step.surrounding))
+        return CheckedUpgrade(self.subject, change, is_steady, is_undisturbed=not (is_retry or step.accident)).run()
+
+    def stop_and_start(self, step: Step) -> Outcome:
         """Makes a change across a stop. With controllers, the stop comes first."""
-        subject, values = self.subject, self.subject.release.values
-        stages = [values] * bool(change and values.get("controllers", {}).get("enabled")) + [merged(values, change)]
-        for stage in stages:
-            if (stop := subject.deploy({**stage, "stopped": True})).code:
+        stages = [Values()] * bool(step.values and self.subject.release.values.get("controllers", {}).get("enabled")) + [step.values]
+        for number, stage in enumerate(stages):
+            if (stop := self.change(step, {**stage, "stopped": True}, is_first=number == 0)).code:
                 return stop
-        return subject.deploy({**stages[-1], "stopped": False})
+        return self.change(step, {"stopped": False}, is_first=False)
 
     def transfer(self) -> Outcome:
         """Moves a busy topic to a second release, and expects each of its messages."""
@@ -185,10 +202,10 @@ class Campaign:
         good = {**subject.release.values, "stopped": False}
         if step.kind == "tls" and not outcome.is_refusal:
             # The new settings may be applied already, and only a stop allows another change.
-            outcome = self.stop_and_start(step.values)
+            outcome = self.stop_and_start(replace(step, uses_command=False))
             subject.release.trial.equal(outcome.code, 0, f"exit code of the repeated change: {outcome.text[-3000:]}")
             return
-        if step.values and not outcome.is_refusal and subject.deploy(merged(good, step.values)).code == 0:
+        if step.values and not outcome.is_refusal and self.change(step, {"stopped": False, **step.values}, is_retry=True).code == 0:
             return
         if subject.deploy(good).code != 0:
             await_health(subject, may_repair=True)

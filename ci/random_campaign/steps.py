@@ -36,6 +36,7 @@ class Step:
     delay: float = 0  # seconds from the start of the operation to the accident
     surrounding: str = ""
     is_loaded: bool = False  # whether a client writes meanwhile
+    uses_command: bool = False  # whether `midships upgrade` changes the values, where the release allows it
 
     def pairs(self, previous: Step | None) -> set[Pair]:
         """Its kind with the previous kind, with its accident and with its surrounding."""

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import json
+import os
+import shutil
 import subprocess
 from collections.abc import Callable
+from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from scenarios.application import Application
@@ -26,7 +30,7 @@ from .steps import Shape, Values
 TIMEOUT = "10m"
 COMMAND_SECONDS = 900
 INTERNAL_ERROR = 70
-REFUSALS = ("Refused", "execution error", "values don't meet")
+REFUSALS = ("Refused", "execution error", "values don't meet", "the upgrade is refused")
 
 
 @dataclass(frozen=True)
@@ -40,7 +44,7 @@ class Outcome:
     def summary(self) -> str:
         """The reason for a failure, in one line."""
         text = " ".join(self.text.split())
-        return text.partition(">>> REASON: ")[2][:400] or text[-400:] if self.code else "done"
+        return text.partition("REASON: ")[2][:400] or text[-400:] if self.code else "done"
 
     @property
     def is_refusal(self) -> bool:
@@ -64,6 +68,23 @@ def release_of(trial: Trial, namespace: str, shape: Shape) -> ChartRelease:
     return RedisRelease(trial, namespace, shape.version, values=shape.values, chart_name=shape.chart)
 
 
+class UpgradeCommand(Helm):
+    """A running `midships upgrade`, which can be killed together with its Helm."""
+
+    def __init__(self, release: ChartRelease, change: Values, *flags: str) -> None:
+        bed, pipe, self._files = release.bed, subprocess.PIPE, ExitStack()
+        # This directory also gets the temporary files, which a killed command leaves behind.
+        tools = self._files.enter_context(TemporaryDirectory(prefix="midships-upgrade-"))
+        for name, own in (("helm", "helm4"), ("kubectl", "kubectl")):
+            path = shutil.which(bed.helm()[0] if name == "helm" else name) if bed.foreign else bed.testbed("program", own).strip()
+            Path(tools, name).symlink_to(Path(str(path)).absolute())
+        environment = ["env", f"PATH={tools}:{os.environ['PATH']}", f"TMPDIR={tools}"]
+        given = ["--values", self._files.enter_context(values_file(change)), "--namespace", release.namespace, "--timeout", TIMEOUT]
+        command = bed.net(*environment, program("midships"), "upgrade", release.name, *given, *flags)
+        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, text=True, start_new_session=True)
+        bed.leave_to_end(self.kill)
+
+
 @dataclass
 class Subject:
     """A release of the working tree, or of the released commit `against`."""
@@ -85,6 +106,11 @@ class Subject:
         """The operator's copy of the hook program."""
         return self.checkout / "midships-hook" if self.against else program("midships-hook")
 
+    @property
+    def has_upgrade_command(self) -> bool:
+        """Whether `midships upgrade` changes the release. It leaves that to Argo CD, and of a released commit only the hook is built."""
+        return self.shape.deployer == "helm" and not self.against
+
     def install(self) -> None:
         """Installs the release, with a bucket if it has backups."""
         release = self.release
@@ -101,11 +127,7 @@ class Subject:
 
     def deploy(self, values: Values) -> Outcome:
         """Installs or upgrades. The release keeps its previous values if that fails."""
-        release, previous = self.release, self.release.values
-        release.values = merged({}, values)
-        if "version" in values:
-            release.version = values["version"]
-            release.bed.images(release.image)
+        release, previous = self.release, self._adopt(values)
         chart = released_chart(release, self.against) if self.against else None
         if self.shape.deployer == "argo":
             application, killed = Application(release, chart=chart), list[bool]()
@@ -116,6 +138,29 @@ class Subject:
         else:
             outcome = self._await(release.begin("upgrade" if self.history else "install", chart=chart, timeout=TIMEOUT))
         return self._record(outcome, previous)
+
+    def upgrade(self, change: Values, *flags: str) -> Outcome:
+        """Like `deploy`, but with `midships upgrade`, which gets only the changed values."""
+        previous = self._adopt(merged(self.release.values, change))
+        return self._record(self._await(UpgradeCommand(self.release, change, "--yes", *flags)), previous)
+
+    def preview_upgrade(self, change: Values) -> dict[str, Any]:
+        """What `midships upgrade --dry-run` predicts."""
+        trial, result = self.release.trial, UpgradeCommand(self.release, change, "--dry-run", "-o", "json").finish()
+        checked(result.returncode, result.stderr)
+        trial.check(result.stdout.startswith("{"), f"--dry-run printed no preview: {(result.stdout + result.stderr)[-3000:]}")
+        preview = dict(json.loads(result.stdout))
+        trial.equal(result.returncode, int(bool(preview["refusals"])), f"exit code of --dry-run with the refusals {preview['refusals']}")
+        return preview
+
+    def _adopt(self, values: Values) -> Values:
+        """Gives the release these values and their image, and returns the previous values."""
+        release, previous = self.release, self.release.values
+        release.values = merged({}, values)
+        if "version" in values:
+            release.version = values["version"]
+            release.bed.images(release.image)
+        return previous
 
     def roll_back(self, revision: int, values: Values) -> Outcome:
         """Returns to an earlier revision. Under Argo CD, that is a Git revert."""

@@ -33,6 +33,18 @@ class Draws(unittest.TestCase):
             write_replay(file, shape, steps)
             self.assertEqual(read_replay(file), sequence(chart, 1, 100)[:2])
 
+    def test_half_of_the_changes_use_the_command(self):
+        for chart in VERSIONS:
+            steps = sequence(chart, 5, 500)[1]
+            changes = [step.uses_command for step in steps if step.values or step.kind == "stop-and-start"]
+            self.assertAlmostEqual(sum(changes) / len(changes), 0.5, delta=0.1)
+            self.assertEqual(sum(step.uses_command for step in steps), sum(changes))
+
+    def test_a_file_without_the_choice_uses_helm(self):
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "steps")
+        file.write_text('{"chart": "redis", "version": "Redis 7.0", "values": {}}\n{"kind": "change:online", "values": {"a": 1}}\n')
+        self.assertFalse(read_replay(file)[1][0].uses_command)
+
     def test_no_step_gives_up_data(self):
         for chart in VERSIONS:
             for step in sequence(chart, 2, 500)[1]:
