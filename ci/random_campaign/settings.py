@@ -7,7 +7,7 @@ import re
 from scenarios.bed import command_result
 from scenarios.chart_release import ChartRelease
 from scenarios.rabbitmq_release import RabbitMQ
-from scenarios.redis_release import RedisRelease
+from scenarios.redis_release import CLUSTER, RedisRelease
 
 # These follow from a server's role, address, password or history, which two installs do not share.
 INDIVIDUAL = re.compile(
@@ -24,7 +24,9 @@ def of_pod(release: ChartRelease, pod: str) -> dict[str, str]:
     """The settings of one server."""
     if isinstance(release, RedisRelease):
         lines = release.cli(pod, "CONFIG", "GET", "*").split("\n")
-        return dict(zip(lines[::2], lines[1::2], strict=False))
+        # A Cluster replica that has restarted publishes the time of its data as its priority, which only Sentinel uses.
+        history = ("replica-priority", "slave-priority") if release.chart_name == CLUSTER else ()
+        return {key: value for key, value in zip(lines[::2], lines[1::2], strict=False) if key not in history}
     if isinstance(release, RabbitMQ):
         # Without `k`, the order of a map's keys differs between two Erlang VMs.
         script = '[io:format("~p=~0kp~n", [K, V]) || {K, V} <- application:get_all_env(rabbit)], ok.'
