@@ -14,7 +14,8 @@ Preview = dict[str, Any]
 Pods = dict[str, set[tuple[str, int]]]
 # Phrases of a preview's notes.
 RESIZED = "resized without a restart"
-MAY_REFUSE = "may refuse"
+MAY_REFUSE = "may refuse this"
+TESTS_PODS = "new pods are admitted"
 NOT_PLANNED = "was not planned"
 OTHER_CHECKS = "makes other checks"
 
@@ -29,9 +30,10 @@ def lacks_plan(preview: Preview) -> bool:
     return any(NOT_PLANNED in note and OTHER_CHECKS not in note for note in preview["notes"])
 
 
-def announces_refusal(preview: Preview) -> bool:
-    """Whether a note says that the pre-upgrade Job may still refuse the change."""
-    return has_note(preview, MAY_REFUSE) or has_note(preview, OTHER_CHECKS)
+def announces_refusal(preview: Preview, refusal: str) -> bool:
+    """Whether a note says that the pre-upgrade Job may make this refusal. Its test of the new pods names the value that skips it."""
+    is_of_new_pods = has_note(preview, TESTS_PODS) and "checkReplacements to false" in refusal
+    return is_of_new_pods or has_note(preview, MAY_REFUSE) or has_note(preview, OTHER_CHECKS)
 
 
 def suspects_post_renderer(preview: Preview) -> bool:

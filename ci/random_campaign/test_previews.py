@@ -83,14 +83,21 @@ class ValueComparison(unittest.TestCase):
 class Notes(unittest.TestCase):
     def test_the_command_has_each_phrase(self) -> None:
         sources = "".join(file.read_text() for file in (ROOT / "src/cli/src/commands/upgrade").glob("*.rs"))
-        for phrase in (previews.RESIZED, previews.MAY_REFUSE, previews.NOT_PLANNED, previews.OTHER_CHECKS):
+        for phrase in (previews.RESIZED, previews.MAY_REFUSE, previews.TESTS_PODS, previews.NOT_PLANNED, previews.OTHER_CHECKS):
             self.assertTrue(phrase in sources, phrase)
 
     def test_a_failed_plan_excuses_no_refusal(self) -> None:
         failed = preview(note="The pre-upgrade Job was not planned: pod/a cannot start")
         omitted = preview(note="The pre-upgrade Job was not planned: it makes other checks before it replaces volumes")
         self.assertEqual([lacks_plan(it) for it in (failed, omitted, preview())], [True, False, False])
-        self.assertEqual([announces_refusal(it) for it in (failed, omitted, preview())], [False, True, False])
+        self.assertEqual([announces_refusal(it, "Refused") for it in (failed, omitted, preview())], [False, True, False])
+
+    def test_the_test_of_new_pods_excuses_only_its_own_refusal(self) -> None:
+        shown = preview(note="The pre-upgrade Job also tests whether the new pods are admitted, and may refuse them.")
+        own = "Refused: new server pods: forbidden; to skip this check, set checkReplacements to false"
+        self.assertTrue(announces_refusal(shown, own))
+        self.assertFalse(announces_refusal(shown, "Refused: version: too old"))
+        self.assertFalse(announces_refusal(preview(), own))
 
     def test_a_suspected_post_renderer_is_found_in_refusals_and_notes(self) -> None:
         text = "revision 2 seems to have used a post-renderer"

@@ -58,7 +58,7 @@ class CheckedUpgrade:
             trial.equal(subject.identities(), claims, "servers and PVCs after a refusal")
             trial.equal(subject.release.last_deployed(), subject.history[-1][0], "the deployed revision after a refusal")
         elif is_exact and outcome.is_refusal:
-            trial.check(announces_refusal(preview), f"the preview did not announce this refusal: {outcome.text[-3000:]}")
+            trial.check(announces_refusal(preview, outcome.text), f"the preview did not announce this refusal: {outcome.text[-3000:]}")
         return outcome
 
     def insist(self, preview: Preview) -> Outcome:
