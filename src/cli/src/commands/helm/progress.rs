@@ -203,6 +203,8 @@ impl<'a> JobLogs<'a> {
         let summary: Vec<String> = log
             .lines()
             .filter_map(|line| line.strip_prefix(SUMMARY))
+            // A Job cannot tell an upgrade from a rollback, so it gives this advice for both.
+            .filter(|line| !line.starts_with("NOTE: a failed rollback"))
             .map(str::to_owned)
             .collect();
         if !summary.is_empty() {

@@ -90,6 +90,11 @@ pub fn add_objects(old: &Revision, new: &Revision, live: &[Value], preview: &mut
     if let Some(input) = input.filter(|_| !pods.restart.is_empty()) {
         preview.pause = charts::product(&input.desired.chart).map(|product| product.restart_pause);
         add_restart_risks(&input, &pods.restarting_components, preview);
+        if input.rendering.checks_admission() {
+            preview.notes.push(
+                "The pre-upgrade Job also tests whether the new pods are admitted, fit and get their images, and may refuse them.".to_owned(),
+            );
+        }
         if input.rendering.resizes_pods {
             preview.notes.push("A pod that only gets more CPU or memory is resized without a restart, where that is possible.".to_owned());
         }
