@@ -10,13 +10,12 @@ use super::state::{Event, PlanState};
 pub fn fold(undoable: &[bool], state: PlanState, event: &Event) -> Result<PlanState, Error> {
     let reversible = state.reversible(undoable);
     let last = state.effective(undoable.len()).checked_sub(1);
+    let before = |step| PlanState::Doing {
+        step,
+        started: false,
+    };
     match (state, event) {
-        (PlanState::Absent, Event::Planned { .. }) if !undoable.is_empty() => {
-            Ok(PlanState::Doing {
-                step: 0,
-                started: false,
-            })
-        }
+        (PlanState::Absent, Event::Planned { .. }) if !undoable.is_empty() => Ok(before(0)),
         (
             PlanState::Doing {
                 step,
@@ -38,10 +37,7 @@ pub fn fold(undoable: &[bool], state: PlanState, event: &Event) -> Result<PlanSt
             if next == undoable.len() {
                 return Ok(PlanState::Done);
             }
-            Ok(PlanState::Doing {
-                step: next,
-                started: false,
-            })
+            Ok(before(next))
         }
         (PlanState::Doing { step, started }, Event::Failed { step: named, .. })
             if step == *named =>

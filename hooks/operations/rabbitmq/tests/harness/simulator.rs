@@ -381,7 +381,7 @@ impl Simulator {
             FormationDecision::Serve | FormationDecision::Run(_)
                 if pod.process != Process::Stopped => {}
             FormationDecision::Serve | FormationDecision::Run(_) => {
-                pod.process = Process::Booting(self.second)
+                pod.process = Process::Booting(self.second);
             }
             FormationDecision::Hold(_) => pod.process = Process::Stopped,
             FormationDecision::Become(role) => disk.record.role = role,

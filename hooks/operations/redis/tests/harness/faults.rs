@@ -138,6 +138,7 @@ const TABLE: &[Row] = &[
             "announce_addresses",
             "change_replicas",
             "configure_servers",
+            "nodes_forgotten",
             "servers_configured",
             "shards_emptied",
             "slots_placed",

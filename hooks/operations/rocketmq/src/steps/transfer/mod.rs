@@ -146,7 +146,7 @@ impl StepBehavior for TopicTransferStep<'_> {
                 wanted.extend(departure::queries(transfer, &departures, view));
             }
             (TransferStepKind::RetryTopicsInTarget, false) => {
-                wanted.extend(ask_each(target, &topics))
+                wanted.extend(ask_each(target, &topics));
             }
             // No further queries are needed to take or release the transfer lock, or to undo a step
             // that only waits or comes after the point of no return. The target's retry topics need
