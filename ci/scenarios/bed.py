@@ -100,6 +100,7 @@ class Bed:
         """The same cluster for a parallel part of a scenario, whose namespace ends only that part's processes."""
         other = copy.copy(self)
         other._endings = []
+        other.api = self.api  # one proxy, which the scenario ends
         return other
 
     def leave_to_end(self, end: Callable[[], None]) -> None:
