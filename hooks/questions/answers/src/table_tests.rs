@@ -63,7 +63,7 @@ fn no_other_code_lays_out_columns() {
         "hooks/hook/src/commands/watch.rs",
         "hooks/questions/answers/src/table.rs",
         "hooks/questions/redis/src/value.rs",
-        "src/cli/src/commands/install/progress.rs",
+        "src/cli/src/commands/helm/progress.rs",
         "src/generate/src/offering/placement.rs",
         "src/generate/src/redact.rs",
         "src/generate/src/template/actions.rs",

@@ -24,7 +24,7 @@ redis | {} | {stopped: true} | Downtime
 redis | {stopped: true} | {} | safe
 redis | {persistence: {storage: {mode: EmptyDir}}} | {persistence: {storage: {mode: EmptyDir}}, stopped: true, allowDataLossOnStop: true} | DataLoss Downtime
 rabbitmq | {allowDataLossOnStop: true} | {stopped: true, allowDataLossOnStop: true} | DataLoss Downtime
-rocketmq | {} | {allowDataLossOnStop: true} | DataLoss
+rocketmq | {} | {stopped: true, allowDataLossOnStop: true} | DataLoss Downtime
 redis | {} | {persistence: {storage: {className: fast, replaceVolumes: true}}} | refused
 redis | {} | {persistence: {storage: {onUninstall: Delete}}} | DataLoss
 redis | {version: Redis 8.0} | {version: Redis 6.2} | refused

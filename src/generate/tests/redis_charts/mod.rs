@@ -187,10 +187,10 @@ fn announced_host_names_have_services_and_change_nothing_where_they_do_not_apply
         assert_eq!(with.1, without.1, "pods would restart with {other}");
         assert_eq!(with.0 != without.0, applies, "{other}");
         if applies {
-            let [names, kind, types] = with.0.map(|lines| lines.join("\n"));
+            let [names, kind, types] = with.0.map(|lines| lines.join("\n") + "\n");
             assert!(names.contains("name: orders-redis-cluster-shard-2-1-outside\n"));
             assert!(names.contains("name: \"-outside.shop.svc.cluster.local\""));
-            assert!(kind.ends_with("hostname"));
+            assert!(kind.contains("endpoint-type hostname\n"));
             assert_eq!(types.matches("type: ClusterIP").count(), 6);
         }
     }
