@@ -21,6 +21,7 @@ Part = Literal[
     "retained messages",
     "databases",
 ]
+MANY = "judge-many-"
 
 
 class JudgeError(Exception):
@@ -32,6 +33,9 @@ class Client(Protocol):
 
     def fill(self, without: Collection[Part]) -> None:
         """Writes the state."""
+
+    def enlarge(self, count: int) -> None:
+        """Adds so many topics, queues or keys, whose names begin with `MANY`."""
 
     def mark(self, label: str) -> None:
         """Adds one item to the state, so that an older copy of it differs."""

@@ -23,7 +23,7 @@ import pika  # type: ignore[import-untyped,import-not-found,unused-ignore]
 import rstream  # type: ignore[import-not-found]
 
 from .comparison import Items, Observation, Subject, digest, matches, settings
-from .judge import JudgeError, Part, require
+from .judge import MANY, JudgeError, Part, require
 
 VHOST, EXCHANGE, STREAM = "judge", "judge-events", "judge-stream"
 USER = ("judge-application", "judge-password")
@@ -40,6 +40,7 @@ QUEUES = {
 READERS = {"behind": 29, "caught-up": 79}
 # RabbitMQ sends no retained messages for wildcard subscriptions, so the topics must be known. The last one is cleared again.
 RETAINED = [f"judge/retained/{number}" for number in range(10)]
+BINDINGS_PER_QUEUE = 20
 MQTT_CLIENT = "judge-observer"
 # The kind of each section of the definitions, the field that names an entry, and further fields that identify it.
 DEFINITIONS = {
@@ -239,6 +240,16 @@ class RabbitMQ:
                 if not set(topics) <= dict(self.retained(host, {RETAINED[-1]: b""})).keys():
                     raise JudgeError(f"{host} has not retained its messages")
 
+    def enlarge(self, count: int) -> None:
+        """See `Client`. They are empty quorum queues with bindings, of which `observe` reads only the definitions."""
+        self.api("PUT", f"permissions/%2F/{self.login[0]}", {"configure": ".*", "write": ".*", "read": ".*"})
+        common, binding = {"vhost": "/", "durable": True, "auto_delete": False}, {"source": "amq.direct", "destination_type": "queue"}
+        for names in ([f"{MANY}{number}" for number in range(count)][start : start + 20] for start in range(0, count, 20)):
+            queues = [{**common, "name": name, "arguments": {"x-queue-type": "quorum"}} for name in names]
+            keys = [(name, f"{name}.{number}") for name in names for number in range(BINDINGS_PER_QUEUE)]
+            bindings = [{"vhost": "/", **binding, "destination": name, "routing_key": key, "arguments": {}} for name, key in keys]
+            self.api("POST", "definitions", {"queues": queues, "bindings": bindings})
+
     def mark(self, label: str) -> None:
         """See `Client`. The item is a definition, because a backup holds no messages."""
         self.api("PUT", f"global-parameters/judge-mark-{label}", {"value": label})
@@ -259,7 +270,7 @@ class RabbitMQ:
         vhosts = {entry["vhost"] for entry in definitions["permissions"] if entry["user"] == self.login[0]}
         for queue in definitions["queues"]:
             name, vhost = queue["name"], queue["vhost"]
-            if vhost in vhosts and Subject("queue", name, vhost) in seen:
+            if vhost in vhosts and Subject("queue", name, vhost) in seen and not name.startswith(MANY):
                 try:
                     seen |= self._read_queue(vhost, name, queue.get("type") or queue["arguments"].get("x-queue-type"))
                 except pika.exceptions.ChannelClosedByBroker as error:

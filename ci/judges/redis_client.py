@@ -10,7 +10,7 @@ from typing import Any
 import redis
 
 from .comparison import Items, Observation, Subject, digest, matches
-from .judge import Part
+from .judge import MANY, Part
 
 # The year 2100. As a stream ID, it also makes the IDs that the server generates predictable.
 FUTURE_MS = 4_102_444_800_000
@@ -185,6 +185,24 @@ class Redis:
             times = zip(fields, call("HPEXPIRETIME", key, "FIELDS", len(fields), *fields), strict=True)
             if expiring := [(text(field), minute(time)) for field, time in times if time >= 0]:
                 yield "field expiry", expiring
+
+    def enlarge(self, count: int) -> None:
+        """See `Client`. `observe` takes three round trips for each key, so ignore them there, and use `names`."""
+        batches = {master: redis.Redis(*master, **self._options).pipeline(transaction=False) for master in self._masters}
+        for number in range(count):
+            batches[self._owner(f"{MANY}{number}")].set(f"{MANY}{number}", number)
+        for batch in batches.values():
+            batch.execute()
+
+    def names(self) -> list[set[tuple[str, str]]]:
+        """The name and the database of each key, for each master."""
+        return [{(repr(key)[2:-1], str(database)) for database, key in self._keys(master)} for master in self._masters]
+
+    def clear(self) -> None:
+        """Deletes all keys and functions, so that `fill` can run again."""
+        for master in self._masters:
+            self._at(master)("FLUSHALL")
+            self._at(master)("FUNCTION FLUSH")
 
     def mark(self, label: str) -> None:
         """See `Client`. The item is a key."""

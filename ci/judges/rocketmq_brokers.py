@@ -20,6 +20,7 @@ class Request(IntEnum):
     SEARCH = 12
     PUT_OFFSET = 15
     PUT_TOPIC = 17
+    PUT_TOPICS = 18
     TOPICS = 21
     PUT_CONFIGURATION = 25
     CONFIGURATION = 26
@@ -35,6 +36,7 @@ class Request(IntEnum):
     DELETE_GROUP = 207
     DELETE_TOPIC = 215
     DELETE_ROUTE = 216
+    CLEAN_UP = 329
     CREATE_USER = 3001
     DELETE_USER = 3003
     USERS = 3005

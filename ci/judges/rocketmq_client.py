@@ -14,7 +14,7 @@ from random import Random
 from typing import Any
 
 from .comparison import Items, Observation, Subject, digest, matches, settings
-from .judge import JudgeError, Part, eventually, require
+from .judge import MANY, JudgeError, Part, eventually, require
 from .rocketmq_brokers import READ, WRITE, Request, Server, Witness
 
 ORDERS, UNREAD, EMPTY, EXPIRED, CLOSED = "judge-orders", "judge-unread", "judge-empty", "judge-expired", "judge-closed"
@@ -162,6 +162,14 @@ class RocketMQ:
         self._expire(max(int(master.configuration()["mappedFileSizeCommitLog"]) for master in self.masters.values()))
         self.delete(FILLER)
 
+    def clean_up(self) -> None:
+        """Has every broker delete the files that have expired, as it does each night."""
+        for broker in self._brokers:
+            broker.call(Request.CLEAN_UP)
+        # A broker first cleans up one minute after its start, and then every ten seconds.
+        started = max(broker.statistic("bootTimestamp") for broker in self._brokers) / 1_000
+        time.sleep(max(started + 75 - time.time(), 15))
+
     def _recreate(self, topic: str, without: Collection[Part]) -> None:
         if "recreated topics" not in without:
             self.send(*self.drafts(topic, "deleted", 20))
@@ -236,6 +244,24 @@ class RocketMQ:
         if "scheduled messages" not in without:
             self.schedule("pending", self._pending_seconds // 2, self._pending_seconds)
 
+    def enlarge(self, count: int) -> None:
+        """See `Client`. They are empty topics, of which `observe` reads only the settings."""
+        topics = [f"{MANY}{number}" for number in range(count)]
+        for master in self.masters.values():
+            if "timerWheelEnable" not in master.configuration():
+                # RocketMQ 4 takes one topic per request.
+                for topic in topics:
+                    master.put_topic(topic, 1)
+                continue
+            entries = [{"topicName": topic, "readQueueNums": 1, "writeQueueNums": 1, "perm": READ | WRITE} for topic in topics]
+            for start in range(0, count, 500):
+                master.call(Request.PUT_TOPICS, json.dumps({"topicConfigList": entries[start : start + 500]}))
+
+        def are_copied() -> bool:
+            return all(set(topics) <= broker.table(Request.TOPICS)["topicConfigTable"].keys() for broker in self._brokers)
+
+        require("the replicas have the topics", are_copied, seconds=900, every=3)
+
     def mark(self, label: str) -> None:
         """See `Client`. The item is a message in the first group, which no scale-in removes."""
         self.send(next(self.drafts(ORDERS, f"mark{label}", 1)))
@@ -249,7 +275,7 @@ class RocketMQ:
             for topic, fields in topics.items():
                 if not matches(topic, hidden):
                     seen[Subject("topic", topic, place)] = settings(fields)
-                    if topic != SCHEDULED:
+                    if topic != SCHEDULED and not topic.startswith(MANY):
                         seen.update(read_topic(master, place, topic, fields))
             announced = [key for key, _ in seen.get(Subject("message", TIMETABLE, f"{place}/0"), [])]
             arrived = arrivals(master)

@@ -30,6 +30,10 @@ class Worker:
         """See `Client`."""
         self.call("fill", without)
 
+    def enlarge(self, count: int) -> None:
+        """See `Client`."""
+        self.call("enlarge", count)
+
     def mark(self, label: str) -> None:
         """See `Client`."""
         self.call("mark", label)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import json
 import secrets
+from collections.abc import Sequence
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
@@ -18,6 +19,8 @@ from .steps import Values
 
 # Each has a CA of its own.
 CERTIFICATES = ["tls-a", "tls-b"]
+# No server can start with these: one lacks its CA, one has the key of another certificate, and one does not exist.
+UNUSABLE = ["tls-without-ca", "tls-mismatched", "tls-absent"]
 HEADLESS = ["nodes", "servers", "server-pods", "sentinel-pods"]
 ADMINISTRATOR, USER_KEYS = "administrator", "user-keys"
 # The judge ignores these names.
@@ -31,24 +34,26 @@ def contents(hosts: tuple[str, ...]) -> dict[str, dict[str, str]]:
     """The data of each Secret, with certificates for these names."""
     with TemporaryDirectory(prefix="midships-campaign-") as directory:
         found = {name: Authority(Path(directory, name), hosts).secret() for name in CERTIFICATES}
+    found["tls-without-ca"] = {key: found["tls-a"][key] for key in ("tls.crt", "tls.key")}
+    found["tls-mismatched"] = found["tls-a"] | {"tls.key": found["tls-b"]["tls.key"]}
     return found | {ADMINISTRATOR: {"accessKey": ADMINISTRATOR, "secretKey": KEY}, USER_KEYS: {"a": f"a{KEY}", "b": f"b{KEY}"}}
 
 
 def secret(release: ChartRelease, name: str) -> dict[str, str]:
     """The data of one Secret of a release's namespace."""
     zone = f"{release.namespace}.svc.cluster.local"
-    return contents((f"*.{zone}", *(f"*.{release.full_name}-{service}.{zone}" for service in HEADLESS)))[name]
+    return contents((f"*.{zone}", f"*.{release.namespace}.svc", *(f"*.{release.full_name}-{service}.{zone}" for service in HEADLESS)))[name]
 
 
 def create_secrets(release: ChartRelease) -> None:
     """Creates every Secret that a step may name."""
-    for name in (*CERTIFICATES, ADMINISTRATOR, USER_KEYS):
+    for name in (*CERTIFICATES, *UNUSABLE[:2], ADMINISTRATOR, USER_KEYS):
         release.bed.api.create("secrets", release.namespace, {"metadata": {"name": name}, "stringData": secret(release, name)})
 
 
-def other_tls(chart: str, values: Values, random: Random) -> Values:
+def other_tls(chart: str, values: Values, random: Random, names: Sequence[str] = ("", *CERTIFICATES)) -> Values:
     """Values that turn TLS on or off, or change its CA. Only Redis clients then have to use it."""
-    name = random.choice([name for name in ("", *CERTIFICATES) if name != values.get("tls", {}).get("secretName", "")])
+    name = random.choice([name for name in names if name != values.get("tls", {}).get("secretName", "")])
     if chart == "rocketmq":
         return {"tls": {"secretName": name}} | {section: {"pod": QUICK_START} for section in ("nameServers", "brokers", "controllers")}
     return {"tls": {"secretName": name, "interNode" if chart == "rabbitmq" else "enforced": bool(name)}}

@@ -3,29 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from random import Random
 
-from .access import other_tls, other_users
+from scenarios.bed import merged
+
+from .access import UNUSABLE, other_tls, other_users
 from .fields import Field
-from .shapes import applies, has_copies, survives_kill
+from .limits import EXPIRY, KILLS, STOPS
+from .shapes import applies, has_copies, persistence
 from .steps import Pair, Step, Values
 
 ACTIONS = ["reconcile", "restart", "restart-one", "switchover", "rebuild"]
 # Nothing runs in "wait", so its accident happens between two operations.
-KINDS = ["rollback", "stop-and-start", "tls", "restore", "wait", *ACTIONS]
-OWN_KINDS = {"rabbitmq": ["rebalance"], "rocketmq": ["users", "transfer"]}
+KINDS = ["rollback", *sorted(STOPS), "restore", "wait", *ACTIONS]
+OWN_KINDS = {"redis": ["takeover"], "redis-sentinel": ["takeover"], "rabbitmq": ["rebalance"], "rocketmq": ["users", "transfer"]}
 # These have a second release, and check it themselves.
 UNDISTURBED = ("restore", "transfer")
-OF_OPERATIONS = ["killed-job", "killed-helm"]
-OF_SERVERS = ["killed-server", "deleted-pod", "hung-server", "partition", "lost-volume"]
-EXPIRY = "expired-files"
-ACCIDENTS = [*OF_OPERATIONS, *OF_SERVERS, EXPIRY]
+OF_SERVERS = ["killed-server", "deleted-pod", "hung-server", "partition", "late-pod", "full-volume", "group-outage"]
+SECOND_COMMANDS = ["second-restart", "second-upgrade", "second-rollback"]
+# These need a moment at which no server runs, or no operation.
+WHILE_IDLE = ["lost-volume", "lost-copies", "days-later", EXPIRY]
+ACCIDENTS = ["killed-job", "killed-helm", *OF_SERVERS, *WHILE_IDLE, *SECOND_COMMANDS, "helm-timeout", "hand-edit"]
+# With these, only the operation itself can replace a pod.
+SPARING_PODS = ("", "killed-job", "killed-helm", "partition")
+WITH_DURATION = ("hung-server", "partition", "late-pod", "full-volume", "group-outage", "lost-copies", "days-later", "helm-timeout")
+# Seconds and their weights. Each lies between two timeouts: Sentinel's 5, the brokers' and the Cluster's 15, the pods' waits of 30 to 60,
+# the liveness probes' 90 to 120, and the 300 after which a volume counts as old.
+DURATIONS = {3: 6, 10: 6, 25: 4, 45: 3, 75: 1, 150: 1, 330: 0.3}
 SURROUNDINGS = ["full-quota", "limit-range", "sidecar", "busy-cpu"]
 CANDIDATES = 8
 # Changes that run an operation move data, and have the most faults.
-WEIGHTS = {"change:online": 1, "change:create-only": 0.3, "change:restart": 2, "change:rollout": 0.5}
-OPERATION_WEIGHT = 3
+WEIGHTS = {"change:online": 2, "change:create-only": 0.3, "change:restart": 2, "change:rollout": 0.5, "unusable-tls": 0.5, "wait": 2}
+OPERATION_WEIGHT = 2
 FAVORED_WEIGHT = 30
 
 
@@ -56,34 +66,62 @@ class Draw:
         while True:
             candidates = [step for _ in range(CANDIDATES) if (step := self.candidate(values))]
             for step in sorted(candidates, key=lambda step: -min(len(step.pairs(previous) - met), 2)):
-                if not step.values or step.kind == "tls" or is_useful(step.values):
+                if not step.values or step.kind in STOPS or is_useful(step.values):
                     return step
 
     def candidate(self, values: Values) -> Step | None:
         """Any step, or none if the drawn one does not fit the values."""
-        random, kinds, change = self.random, self.kinds, Values()
+        random, kinds = self.random, self.kinds
         weights = WEIGHTS | dict.fromkeys(self.favored, FAVORED_WEIGHT)
         [kind] = random.choices(kinds, [weights.get(kind, OPERATION_WEIGHT if ":" in kind else 1) for kind in kinds])
-        if kind in ("tls", "users"):
-            change = other_tls(self.chart, values, random) if kind == "tls" else other_users(random)
-        if kind.startswith("change:"):
-            one = random.choice([one for one in self.fields if kind == f"change:{one.effect}"])
-            if not (others := one.others(values, self.versions, self.classes)):
-                return None
-            change = one.change(random.choice(others), random)
-        accident = self.one_of(self.accidents(kind, values), 1 if kind == "wait" else 0.4)
-        if (kind == "wait" and not accident) or not applies(kind, self.chart, values):
+        if (change := self.change(kind, values)) is None or not applies(kind, self.chart, values):
             return None
-        return Step(
+        accident = self.one_of(self.accidents(kind, values, change), 1 if kind == "wait" else 0.4)
+        if kind == "wait" and not accident:
+            return None
+        has_own_flags = accident in (*SECOND_COMMANDS, "helm-timeout", "hand-edit")
+        step = Step(
             kind,
             change,
             target=random.randrange(100),
+            surrounding=self.one_of(SURROUNDINGS, 0 if kind in (*UNDISTURBED, "takeover", "reinstall") else 0.3),
+            is_loaded=kind not in (*UNDISTURBED, "tls", "takeover") and accident != EXPIRY and random.random() < 0.3,
+            uses_command=(bool(change) or kind == "stop-and-start") and random.random() < 0.5 and not has_own_flags,
+        )
+        return self.with_accident(step, accident) if accident else step
+
+    def change(self, kind: str, values: Values) -> Values | None:
+        """The values that a kind of step changes, or none if the drawn field has no other value."""
+        random = self.random
+        if kind.startswith("change:"):
+            one = random.choice([one for one in self.fields if kind == f"change:{one.effect}"])
+            others = one.others(values, self.versions, self.classes)
+            return one.change(random.choice(others), random) if others else None
+        consent = {"allowDataLossOnStop": True} if persistence(values) == "None" and random.random() < 0.7 else {}
+        match kind:
+            case "tls":
+                return other_tls(self.chart, values, random) | consent
+            case "unusable-tls":
+                return other_tls(self.chart, values, random, UNUSABLE) | consent
+            case "users":
+                return other_users(random)
+        return consent if kind == "stop-and-start" else {}
+
+    def with_accident(self, step: Step, accident: str) -> Step:
+        """The step with an accident's victims, moment and duration."""
+        random = self.random
+        has_victim = accident in (*OF_SERVERS, *WHILE_IDLE)
+        is_between = step.kind in ("takeover", "reinstall") or (step.kind in STOPS and accident in (*WHILE_IDLE, "late-pod"))
+        longest_delay = random.choice([10, 20, 60 if self.chart.startswith("redis") else 180])
+        return replace(
+            step,
             accident=accident,
-            victim=random.randrange(100) if accident in OF_SERVERS else 0,
-            delay=round(random.uniform(1, 20), 1) if accident and kind != "wait" else 0,
-            surrounding=self.one_of(SURROUNDINGS, 0 if kind in UNDISTURBED else 0.3),
-            is_loaded=kind not in (*UNDISTURBED, "tls") and accident != EXPIRY and random.random() < 0.5,
-            uses_command=(bool(change) or kind == "stop-and-start") and random.random() < 0.5,
+            victim=random.randrange(1_000),
+            hits_master=has_victim and (accident == "lost-copies" or random.random() < 0.5),
+            bystanders=[random.randrange(100) for _ in range(random.choice([0, 0, 0, 1, 2]) * has_victim)],
+            delay=0 if step.kind == "wait" or is_between else round(random.uniform(1, longest_delay), 1),
+            is_between=is_between,
+            seconds=random.choices(list(DURATIONS), list(DURATIONS.values()))[0] * (accident in WITH_DURATION),
         )
 
     def one_of(self, names: list[str], probability: float) -> str:
@@ -92,12 +130,22 @@ class Draw:
         weights = [probability / len(names) * (FAVORED_WEIGHT if name in self.favored else 1) for name in names]
         return self.random.choices([*names, ""], [*weights, 1 - probability if names else 1])[0]
 
-    def accidents(self, kind: str, values: Values) -> list[str]:
-        """The accidents after which the manual still promises all data."""
-        if kind in UNDISTURBED:
+    def accidents(self, kind: str, values: Values, change: Values) -> list[str]:
+        """The accidents for which the manual says exactly what remains."""
+        # During an operation, the other copy may be the one that is being replaced.
+        losses = ["lost-volume"] * has_copies(self.chart, values)
+        if kind in (*UNDISTURBED, "unusable-tls"):
             return []
-        found = ["deleted-pod", "hung-server", "partition", *["killed-server"] * survives_kill(values)]
         if kind == "wait":
-            # During an operation, the other copy may be the one that is being replaced.
-            return [*found, *["lost-volume"] * has_copies(self.chart, values), *[EXPIRY] * (self.chart == "rocketmq")]
-        return [*found, "killed-job", *["killed-helm"] * (kind not in [*ACTIONS, "rebalance"])]
+            return [*OF_SERVERS, *losses, "days-later", "hand-edit", *[EXPIRY] * (self.chart == "rocketmq")]
+        if kind == "takeover":
+            return ["deleted-pod", "killed-server"]
+        if kind in STOPS:
+            # RabbitMQ needs a majority of the volumes.
+            while_stopped = ["late-pod", "days-later", *losses, *["lost-copies"] * (bool(losses) and self.chart != "rabbitmq")]
+            return while_stopped if kind == "reinstall" else [*dict.fromkeys([*while_stopped, *OF_SERVERS, "killed-job", "killed-helm"])]
+        found = [*OF_SERVERS, "killed-job", *SECOND_COMMANDS, "hand-edit"]
+        if "count" in change.get("shards", {}) and persistence(merged(values, change)) in ("Snapshots", "None"):
+            # Without an AOF, a shard that ends during a slot migration loses a part that no client can tell.
+            found = [name for name in found if name not in {*KILLS, "deleted-pod", "hand-edit"}]
+        return found if kind in [*ACTIONS, "rebalance"] else [*found, "killed-helm", *["helm-timeout"] * (kind != "rollback")]

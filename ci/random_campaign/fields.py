@@ -11,17 +11,20 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+from .lists import ENTRIES, other_lists
 from .steps import Values
 
-# Fields that give up data on request. A loss would be their purpose.
+# Fields that give up data on request. They are drawn only together with the change that they permit.
 CONSENT = ("*discard*", "*allowDataLoss*", "*force*", "*.onScaleIn", "*.onUninstall", "*.keptVolumes")
 # Fields that need another system, or an image that the test bed builds only on demand.
 EXTERNAL = ["alerts.*", "grafana*", "metrics.*", "*.metrics", "haproxy.*", "console.*", "proxy.*", "ingress.*", "outside.*", "zones.*"]
 EXTERNAL += ["replication.*", "takeover.*", "migration.*", "restore.*", "backup.destination.*", "backup.enabled", "*.source"]
 # Fields that change how the campaign itself reaches or observes the release, or that another kind of step sets.
-OWN = ("hook.*", "platform.*", "*.pod.*", "*.pullPolicy", "tls.*", "accessControl.*", "stopped", "enabled", "checkReplacements")
+OWN = ["hook.*", "platform.*", "*.pod.*", "*.pullPolicy", "tls.*", "accessControl.*", "stopped", "enabled", "checkReplacements"]
+OWN += ["connectionSecret.*"]
 # The most that a small machine runs of anything that the model counts.
 MOST_MEMBERS = 4
+MOST_SHARDS = 8
 
 
 @dataclass(frozen=True)
@@ -53,6 +56,8 @@ class Field:
             found = [*versions]
         elif schema.get("x-widget") == "storage-class":
             found = [name for name in classes if name != (now or classes[0])]
+        elif self.path in ENTRIES:
+            found = [*other_lists(self.path, now)]
         elif "enum" in schema:
             found = schema["enum"]
         elif isinstance(now, bool):
@@ -60,7 +65,7 @@ class Field:
         elif isinstance(now, int):
             is_count = self.effect not in ("online", "restart", "rollout") or "replicas" in self.path.lower()
             near = (now - 1, now + 1) if is_count else (now // 2, now * 2, schema.get("default"), schema.get("minimum", 0) + 1)
-            most = MOST_MEMBERS if is_count else schema.get("maximum", now * 2)
+            most = MOST_SHARDS if self.path == "shards.count" else MOST_MEMBERS if is_count else schema.get("maximum", now * 2)
             found = [number for number in near if isinstance(number, int) and schema.get("minimum", 0) <= number <= most]
         elif match := re.fullmatch(r"(\d+)([MG])i", str(now)):
             mebibytes = int(match[1]) * (1024 if match[2] == "G" else 1)
@@ -68,15 +73,21 @@ class Field:
         return [value for value in found if value != now]
 
     def change(self, value: object, random: Random) -> Values:
-        """The values that set it. A new class or size often comes with the permission to replace volumes."""
+        """The values that set it, often with the permission or the consent that the change may need."""
         *groups, key = self.path.split(".")
         change: Values = {key: value}
         if groups[-1:] == ["storage"] and key in ("className", "size") and random.random() < 0.8:
             change["replaceVolumes"] = True
+        if self.path == "topology.vhosts" and random.random() < 0.5:
+            change["allowDefaultQueueTypeChange"] = True
         for group in reversed(groups):
             change = {group: change}
         if self.effect == "enable_controllers" and value:
             change["brokers"] = {"naming": "Roles", "replication": "Synchronous"}
+        if self.path == "replicas" and random.random() < 0.5:
+            change["scaleIn"] = {"discardMessages": True}
+        if self.path == "brokers.groups" and random.random() < 0.3:
+            change["brokers"]["discardUnreadMessages"] = True
         return change
 
 
@@ -93,3 +104,10 @@ def drawable(checkout: Path, chart: str) -> list[Field]:
     """The fields of a checkout's chart that a campaign changes."""
     schema = json.loads((checkout / "schemas" / f"{chart}.model.json").read_text())
     return [one for one in leaves(schema) if not any(fnmatchcase(one.path, pattern) for pattern in (*CONSENT, *EXTERNAL, *OWN))]
+
+
+def without_consent(values: Values) -> Values:
+    """The change that withdraws each consent in these values."""
+    found = {key: without_consent(value) for key, value in values.items() if isinstance(value, dict)}
+    given = {key: False for key, value in values.items() if value is True and key.startswith(("discard", "allowDataLoss", "allowDefault"))}
+    return {key: change for key, change in found.items() if change} | given

@@ -19,7 +19,9 @@ from .subject import COMMAND_SECONDS, Subject, checked
 HARMLESS = {"single-node", "consumers-missing", "backlog", "dead-letters", "backup-old", "pod-crashed", "recording-gap"}
 # How long a release may take to settle by itself, before each command.
 PATIENCE_SECONDS = 45
-MOST_COMMANDS = 4
+# How long an operator waits before the first fix that `doctor` offers.
+IMPATIENCE_SECONDS = 12
+MOST_COMMANDS = 5
 
 
 def is_pausing(subject: Subject) -> bool:
@@ -30,15 +32,17 @@ def is_pausing(subject: Subject) -> bool:
     return any(time.time() < datetime.fromisoformat(start).timestamp() + int(seconds) + PATIENCE_SECONDS for start, seconds in pauses)
 
 
-def complaints(subject: Subject) -> list[dict[str, Any]]:
+def complaints(subject: Subject, *, is_impatient: bool) -> list[dict[str, Any]]:
     """The findings that remain after a while. A pod that is not ready counts even if `doctor` does not report it."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    start = time.monotonic()
     while True:
         found = [finding for finding in subject.findings() if finding["id"] not in HARMLESS]
         found += [{"id": "unreported", "evidence": pod["metadata"]["name"]} for pod in subject.release.pods() if not ready(pod)]
-        if not found or (time.monotonic() > deadline and not ({it["id"] for it in found} == {"recording-behind"} and is_pausing(subject))):
+        patience = IMPATIENCE_SECONDS if is_impatient and any(finding.get("isFix") for finding in found) else PATIENCE_SECONDS
+        is_late = time.monotonic() > start + patience
+        if not found or (is_late and not ({it["id"] for it in found} == {"recording-behind"} and is_pausing(subject))):
             return found
-        time.sleep(3)
+        time.sleep(1.5)
 
 
 def follow(subject: Subject, finding: dict[str, Any]) -> None:
@@ -67,7 +71,7 @@ def follow(subject: Subject, finding: dict[str, Any]) -> None:
 def await_health(subject: Subject, *, may_repair: bool) -> None:
     """Expects no finding. After a failure or an accident, the commands of `doctor` must lead there."""
     for attempt in range(MOST_COMMANDS + 1):
-        if not (found := complaints(subject)):
+        if not (found := complaints(subject, is_impatient=may_repair and attempt == 0)):
             return
         fixes = [finding for finding in found if finding.get("isFix")]
         if fixes and may_repair and attempt < MOST_COMMANDS:

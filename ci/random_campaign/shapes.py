@@ -20,10 +20,14 @@ VERSIONS = {
     "rocketmq": ["4.9.7", "5.4.0"],
 }
 QUEUES = ["orders", "payments"]
+# The topic and consumer group of the stock client.
+SHOP = "shop-go"
+# The largest are what two cores can serve beside the test bed.
+SIZES = {"redis": [0, 5_000, 50_000], "rabbitmq": [0, 0, 20, 200], "4.9.7": [0, 0, 300], "5.4.0": [0, 0, 400, 3_000]}
 
 
 def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Random, *, has_tls: bool = True) -> Shape:
-    """A version, a number of copies, persistence, controllers, ACL, TLS and backups."""
+    """A version, a size, a number of copies, persistence, controllers, ACL, TLS and backups."""
     version, values = random.choice(versions), Values()
     if chart == "rabbitmq":
         values = {**declared(QUEUES), "plugins": RABBITMQ_PLUGINS, "replicas": random.choice([1, 3, 3])}
@@ -36,17 +40,26 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
         if random.random() < 0.5:
             values["accessControl"] = {"secretName": ADMINISTRATOR}
     else:
-        values = {"persistence": {"mode": random.choice(["AppendOnly", "AppendOnly", "Both", "Snapshots"])}}
+        values = {"persistence": {"mode": random.choice(["AppendOnly", "AppendOnly", "Both", "Snapshots", "None"])}}
         if chart == "redis-sentinel":
             values["servers"] = {"replicas": 2}
         if chart == "redis-cluster":
-            values["shards"] = {"count": 3, "replicasPerShard": random.choice([0, 1, 1])}
+            values["shards"] = {"count": random.choice([3, 3, 3, 6]), "replicasPerShard": random.choice([0, 1, 1])}
+            values["shards"] |= {"nodeTimeoutMilliseconds": random.choice([5_000, 5_000, 15_000])}
     if random.random() < 0.5:
         values["backup"] = {"enabled": True, "schedule": ""} | ({} if chart == "rabbitmq" else {"continuous": {"enabled": True}})
     if random.random() < 0.2 and has_tls:
         values = merged(values, other_tls(chart, values, random))
     deployer = random.choice(deployers)
-    return Shape(chart, version, values, deployer, [part for part in UNREPLICATED if chart == "rabbitmq" and random.random() < 0.4])
+    unreplicated: list[str] = [part for part in UNREPLICATED if chart == "rabbitmq" and random.random() < 0.4]
+    size = random.choice(SIZES.get(version) or SIZES[chart.partition("-")[0]])
+    return Shape(chart, version, values, deployer, unreplicated, size)
+
+
+def for_stock_client(chart: str) -> Values:
+    """The values that the stock client needs."""
+    declarations = {"topics": [{"name": SHOP, "queues": 2}], "consumerGroups": [{"name": SHOP}]} if chart == "rocketmq" else {}
+    return {"connectionSecret": {"enabled": True}, **declarations}
 
 
 def has_copies(chart: str, values: Values) -> bool:
@@ -60,9 +73,9 @@ def has_copies(chart: str, values: Values) -> bool:
     return bool(copies.get(chart, 0) > 0)
 
 
-def survives_kill(values: Values) -> bool:
-    """Whether a killed server has every write in its files."""
-    return values.get("persistence", {}).get("mode") not in ("Snapshots", "None")
+def persistence(values: Values) -> str:
+    """Redis's persistence mode. The other families keep a log, as the default does."""
+    return str(values.get("persistence", {}).get("mode", "AppendOnly"))
 
 
 def applies(kind: str, chart: str, values: Values) -> bool:
@@ -72,6 +85,7 @@ def applies(kind: str, chart: str, values: Values) -> bool:
         "users": "accessControl" in values,
         "switchover": values.get("controllers", {}).get("enabled") or (chart.startswith("redis") and has_copies(chart, values)),
         # The second release has neither Secret.
+        "takeover": not values.get("tls", {}).get("secretName"),
         "transfer": "accessControl" not in values and not values.get("tls", {}).get("secretName"),
     }
     return bool(needs.get(kind, True))

@@ -20,8 +20,9 @@ class Shape:
     chart: str
     version: str
     values: Values
-    deployer: str = "helm"  # or "argo"
+    deployer: str = "helm"  # or "argo", or "post-renderer" for Helm with one
     unreplicated: list[str] = field(default_factory=list)  # the parts of RabbitMQ's fill that only one node holds
+    size: int = 0  # how many keys, queues or topics it has besides the judge's usual ones
 
 
 @dataclass(frozen=True)
@@ -33,9 +34,13 @@ class Step:
     target: int = 0  # selects the server of an action
     accident: str = ""
     victim: int = 0  # selects the server of the accident
+    hits_master: bool = False  # whether it selects only among the masters
+    bystanders: list[int] = field(default_factory=list)  # select further victims among all pods
     delay: float = 0  # seconds from the start of the operation to the accident
+    is_between: bool = False  # whether the accident instead happens before the last of the operation's commands
+    seconds: int = 0  # how long the accident lasts
     surrounding: str = ""
-    is_loaded: bool = False  # whether a client writes meanwhile
+    is_loaded: bool = False  # whether a fast client writes meanwhile, besides the stock client
     uses_command: bool = False  # whether `midships upgrade` changes the values, where the release allows it
 
     def pairs(self, previous: Step | None) -> set[Pair]:

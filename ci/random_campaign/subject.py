@@ -6,9 +6,9 @@ import json
 import os
 import shutil
 import subprocess
-from collections.abc import Callable
-from contextlib import ExitStack
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -19,12 +19,15 @@ from scenarios.chart_release import ChartRelease, Helm
 from scenarios.compatibility import released_chart, released_checkout
 from scenarios.kubernetes import lives
 from scenarios.object_store import ObjectStore
+from scenarios.post_render import TEAM, plugin, through, write
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import RedisRelease
 from scenarios.release import Release
 from scenarios.trial import Failed, Trial
 
 from .access import create_secrets
+from .fields import without_consent
+from .shapes import for_stock_client
 from .steps import Shape, Values
 
 TIMEOUT = "10m"
@@ -39,6 +42,7 @@ class Outcome:
 
     code: int
     text: str
+    follows_success: bool = False  # whether an earlier command of the step has changed the release
 
     @property
     def summary(self) -> str:
@@ -61,11 +65,12 @@ def checked(code: int, text: str) -> Outcome:
 
 def release_of(trial: Trial, namespace: str, shape: Shape) -> ChartRelease:
     """A release with small servers that is not installed yet."""
+    values = merged(for_stock_client(shape.chart), shape.values)
     if shape.chart == "rabbitmq":
-        return RabbitMQ(trial, namespace, shape.version, values=shape.values)
+        return RabbitMQ(trial, namespace, shape.version, values=values)
     if shape.chart == "rocketmq":
-        return Release(trial, namespace, shape.version, values=shape.values)
-    return RedisRelease(trial, namespace, shape.version, values=shape.values, chart_name=shape.chart)
+        return Release(trial, namespace, shape.version, values=values)
+    return RedisRelease(trial, namespace, shape.version, values=values, chart_name=shape.chart)
 
 
 class UpgradeCommand(Helm):
@@ -95,6 +100,10 @@ class Subject:
     store: ObjectStore | None = None
     history: list[tuple[int, Values]] = field(default_factory=list)  # the successful revisions
     interrupt: Callable[[], None] | None = None  # kills the deployment tool, while it runs
+    renderer: list[str] = field(default_factory=list)  # Helm's flags for the post-renderer
+    flags: list[str] = field(default_factory=list)  # further flags of the next upgrade
+    timeout: str = TIMEOUT
+    forces_conflicts: bool = False  # whether Helm may overwrite an edit by hand
 
     @property
     def checkout(self) -> Path:
@@ -108,8 +117,29 @@ class Subject:
 
     @property
     def has_upgrade_command(self) -> bool:
-        """Whether `midships upgrade` changes the release. It leaves that to Argo CD, and of a released commit only the hook is built."""
+        """Whether `midships upgrade` changes the release. Of a released commit, only the hook is built."""
         return self.shape.deployer == "helm" and not self.against
+
+    @contextmanager
+    def tools(self) -> Iterator[None]:
+        """Sets up the deployer's post-renderer, which labels every object and pod."""
+        with ExitStack() as stack:
+            if self.shape.deployer == "post-renderer":
+                directory = Path(stack.enter_context(TemporaryDirectory(prefix="midships-post-render-")))
+                stack.enter_context(plugin(self.release.trial, directory / "helm"))
+                self.renderer = through(4, write(directory / "policy.yaml", {"labels": [{"set": {TEAM: "shop"}, "podTemplates": True}]}))
+            yield
+
+    @contextmanager
+    def second(self) -> Iterator[Subject]:
+        """A fresh install of the current values, in another namespace."""
+        release = self.release
+        trial = replace(release.trial, bed=release.bed.lane())
+        with trial.bed.namespace(f"{release.namespace}-second") as namespace:
+            shape = replace(self.shape, version=release.version, values=release.values)
+            second = Subject(release_of(trial, namespace, shape), shape, self.against, self.store, renderer=self.renderer)
+            second.install()
+            yield second
 
     def install(self) -> None:
         """Installs the release, with a bucket if it has backups."""
@@ -128,16 +158,29 @@ class Subject:
     def deploy(self, values: Values) -> Outcome:
         """Installs or upgrades. The release keeps its previous values if that fails."""
         release, previous = self.release, self._adopt(values)
-        chart = released_chart(release, self.against) if self.against else None
         if self.shape.deployer == "argo":
-            application, killed = Application(release, chart=chart), list[bool]()
+            application, killed = Application(release, chart=self._chart()), list[bool]()
             self.interrupt = lambda: killed.append(True)
             application.run("sync", terminate=lambda: killed)
             self.interrupt = None
             outcome = checked(int(application.status["Phase"] != "Succeeded"), application.failures)
         else:
-            outcome = self._await(release.begin("upgrade" if self.history else "install", chart=chart, timeout=TIMEOUT))
+            outcome = self._await(self.begin_upgrade())
         return self._record(outcome, previous)
+
+    def _chart(self) -> list[str]:
+        return released_chart(self.release, self.against) if self.against else self.release.chart
+
+    def begin_upgrade(self) -> Helm:
+        """Starts Helm with the release's values."""
+        flags = ["--install", *self.renderer, *self.flags, *["--force-conflicts"] * self.forces_conflicts]
+        return self.release.begin("upgrade", chart=[*self._chart(), *flags], timeout=self.timeout)
+
+    def uninstall(self) -> Outcome:
+        """Uninstalls the release, which ends its history."""
+        outcome = self._await(Helm(self.release, ["uninstall", self.release.name, "--wait"], 4, None, TIMEOUT))
+        self.history *= outcome.code != 0
+        return outcome
 
     def upgrade(self, change: Values, *flags: str) -> Outcome:
         """Like `deploy`, but with `midships upgrade`, which gets only the changed values."""
@@ -157,16 +200,22 @@ class Subject:
         """Gives the release these values and their image, and returns the previous values."""
         release, previous = self.release, self.release.values
         release.values = merged({}, values)
-        if "version" in values:
+        if values.get("version", release.version) != release.version:
             release.version = values["version"]
             release.bed.images(release.image)
         return previous
+
+    def rollback_target(self, choice: int) -> tuple[int, Values]:
+        """One of the last revisions that served, and had no consent to a loss."""
+        serving = [(revision, values) for revision, values in self.history if not (values.get("stopped") or without_consent(values))]
+        earlier = serving[:-1][-3:] or serving
+        return earlier[choice % len(earlier)]
 
     def roll_back(self, revision: int, values: Values) -> Outcome:
         """Returns to an earlier revision. Under Argo CD, that is a Git revert."""
         if self.shape.deployer == "argo":
             return self.deploy(values)
-        previous, self.release.values = self.release.values, values
+        previous = self._adopt(values)
         return self._record(self._await(Helm(self.release, ["rollback", self.release.name, str(revision)], 4, None, TIMEOUT)), previous)
 
     def _await(self, helm: Helm) -> Outcome:
@@ -174,21 +223,22 @@ class Subject:
         result = helm.finish()
         self.interrupt = None
         if result.returncode < 0:
-            self._unlock()
+            self.unlock()
         return checked(result.returncode, result.stdout + result.stderr)
 
-    def _unlock(self) -> None:
-        """Helm may have been killed before it stored the revision, or after it had finished."""
-        status = self.release.helm("status", "--output", "json").stdout
-        if json.loads(status)["info"]["status"].startswith("pending"):
+    def unlock(self) -> None:
+        """Unlocks the release if a killed Helm or a failed rollback has left it pending."""
+        if self.shape.deployer == "argo":
+            return
+        if json.loads(self.release.helm("status", "--output", "json").stdout)["info"]["status"].startswith("pending"):
             self.release.unlock()
 
     def _record(self, outcome: Outcome, previous: Values) -> Outcome:
         if outcome.code == 0:
-            revision = self.release.last_deployed() if self.shape.deployer == "helm" else len(self.history) + 1
+            revision = self.release.last_deployed() if self.shape.deployer != "argo" else len(self.history) + 1
             self.history.append((revision, self.release.values))
         else:
-            self.release.values = previous
+            self._adopt(previous)
         return outcome
 
     def run(self, *words: object) -> Outcome:
@@ -220,9 +270,13 @@ class Subject:
         # Invalid values are reported as text.
         return dict(json.loads(result.stdout)) if result.stdout.startswith("{") else None
 
+    def servers(self) -> list[dict[str, Any]]:
+        """The pods that hold messages or keys."""
+        return self.release.pods("broker" if self.shape.chart == "rocketmq" else "server")
+
     def server(self, choice: int) -> dict[str, Any]:
-        """One of the pods that hold messages or keys."""
-        pods = self.release.pods("broker" if self.shape.chart == "rocketmq" else "server")
+        """One of those pods."""
+        pods = self.servers()
         return pods[choice % len(pods)]
 
     def identities(self) -> dict[str, object]:

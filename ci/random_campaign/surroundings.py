@@ -13,14 +13,16 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager, nullco
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Timer
+from typing import Any, TypeVar
 
 from scenarios.bed import output
 from scenarios.chart_release import ChartRelease
 from scenarios.trial import until
 
+Result = TypeVar("Result")
 NAME = "campaign"
 # An operation that has started before it met the obstacle would otherwise wait until its timeout.
-LONGEST_SECONDS = 120
+LONGEST_SECONDS = 90
 
 
 @contextmanager
@@ -52,25 +54,28 @@ def limit_range(release: ChartRelease) -> AbstractContextManager[None]:
 
 
 @contextmanager
-def sidecar(release: ChartRelease) -> Iterator[None]:
-    """A webhook that injects a first container. Pods keep theirs after the block."""
+def mutating(release: ChartRelease, change: str, selector: dict[str, object]) -> Iterator[None]:
+    """A webhook that makes one of the changes of `webhook.py` to the selected pods."""
     with TemporaryDirectory(prefix="midships-webhook-") as directory:
         certificate, key = Path(directory, "tls.crt"), Path(directory, "tls.key")
         names = ["-subj", "/CN=campaign", "-addext", "subjectAltName=IP:127.0.0.1"]
-        output(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", *names, "-keyout", key, "-out", certificate])
+        algorithm = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
+        output(["openssl", "req", "-x509", *algorithm, "-noenc", *names, "-keyout", key, "-out", certificate])
         command = release.bed.net(sys.executable, "-B", Path(__file__).with_name("webhook.py"), certificate, key)
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as server:
             port = int(next(iter(server.stdout or ())))
+            authority = base64.b64encode(certificate.read_bytes()).decode()
             webhook = {
-                "name": "sidecar.campaign.example",
+                "name": f"{change}.campaign.example",
                 "admissionReviewVersions": ["v1"],
                 "sideEffects": "None",
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": release.namespace}},
+                "objectSelector": selector,
                 "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"]}],
-                "clientConfig": {"url": f"https://127.0.0.1:{port}", "caBundle": base64.b64encode(certificate.read_bytes()).decode()},
+                "clientConfig": {"url": f"https://127.0.0.1:{port}/{change}", "caBundle": authority},
             }
             kind = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration"}
-            with existing(release, {**kind, "metadata": {"name": release.namespace}, "webhooks": [webhook]}):
+            with existing(release, {**kind, "metadata": {"name": f"{release.namespace}-{change}"}, "webhooks": [webhook]}):
                 yield
 
 
@@ -89,29 +94,45 @@ SURROUNDINGS: dict[str, Callable[[ChartRelease], AbstractContextManager[None]]] 
     "": lambda _: nullcontext(),
     "full-quota": full_quota,
     "limit-range": limit_range,
-    "sidecar": sidecar,
+    # Pods keep their sidecar afterwards.
+    "sidecar": lambda release: mutating(release, "sidecar", {}),
     "busy-cpu": busy_cpu,
 }
 # These need the machine of the API server or of the nodes.
 NEED_POWER = {"sidecar", "busy-cpu"}
 
 
+def events_since(release: ChartRelease, since: str) -> list[dict[str, Any]]:
+    """The namespace's Events since a time in their format."""
+    events = release.bed.api.list("events", release.namespace)
+    return [event for event in events if (event.get("lastTimestamp") or event.get("eventTime") or "") >= since]
+
+
 def denied_pods(release: ChartRelease, since: str) -> set[str]:
-    """The pods that a StatefulSet could not create because of the LimitRange, since a time in the format of Events."""
-    events = [event for event in release.bed.api.list("events", release.namespace) if (event.get("lastTimestamp") or "") >= since]
-    messages = [event["message"] for event in events if event["involvedObject"]["kind"] == "StatefulSet"]
+    """The pods that a StatefulSet could not create because of the LimitRange."""
+    messages = [event["message"] for event in events_since(release, since) if event["involvedObject"]["kind"] == "StatefulSet"]
     return {name for message in messages for name in re.findall(r'pods "([^"]+)" is forbidden: \[?maximum memory', message)}
 
 
+def has_warned_of_start(release: ChartRelease, since: str) -> bool:
+    """Whether a stop has warned that the release cannot start again."""
+    return any("cannot start again yet" in event["message"] for event in events_since(release, since))
+
+
 @contextmanager
-def surrounded(release: ChartRelease, name: str) -> Iterator[None]:
-    """Runs the block in the named surroundings."""
+def limited(obstacle: AbstractContextManager[Result]) -> Iterator[Result]:
+    """An obstacle that an administrator removes if the block takes long."""
     with ExitStack() as stack:
-        stack.enter_context(SURROUNDINGS[name](release))
+        result = stack.enter_context(obstacle)
         timer = Timer(LONGEST_SECONDS, stack.close)
         timer.start()
         try:
-            yield
+            yield result
         finally:
             timer.cancel()
             timer.join()
+
+
+def surrounded(release: ChartRelease, name: str) -> AbstractContextManager[None]:
+    """Runs the block in the named surroundings."""
+    return limited(SURROUNDINGS[name](release))

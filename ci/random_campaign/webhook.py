@@ -1,4 +1,4 @@
-"""A mutating webhook that puts a sidecar first in each StatefulSet pod.
+"""A mutating webhook for StatefulSet pods. The path /sidecar adds a first container, and /gate adds a scheduling gate.
 
 Usage: webhook.py CERTIFICATE KEY. It prints its loopback port, and ends with its standard input.
 """
@@ -12,10 +12,13 @@ from threading import Thread
 from typing import Any
 
 
-def patch_of(pod: dict[str, Any]) -> list[dict[str, object]]:
-    """Adds an idle container with the image and the security context of the main one."""
+def patch_of(path: str, request: dict[str, Any]) -> list[dict[str, object]]:
+    """The sidecar is idle, and has the image and the security context of the main container."""
+    pod = request["object"]
     if not any(it["kind"] == "StatefulSet" for it in pod["metadata"].get("ownerReferences", [])):
         return []
+    if path.startswith("/gate"):
+        return [] if request["dryRun"] else [{"op": "add", "path": "/spec/schedulingGates", "value": [{"name": "campaign.example/late"}]}]
     main = pod["spec"]["containers"][0]
     sidecar = {
         **{key: main[key] for key in ("image", "securityContext")},
@@ -32,7 +35,7 @@ class Admission(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         """Admits a pod with the patch."""
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["request"]
-        patch = base64.b64encode(json.dumps(patch_of(request["object"])).encode()).decode()
+        patch = base64.b64encode(json.dumps(patch_of(self.path, request)).encode()).decode()
         response = {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch", "patch": patch}
         body = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}).encode()
         self.send_response_only(200)

@@ -1,4 +1,4 @@
-"""A client that writes during a step, and then looks for each write that was acknowledged."""
+"""A fast client that writes during a step, and then looks for each write that was acknowledged."""
 
 from __future__ import annotations
 
@@ -28,22 +28,24 @@ def redis_target(release: RedisRelease) -> Target:
 
 
 @contextmanager
-def writing(release: ChartRelease, *, may_fail_over: bool) -> Iterator[None]:
-    """Writes during the block. An unplanned failover of Redis may lose the newest writes, because it replicates asynchronously."""
+def writing(release: ChartRelease, *, may_lose_newest: bool) -> Iterator[None]:
+    """Writes during the block. Where a limit covers the newest writes, only the stock client checks which ones are lost."""
     if isinstance(release, RedisRelease):
         keys = RedisLoad(release.trial, redis_target(release), rate=100, keys=1_000)
         yield
         keys.go_on(100, 120)
         summary = keys.stop()
-        faults = ("unread", "damaged") if may_fail_over else ("unread", "damaged", "lost", "stale")
+        faults = ("unread", "damaged") if may_lose_newest else ("unread", "damaged", "lost", "stale")
         release.trial.equal({name: summary[name] for name in faults if summary[name]}, {}, f"writes, first {summary['findings']}")
     elif isinstance(release, RabbitMQ):
         messages = release.load(QUEUES)
         yield
         messages.await_progress()
         messages.verify()
-    elif isinstance(release, Release):
+    elif isinstance(release, Release) and not may_lose_newest:
         load = Load(release, watched=1, rate=50)
         yield
-        load.finish(send_errors=None)
+        load.finish(send_errors=None, least=load.acknowledged() + 100)
         load.remove()
+    else:
+        yield

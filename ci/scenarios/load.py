@@ -211,9 +211,9 @@ class Load:
                 what = f"pairs in {namespace} that {server} had when helm returned"
                 self.trial.equal(found[namespace], expected[namespace], what)
 
-    def finish(self, lost: int = 0, send_errors: int | None = 0) -> dict:
+    def finish(self, lost: int = 0, send_errors: int | None = 0, least: int = 10_000) -> dict:
         """Waits for the least number of messages, stops the load, reads its figures and checks them."""
-        until("the load has 10,000 acknowledged messages", lambda: self.acknowledged() >= 10_000, 240)
+        until(f"the load has {least} acknowledged messages", lambda: self.acknowledged() >= least, 240)
         said = self._said_by_client() if self.progress()["sendErrors"] else ""
         output([*self.release.bed.kubectl, "exec", "-n", self.release.namespace, POD, "--", "kill", "-TERM", "1"])
         until("the load has reckoned", lambda: self._phase() in ("Succeeded", "Failed"), 180)
@@ -230,7 +230,7 @@ class Load:
         if send_errors is not None:
             what = f"sends that failed after the client's retries, first {errors[:1]}{said}"
             self.trial.equal(figures["sendErrors"], send_errors, what)
-        self.trial.check(figures["acknowledged"] >= 10_000, f"only {figures['acknowledged']} messages were acknowledged")
+        self.trial.check(figures["acknowledged"] >= least, f"only {figures['acknowledged']} messages were acknowledged")
         # While no master is there, as after the loss of a node with all of them, a load can only try.
         what = "sent" if send_errors is None else "acknowledged"
         rate = figures[what] / figures["seconds"]

@@ -99,7 +99,13 @@ class Applications:
 
     def start(self) -> None:
         """Starts the applications with the current Secret, and waits until they work."""
-        bed, begun = self.release.bed, time.monotonic()
+        begun = time.monotonic()
+        self.launch()
+        self.await_work(begun, "a start")
+
+    def launch(self) -> None:
+        """Starts the applications with the current Secret."""
+        bed = self.release.bed
         logs = bed.explanations / self.release.namespace / "applications"
         logs.mkdir(parents=True, exist_ok=True)
         variables = {self.prefix + key: value for key, value in self.connection().items()}
@@ -110,7 +116,6 @@ class Applications:
         for member in self.members:
             environment = {**os.environ, "PYTHONUNBUFFERED": "1", **self.trust, **variables}
             member.start(bed.net(*as_in_pod, *member.command), environment, logs / f"{member.name}.log")
-        self._await(begun, "a start")
 
     def stop(self) -> None:
         """Ends the applications."""
@@ -126,7 +131,7 @@ class Applications:
         """Causes an event. Every application must resume by itself, and receive all that was acknowledged. Records the pauses."""
         trial, begun, errors = self.release.trial, time.monotonic(), [len(member.failures) for member in self.members]
         cause()
-        self._await(time.monotonic(), event)
+        self.await_work(time.monotonic(), event)
         for member, before in zip(self.members, errors, strict=True):
             figure = f"writes paused {longest_pause(list(member.acknowledged.values()), begun):.1f} s"
             if member.consumes:
@@ -134,12 +139,14 @@ class Applications:
             trial.figure(f"{member.name}, {event}", f"{figure}, {len(member.failures) - before} errors")
         trial.note(f"{self.release.full_name}: all applications work after {event}")
 
-    def _await(self, moment: float, event: str) -> None:
+    def await_work(self, moment: float, event: str) -> None:
+        """Waits until every application has written since a moment, and has received all that was acknowledged before it."""
+
         def stalled() -> list[Application]:
             return [member for member in self.members if not member.works_since(moment) or member.missing(moment)]
 
         try:
-            until("the applications work", lambda: not stalled(), RESUME_SECONDS, every=1)
+            until("the applications work", lambda: not stalled(), RESUME_SECONDS)
         except Failed as failure:
             details = [
                 f"{member.name} lacks {len(member.missing(moment))} messages, last error: {member.failures[-1:]}" for member in stalled()

@@ -88,9 +88,6 @@ class Family(ABC):
         """Ends all pods."""
         self.site.end(self.site.pods.values(), is_clean=is_clean)
 
-    def age(self, volume: Path, seconds: int) -> None:  # noqa: B027 (most volumes have times only in their metadata)
-        """Moves the times that are written in a volume's files back."""
-
     def forget(self) -> list[Pod]:
         """Removes the other pods' memory of the last master. Returns those that must be late for that."""
         return []

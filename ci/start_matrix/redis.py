@@ -112,13 +112,6 @@ class Redis(Family):
         for file in volume.glob("appendonlydir/*.base.rdb"):
             file.write_bytes(b"")
 
-    def age(self, volume: Path, seconds: int) -> None:
-        """The history begins with a time."""
-        history = volume / "midships-history"
-        words = history.read_text().split() if history.exists() else []
-        if words and int(words[0]) > seconds + 1:
-            history.write_text(" ".join([str(int(words[0]) - seconds), *words[1:]]) + "\n")
-
     def check(self) -> None:
         """The master accepts writes, unless it needs a replica and has none."""
 

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import shlex
 import shutil
@@ -18,12 +17,12 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
+from .ageing import FOUR_DAYS, age
 from .cases import DAMAGED, EMPTY, FIRST, LATE, NEVER, NEWEST, OLDER, RESTORED, RUNNING, Case
 from .families import FAMILIES
 from .family import NEW, OLD, Broken, Family
 from .pods import Pod, Site, wait_for
 
-FOUR_DAYS = 4 * 86_400
 # The newest volumes, after the master has run without its replica.
 ALONE = "alone"
 # How much earlier an older volume has ended.
@@ -43,14 +42,6 @@ def copy(source: Path, target: Path) -> None:
     subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
 
 
-def age(family: Family, volume: Path, seconds: int) -> None:
-    """Makes a volume look as if everything had happened that much earlier."""
-    times = {path: path.lstat().st_mtime_ns - seconds * 10**9 for path in volume.rglob("*")}
-    family.age(volume, seconds)
-    for path, moment in times.items():
-        os.utime(path, ns=(moment, moment), follow_symlinks=False)
-
-
 def take_snapshots(family: Family, seeds: Path) -> None:
     """Copies the volumes of the running members."""
     family.expect("all members are ready", lambda: all(pod.is_ready and family.stored(pod) == OLD for pod in family.members))
@@ -68,7 +59,7 @@ def take_snapshots(family: Family, seeds: Path) -> None:
         pod.containers[0].signal(signal.SIGSTOP)
         family.expect("the volume is copied", is_copied)
         pod.containers[0].signal(signal.SIGCONT)
-        age(family, seeds / pod.name, SNAPSHOT_AGE)
+        age(seeds / pod.name, SNAPSHOT_AGE)
 
 
 def write_volumes(family: Family, seeds: Path, *, is_clean: bool) -> None:
@@ -89,7 +80,7 @@ def write_volumes(family: Family, seeds: Path, *, is_clean: bool) -> None:
         family.end(is_clean=is_clean)
         for pod in pods:
             copy(pod.data, seeds / kind / pod.name)
-            age(family, seeds / kind / pod.name, HEAD_START if kind == OLDER else 0)
+            age(seeds / kind / pod.name, HEAD_START if kind == OLDER else 0)
     if family.tracks_replicas:
         pods = [*family.others, family.members[0]]
         for pod in pods:
@@ -124,7 +115,7 @@ class Trial:
         if volume != EMPTY:
             newest = ALONE if self.family.tracks_replicas and OLDER in self.case.volumes else NEWEST
             copy(self.seeds / (volume if volume in (OLDER, RESTORED) else newest) / pod.name, pod.data)
-            age(self.family, pod.data, FOUR_DAYS if self.case.age == "old" else 0)
+            age(pod.data, FOUR_DAYS if self.case.age == "old" else 0)
         if volume == DAMAGED:
             self.family.damage(pod.data)
 
