@@ -87,9 +87,11 @@ pub(crate) fn next(
     let deletion = (!member.is_claim_deleted).then(|| Command::DeleteClaim(old.clone()));
     let mut commands: Vec<_> = deletion.into_iter().chain(eviction).collect();
     // Evict a member that could be promoted before deleting its PVC. The Job may end between the
-    // two commands, and a failover must never find a replica on a PVC that is being deleted. This
-    // also applies to Sentinels before Redis 6.2, which have failovers but no switchover.
-    if is_replica(member) || (group.kind == GroupKind::Elected && member.is_ready) {
+    // two commands, and a failover must never find a replica on a PVC that is being deleted. A
+    // member that is down or empty may become such a replica later. This also applies to Sentinels
+    // before Redis 6.2, which have failovers but no switchover.
+    let has_master = !matches!(group.kind, GroupKind::Voters | GroupKind::Peers);
+    if is_replica(member) || (has_master && member.role != ReplicationRole::Master) {
         commands.reverse();
     }
     Ok(NextAction::Act(

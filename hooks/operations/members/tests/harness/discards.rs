@@ -295,13 +295,16 @@ fn a_replica_that_a_failover_could_choose_is_evicted_before_its_pvc_is_deleted()
         Kind::Elected,
         Kind::Fixed,
     ] {
-        let mut start = Servers::new(kind, 2);
-        start.after_deletion = Some(|it| assert!(!it.member("b").is_ready));
-        assert_eq!(
-            once(&discard("b"), start).0,
-            Outcome::Done { changed: true },
-            "{kind:?}"
-        );
+        let states: [Change; 2] = [|_| {}, |it| down(it.member("b"))];
+        for state in states {
+            let mut start = servers(kind, 2, state);
+            start.after_deletion = Some(|it| assert_eq!(it.member("b").uid, None));
+            assert_eq!(
+                once(&request(&["b"], true), start).0,
+                Outcome::Done { changed: true },
+                "{kind:?}"
+            );
+        }
     }
 }
 
