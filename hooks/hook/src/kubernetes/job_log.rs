@@ -23,7 +23,13 @@ pub async fn follow_to(client: &Client, job: &str, print: fn(&str)) -> Result<Ex
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
         ended = relay(client, job, print) => {
-            if matches!(ended, Ok(Exit::Done | Exit::Refused)) {
+            let is_disposable = match ended {
+                // `status` and `doctor` report a failed Job until they see a later one succeed.
+                Ok(Exit::Done) => !client.has_failed_predecessor(job).await.unwrap_or(false),
+                Ok(Exit::Refused) => true,
+                _ => false,
+            };
+            if is_disposable {
                 // Delete the Job: its whole log has been printed, and it would count against a
                 // quota. If this fails, its TTL removes it.
                 let _ = client.delete_finished_command(job).await;

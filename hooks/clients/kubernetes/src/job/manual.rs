@@ -2,11 +2,12 @@
 
 use k8s_openapi::api::batch::v1::{CronJob, Job, JobSpec};
 use k8s_openapi::api::core::v1::{Container, EnvVar, Pod, PodSpec, PodStatus};
-use kube::Resource;
 use kube::api::{ListParams, LogParams};
+use kube::{Resource, ResourceExt};
 
 use crate::client::Client;
 use crate::error::Result;
+use crate::objects::CLUSTER_LABEL;
 
 /// The state of a Job's newest pod.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -122,6 +123,23 @@ impl Client {
             self.delete_job(name).await?;
         }
         Ok(())
+    }
+
+    /// Whether another Job of the same CronJob has failed.
+    ///
+    /// # Errors
+    /// When a request fails.
+    #[doc(hidden)]
+    pub async fn has_failed_predecessor(&self, name: &str) -> Result<bool> {
+        let Some(job) = self.get::<Job>(name).await? else {
+            return Ok(false);
+        };
+        let mut selector = ListParams::default();
+        selector.label_selector =
+            (job.labels().get(CLUSTER_LABEL)).map(|it| format!("{CLUSTER_LABEL}={it}"));
+        let failed = |other: Job| is_failed_predecessor(&other, &job).then_some(());
+        let found = self.resources().about("Jobs").select(selector, failed);
+        Ok(!found.await?.is_empty())
     }
 
     async fn start_edited(
@@ -323,11 +341,35 @@ fn condition(status: PodStatus) -> Option<String> {
     status.conditions?.into_iter().find_map(|it| it.message)
 }
 
+fn is_failed_predecessor(other: &Job, job: &Job) -> bool {
+    let owner = |job: &Job| job.owner_references().first().map(|it| it.name.clone());
+    let status = other.status.iter();
+    let mut conditions = status.flat_map(|status| status.conditions.iter().flatten());
+    owner(other) == owner(job) && conditions.any(|it| it.type_ == "Failed" && it.status == "True")
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn only_a_failure_of_the_same_cron_job_precedes_a_job() {
+        let job = |owner: &str, condition: &str| -> Job {
+            let owner =
+                json!({"apiVersion": "batch/v1", "kind": "CronJob", "name": owner, "uid": owner});
+            let status = json!({"conditions": [{"type": condition, "status": "True"}]});
+            serde_json::from_value(
+                json!({"metadata": {"ownerReferences": [owner]}, "status": status}),
+            )
+            .unwrap()
+        };
+        let repair = job("r-after", "Complete");
+        assert!(is_failed_predecessor(&job("r-after", "Failed"), &repair));
+        assert!(!is_failed_predecessor(&job("r-backup", "Failed"), &repair));
+        assert!(!is_failed_predecessor(&repair, &repair));
+    }
 
     #[test]
     fn only_an_oom_kill_is_blamed_on_memory() {
