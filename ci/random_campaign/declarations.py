@@ -27,10 +27,10 @@ class Declarations:
 
     subject: Subject
     judge: Judge
-    initial_queue_type: str = field(default="", init=False)
+    unlisted_queue_type: str = field(default="", init=False)
 
     def check(self) -> None:
-        """Expects each declared object. RabbitMQ's default queue type must be the declared one, or else the one of the install."""
+        """Expects each declared object. RabbitMQ's default queue type must be the declared one, or else one that suits its queues."""
         release = self.subject.release
         values, equal = release.values, release.trial.equal
         if isinstance(release, RabbitMQ):
@@ -54,6 +54,9 @@ class Declarations:
             if names := drawn(topology.get(kind, [])):
                 release.trial.equal(names - drawn(release.api(f"{kind}?columns=name")), set(), f"declared {kind} that do not exist")
         found = release.api("vhosts/%2F").get("default_queue_type", "undefined").replace("undefined", "classic")
-        self.initial_queue_type = self.initial_queue_type or found
-        expected = next((vhost["defaultQueueType"] for vhost in topology.get("vhosts", [])), self.initial_queue_type)
+        declared = [vhost["defaultQueueType"] for vhost in topology.get("vhosts", [])]
+        # A virtual host that is no longer listed keeps its type, which rejects only the clients of a queue with the earlier one.
+        if not declared and self.unlisted_queue_type not in {queue["type"] for queue in release.api("queues/%2F?columns=type")}:
+            self.unlisted_queue_type = found
+        expected = next(iter(declared), self.unlisted_queue_type)
         release.trial.equal(found, expected, "the type of a queue that a client declares without one")
