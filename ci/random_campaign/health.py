@@ -9,10 +9,13 @@ from datetime import datetime
 from itertools import groupby
 from typing import Any
 
+from judges.rocketmq_client import DELETED, RocketMQ
 from scenarios.bed import command_result
+from scenarios.judging import judge_of
 from scenarios.kubernetes import ready
 from scenarios.trial import Failed
 
+from .limits import REINDEXED_TOPIC
 from .subject import COMMAND_SECONDS, Subject, checked
 
 # The judge's idle data and a small cluster cause these. Accidents and stops leave the last two for a while.
@@ -66,6 +69,11 @@ def follow(subject: Subject, finding: dict[str, Any]) -> None:
         if outcome.code:
             note(outcome.summary)
             return
+    if finding["id"] == "topic-lost" and DELETED in shlex.split(finding["command"]):
+        note(f"deleting {DELETED} again, as advised for {REINDEXED_TOPIC}")
+        with judge_of(subject.release) as judge:
+            if isinstance(client := judge.connect(), RocketMQ):
+                client.delete(DELETED)
 
 
 def await_health(subject: Subject, *, may_repair: bool) -> None:

@@ -25,6 +25,7 @@ UNSAVED_WRITES = Limit("redis", "| `Snapshots` | Nothing | Writes since the last
 EVERYTHING = Limit("redis", "| `None` | Everything | Everything |")
 UNREPLICATED_MESSAGES = Limit("rocketmq", "| `replication` | Messages not yet replicated |")
 EXPIRED_MESSAGES = Limit("rocketmq", "| `fileReservedTime` (72 hours) | Older messages, read or not |")
+REINDEXED_TOPIC = Limit("rocketmq", "**A restart can index a deleted topic again**")
 DISCARDED_MESSAGES = Limit("rabbitmq", "| Scale-in with `scaleIn.discardMessages` | Messages in classic queues, and MQTT retained")
 MESSAGES_IN_BACKUP = Limit("rabbitmq", "contain no messages")
 # These cover only what was written around the accident.

@@ -97,7 +97,8 @@ fn lost_topics(
             format!("master {master} has {} unread messages of topic {name}, which it does not list", topic.unread),
             Remedy::fix(
                 "Create the topic again before the messages expire, then restore its settings, such as its message type. Repeat `doctor` for \
-                 further topics. If the topic was deleted on purpose before a failover, create it and delete it again.",
+                 further topics. A failover or a restart can also bring back the queues of a topic that was deleted on purpose. In that case, \
+                 create it and delete it again.",
                 seen.client(master, "broker", &words),
             ),
         );
