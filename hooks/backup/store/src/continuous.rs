@@ -22,6 +22,7 @@
 //!
 //! Start with [`RecordingDirectory::timeline`], which reads all chains of a release.
 
+mod blocks;
 mod choice;
 mod heads;
 mod latest;
@@ -44,6 +45,8 @@ use serde::{Deserialize, Serialize};
 pub use self::segment::ReplicationFrame as Frame;
 /// The former name of [`SegmentBuffer`].
 pub use self::segment::SegmentBuffer as Buffer;
+#[doc(hidden)]
+pub use self::segment::VerifiedLog;
 pub use self::segment::{ReplicationFrame, SegmentBuffer};
 /// The former name of [`FrameLocation`].
 pub use self::verified::FrameLocation as FramePlace;

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_backup::Result;
 use midships_backup::codec::DecryptionKeys;
 use midships_backup::continuous::{
-    BaseBackup, LogChain, RecordingDirectory, RecordingTimeline, ReplicationFrame, shown,
+    BaseBackup, LogChain, RecordingDirectory, RecordingTimeline, ReplicationFrame, VerifiedLog,
+    shown,
 };
 use midships_backup::metadata;
 use midships_backup::source::RestoreSource;
@@ -66,11 +67,7 @@ pub struct ContinuousBackup {
 pub struct MessageRestorePlan<'a> {
     /// The plan of each broker group, indexed by group number.
     pub groups: Vec<BrokerGroupRestorePlan>,
-    chain: &'a LogChain,
-    base: &'a BaseBackup,
-    identities: &'a DecryptionKeys,
-    /// The time of the last frame that the restore has to read.
-    horizon: i64,
+    log: VerifiedLog<'a>,
     point: RestoreTime,
 }
 
@@ -217,7 +214,7 @@ impl ContinuousBackup {
             0,
         );
         let mut reader = FrameDispatcher::new(origin, point);
-        chain.read_log(control, &self.identities, base, horizon, &mut |frame| {
+        let log = chain.verify_log(control, &self.identities, base, horizon, &mut |frame| {
             reader.add(&frame)
         })?;
         let groups = reader.finish()?;
@@ -233,14 +230,7 @@ impl ContinuousBackup {
                 control.log(&format!("WARNING: group {number}: {warning}"));
             }
         }
-        Ok(MessageRestorePlan {
-            groups,
-            chain,
-            base,
-            identities: &self.identities,
-            horizon,
-            point,
-        })
+        Ok(MessageRestorePlan { groups, log, point })
     }
 }
 
@@ -336,7 +326,7 @@ impl FrameDispatcher {
 
 impl MessageRestorePlan<'_> {
     /// Reads the recording again, and passes each group's commit log to `write`, in order. Returns
-    /// the number of restored messages. Do not trust the written bytes until this call succeeds.
+    /// the number of restored messages. `write` gets only verified bytes, so a retry may keep them.
     ///
     /// # Errors
     /// When the store or `write` fails.
@@ -366,24 +356,18 @@ impl MessageRestorePlan<'_> {
         let copy = |group| CommitLogRewriter::new(group, self.point.time / 1_000);
         let (mut copies, mut output): (Vec<_>, _) =
             (self.groups.iter().map(copy).collect(), Vec::new());
-        self.chain.read_log(
-            control,
-            self.identities,
-            self.base,
-            self.horizon,
-            &mut |frame| {
-                let group = frame.shard as usize;
-                output.clear();
-                copies
-                    .get_mut(group)
-                    .map_or(Ok(()), |copy| copy.add(&frame, &mut output))?;
-                if output.is_empty() {
-                    Ok(())
-                } else {
-                    write(group, &output)
-                }
-            },
-        )?;
+        self.log.read(control, &mut |frame| {
+            let group = frame.shard as usize;
+            output.clear();
+            copies
+                .get_mut(group)
+                .map_or(Ok(()), |copy| copy.add(&frame, &mut output))?;
+            if output.is_empty() {
+                Ok(())
+            } else {
+                write(group, &output)
+            }
+        })?;
         copies.into_iter().map(CommitLogRewriter::finish).collect()
     }
 }

@@ -14,6 +14,7 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use ring::digest::{Context, SHA256};
 
+use super::blocks::BlockReader;
 use super::numbered::file;
 use super::{BaseBackup, LogChain};
 use crate::Result;
@@ -25,6 +26,8 @@ const END: [u8; 24] = [0xff; 24];
 /// The number of chunks that may wait for the hashing thread. Each is about as large as the largest
 /// frame.
 const HASHED_BEHIND: usize = 8;
+const RETRY: &str =
+    "retry; if it is damaged, restore to an earlier time, or to one after the next base";
 
 /// Bytes of one shard's replication stream that arrived together.
 #[derive(Clone, Copy, Debug)]
@@ -170,14 +173,70 @@ impl LogChain {
         until: i64,
         visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
     ) -> Result<()> {
-        for opened in self.open_segments(base.first_segment..self.head.segments) {
-            let (number, name, mut stored) = opened?;
+        self.verify_log(control, identities, base, until, visit)
+            .map(drop)
+    }
+
+    /// Like [`Self::read_log`], but returns the log for a second read.
+    ///
+    /// # Errors
+    /// When the store or `visit` fails, or a segment is missing or damaged.
+    #[doc(hidden)]
+    pub fn verify_log<'a>(
+        &'a self,
+        control: &Control,
+        identities: &'a DecryptionKeys,
+        base: &BaseBackup,
+        until: i64,
+        visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
+    ) -> Result<VerifiedLog<'a>> {
+        let range = LogRange {
+            chain: self,
+            identities,
+            first_segment: base.first_segment,
+            until,
+        };
+        let mut checksums = Vec::new();
+        let mut record = |checksum| {
+            checksums.push(checksum);
+            true
+        };
+        range.read(control, &mut record, frames, visit)?;
+        Ok(VerifiedLog { range, checksums })
+    }
+}
+
+/// Visits the frames of a decoded segment, which has the given number.
+type SegmentParser = fn(&mut dyn Read, u64, &mut dyn FnMut(ReplicationFrame)) -> io::Result<()>;
+
+/// A chain's frames from a segment up to a time.
+struct LogRange<'a> {
+    chain: &'a LogChain,
+    identities: &'a DecryptionKeys,
+    first_segment: u64,
+    until: i64,
+}
+
+impl LogRange<'_> {
+    /// Visits the frames. `accept` gets the checksum of each stored block before it is decoded.
+    fn read(
+        &self,
+        control: &Control,
+        accept: &mut dyn FnMut(u64) -> bool,
+        parse: SegmentParser,
+        visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
+    ) -> Result<()> {
+        let numbers = self.first_segment..self.chain.head.segments;
+        for opened in self.chain.open_segments(numbers) {
+            let (number, name, stored) = opened?;
+            let failed = |error| Problem::new(&name, error, RETRY);
+            let mut stored = BlockReader::open(stored, accept).map_err(failed)?;
             let (mut is_last, mut visited) = (false, control.advance(0));
-            let read = frames(
-                &mut identities.decoder(&mut stored, &name)?,
+            let read = parse(
+                &mut self.identities.decoder(&mut stored, &name)?,
                 number,
                 &mut |frame| {
-                    is_last |= frame.time > until;
+                    is_last |= frame.time > self.until;
                     if !is_last && visited.is_ok() {
                         visited = control
                             .advance(frame.bytes.len() as u64)
@@ -185,13 +244,43 @@ impl LogChain {
                     }
                 },
             );
-            read.map_err(|error| Problem::new(name, error, "retry; if it is damaged, restore to an earlier time, or to one after the next base"))?;
+            // Every read must pass the same blocks to `accept`, wherever its parser stops.
+            let read = read.and_then(|()| io::copy(&mut stored, &mut io::sink()));
+            read.map_err(failed)?;
             visited?;
             if is_last {
                 break;
             }
         }
         Ok(())
+    }
+}
+
+/// A part of a chain's log whose segments have matched their SHA-256 checksums.
+#[doc(hidden)]
+pub struct VerifiedLog<'a> {
+    range: LogRange<'a>,
+    /// The checksums of the stored blocks of all segments, in order.
+    checksums: Vec<u64>,
+}
+
+impl VerifiedLog<'_> {
+    /// Visits the same frames again. Each can be trusted at once, because it is decoded only from blocks that equal the verified ones.
+    ///
+    /// # Errors
+    /// When the store or `visit` fails, or a segment is missing or has changed.
+    pub fn read(
+        &self,
+        control: &Control,
+        visit: &mut dyn FnMut(ReplicationFrame) -> Result<()>,
+    ) -> Result<()> {
+        let mut expected = self.checksums.iter().copied();
+        self.range.read(
+            control,
+            &mut |checksum| expected.next() == Some(checksum),
+            |content, _, visit| split(&mut BufReader::new(content), visit, |_| Ok(())),
+            visit,
+        )
     }
 }
 

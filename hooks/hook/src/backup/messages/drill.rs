@@ -1,6 +1,9 @@
 //! Restores a continuous backup of RocketMQ into local directories, for `backup download` and
 //! `backup drill`. The drill then starts a broker on each directory.
 
+#[cfg(test)]
+mod damage_tests;
+
 use std::fs::{self, File};
 use std::net::TcpListener;
 use std::ops::Range;

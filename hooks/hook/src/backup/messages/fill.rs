@@ -195,7 +195,8 @@ impl StoreWriter<'_> {
 
     async fn open(&self, number: usize) -> Result<LogBuffer, Problem> {
         let (log, mut staged) = (&self.plan.groups[number].log, Vec::new());
-        let digest = self.plan.groups[number].digest().to_string();
+        // The prefix discards a stage of 0.6.0, which may hold bytes that were never verified.
+        let digest = format!("verified-{}", self.plan.groups[number].digest());
         for place in &self.targets[number].places {
             let files = place
                 .persist(&["open-stage", &self.stage(), &digest], &[])
