@@ -1,4 +1,7 @@
-"""`helm install` of each server chart at its defaults, beside the last release and a plain chart; and two upgrades of a Redis Cluster."""
+"""`helm install` of each server chart at its defaults, beside the last release and a plain chart.
+
+Each release is then upgraded without a change. A Redis Cluster also gets two upgrades that change it.
+"""
 
 from __future__ import annotations
 
@@ -32,6 +35,8 @@ UPGRADES: dict[str, dict[str, Any]] = {
     "adding a shard": {"shards": {"count": 4}},
     "rolling restart": {"server": {"pod": {"annotations": {"bench": "restarted"}}}},
 }
+NO_CHANGE: dict[str, list[str]] = {"no change": [], "no change, --no-hooks": ["--no-hooks"]}
+REPEATS = 3
 RELEASED = RELEASES[-1]
 CREATED, RUNNING, READY, JOB_ENDED, WRITTEN, DONE = "Pods created", "Pods running", "Pods ready", "Job ended", "First write", "Done"
 Timeline = dict[str, float]
@@ -107,6 +112,8 @@ def install(release: Default, source: list[str], has_upgrades: bool) -> tuple[Ti
     with observed(release, partial(generated_password, release)) as timeline:
         release.succeed("install", chart=source)
     sets = release.bed.api.list("statefulsets", release.namespace)
+    for title, flags in NO_CHANGE.items():
+        timeline[title] = statistics.median(release.succeed("upgrade", chart=[*source, *flags]) for _ in range(REPEATS))
     for title, change in UPGRADES.items() if has_upgrades else ():
         timeline[title] = release.succeed("upgrade", change, chart=source)
     return timeline, sets
@@ -142,7 +149,7 @@ def medians(timelines: Iterable[Timeline]) -> Timeline:
 
 
 def run(runs: int, charts: Iterable[str] = tuple(IMAGES)) -> None:
-    """Measures on the running test bed, and prints a table. Only the first run has the upgrades."""
+    """Measures on the running test bed, and prints a table. Only the first run has the upgrades that change a release."""
     runs, version = min(runs, MOST_RUNS), RELEASED.version
     print(f"| Chart | Until | This version | {version} | Ratio | Baseline | Ratio | Runs |", "| --- " * 8 + "|", sep="\n")
     with closing(Bed()) as bed:
