@@ -40,6 +40,8 @@ pub struct PhaseExecution<'a> {
     pub ends_on_stall: bool,
     /// Whether this is the first run after the servers were created.
     pub is_first_install: bool,
+    /// Whether an upgrade repeats the reconciled values, and all pods are ready and up to date.
+    pub is_unchanged: bool,
     /// Whether a server is evicted only if Kubernetes admission would accept its replacement pod.
     pub checks_admission: bool,
 }
@@ -57,6 +59,7 @@ impl<'a> PhaseExecution<'a> {
             lacks_store: false,
             ends_on_stall: false,
             is_first_install: false,
+            is_unchanged: false,
             checks_admission: false,
         }
     }
@@ -91,6 +94,7 @@ impl<'a> PhaseExecution<'a> {
             world.continue_tenure(tenure);
         }
         world.is_first_install = self.is_first_install;
+        world.is_unchanged = self.is_unchanged;
         if let Some(cluster) = self.cluster {
             world.join(cluster, self.succession.cloned(), self.ends_on_stall);
             world.checked_cluster = self.checks_admission.then(|| cluster.to_owned());

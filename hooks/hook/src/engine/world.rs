@@ -28,8 +28,9 @@ use crate::output::log;
 /// How many queries run concurrently.
 const QUESTIONS_AT_ONCE: usize = 32;
 
-/// The longest pause between two observations of a first install, in milliseconds.
-const INSTALL_POLL: u64 = 250;
+/// The longest pause between two observations of a first install or an unchanged release, in
+/// milliseconds.
+const SHORT_POLL: u64 = 250;
 
 /// The engine's [`World`] for a Job in a real cluster. `F` is the family's [`Adapter`].
 #[derive(Debug)]
@@ -52,6 +53,9 @@ pub struct RealWorld<F> {
     pub log_saver: Option<LogSaver>,
     /// Whether this is a first install, which polls more often because a user is waiting.
     pub is_first_install: bool,
+    /// Whether no recent change exists that an observation could predate. It ends with the first
+    /// write to the journal, so steps keep their usual pauses.
+    pub is_unchanged: bool,
     /// The full name of the release for which evictions are checked: its servers are evicted only
     /// if Kubernetes would admit their replacement pods.
     pub checked_cluster: Option<String>,
@@ -88,6 +92,7 @@ impl<F: Adapter> RealWorld<F> {
             tenure: None,
             log_saver: None,
             is_first_install: false,
+            is_unchanged: false,
             checked_cluster: None,
             veto: None,
             glance: false,
@@ -298,6 +303,7 @@ impl<F: Adapter> World for RealWorld<F> {
     }
 
     fn write_journal(&mut self, journal: &StoredJournal) -> Result<String, StoreFault> {
+        self.is_unchanged = false;
         self.run_to_completion(async |store| store.write_journal(journal).await)
     }
 
@@ -326,8 +332,8 @@ impl<F: Adapter> World for RealWorld<F> {
     }
 
     fn idle_poll(&self, usual: u64) -> u64 {
-        if self.is_first_install {
-            usual.min(INSTALL_POLL)
+        if self.is_first_install || self.is_unchanged {
+            usual.min(SHORT_POLL)
         } else {
             usual
         }

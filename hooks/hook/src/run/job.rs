@@ -196,6 +196,15 @@ impl<'a, E: Environment> JobRun<'a, E> {
             .filter(|installation| applies(installation))
     }
 
+    /// Whether an upgrade repeats the reconciled values, and all pods are ready and up to date.
+    fn is_unchanged(&self, it: &InstalledRelease) -> bool {
+        it.trigger().is_some_and(JobTrigger::is_hook)
+            && (self.phase == Phase::After || it.was_reconciled)
+            && it.pending_restarts().is_empty()
+            && it.pods_down().is_empty()
+            && self.env.mark(degradation::RECONCILED).as_ref() == Some(&self.file.digest)
+    }
+
     /// How this run's operations are supervised.
     pub fn execution(&self) -> PhaseExecution<'_> {
         let installation = self.installation.as_ref();
@@ -208,6 +217,7 @@ impl<'a, E: Environment> JobRun<'a, E> {
             lacks_store: installation.is_some_and(|it| it.lacks_store),
             is_first_install: installation.is_some_and(|it| it.was_just_created(self.env.time()))
                 && self.env.mark(degradation::RECONCILED).is_none(),
+            is_unchanged: installation.is_some_and(|it| self.is_unchanged(it)),
             ends_on_stall: self.phase == Phase::After
                 && self.env.is_offline()
                 && !self.is_scheduled()

@@ -97,6 +97,9 @@ impl ReleaseSession for SimulatedFamily {
     fn run(self: Box<Self>, execution: &PhaseExecution<'_>) -> Result<(), Failure> {
         let (release, is_after) = (&self.process.release, execution.phase == Phase::After);
         release.call("operate")?;
+        if execution.is_unchanged {
+            release.record("short pauses");
+        }
         if self.scope == OperationScope::Rebalance {
             return Ok(());
         }

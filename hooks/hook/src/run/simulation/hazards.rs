@@ -532,6 +532,43 @@ fn refused_pods_do_not_count_as_reconciled() {
 }
 
 #[test]
+fn only_an_upgrade_that_repeats_reconciled_values_on_ready_pods_has_short_pauses() {
+    type Change = fn(&Rc<SimulatedRelease>, &mut HelmRevision);
+    let is_short = |trigger, change: Change| {
+        let release = SimulatedRelease::new(&FAMILIES[1], InitialState::Healthy, None, false);
+        let release = release.unwrap();
+        let mut new = release.applied.borrow().clone();
+        release.set_mark(RECONCILED, &new.file().digest);
+        change(&release, &mut new);
+        if trigger != JobTrigger::PreUpgrade {
+            release.apply(&new);
+        }
+        release.job(&JobRequest::Action(Action::Reconcile), trigger, &new, false);
+        assert!(release.has_recorded("operate"));
+        release.has_recorded("short pauses")
+    };
+    let changes: [Change; 4] = [
+        |_, new| new.values["label"] = json!("new"),
+        |it, _| it.set_mark(RECONCILED, ""),
+        |it, _| it.enter(InitialState::ReplicaDown).unwrap(),
+        |it, _| outdate(it),
+    ];
+    for trigger in [JobTrigger::PreUpgrade, JobTrigger::PostUpgrade] {
+        assert!(is_short(trigger, nothing), "{trigger:?}");
+        for (index, change) in changes.into_iter().enumerate() {
+            assert!(!is_short(trigger, change), "{trigger:?}, change {index}");
+        }
+    }
+    assert!(!is_short(JobTrigger::Manual, nothing));
+    // The upgrade returns to the reconciled values from others, whose post-upgrade Job has failed.
+    assert!(!is_short(JobTrigger::PreUpgrade, |it, new| {
+        let mut failed = new.clone();
+        failed.values["label"] = json!("failed");
+        it.apply(&failed);
+    }));
+}
+
+#[test]
 fn no_stage_can_be_left_out_of_any_trigger() {
     // `restart` has the stages of an upgrade, after its own.
     let shared = stages(PostUpgrade);
