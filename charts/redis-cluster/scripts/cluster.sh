@@ -147,8 +147,9 @@ forget_foreign_addresses() {
 # Before Redis 8.10, the time series module learns of other shards only by this command. Without it, queries across keys silently
 # return the results of one shard.
 refresh_time_series() {
-  grep -q -s timeseries "$run/modules.conf" || return 0
-  masters="$(ask cluster nodes | sed -n 's/^\([^ ]* [^ ]*\) [^ ]*master[^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [^ ]*\(.*\)$/\1\2/p' | sort | sha256sum)"
+  [ -s "$run/modules.conf" ] && grep -q -s timeseries "$run/modules.conf" || return 0
+  masters="$(printf '%s\n' "${server_info:-$(ask cluster nodes)}" |
+    sed -n 's/^\([^ ]* [^ ]*\) [^ ]*master[^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [^ ]*\(.*\)$/\1\2/p' | sort | sha256sum)"
   [ "$masters" != "$(cat "$refreshed" 2>/dev/null)" ] || return 0
   case "$("$server" --version)" in
     *v=[5-7].* | *v=8.[0-9].*) [ "$(ask timeseries.REFRESHCLUSTER)" = OK ] || return 0 ;;
@@ -158,7 +159,7 @@ refresh_time_series() {
 
 # If a replica learns its master's new address from a third node, Redis updates the node table but keeps replicating from the old one.
 refresh_master_address() {
-  upstream="$(ask info replication)"
+  upstream="${server_info:-$(ask info replication)}"
   case "$upstream" in
     *master_link_status:down*) ;;
     *) return 0 ;;
@@ -181,7 +182,8 @@ record_history() {
     *master_link_status:up*) role=replica ;;
     *) return 0 ;;
   esac
-  echo "$(date +%s) $role" 2>/dev/null >"$history.part" && mv "$history.part" "$history"
+  read_time
+  echo "$now $role" 2>/dev/null >"$history.part" && mv "$history.part" "$history"
 }
 
 # Whether this server was one of a cluster. If not, it is for the hook program to make it one.
@@ -240,9 +242,10 @@ lacks_data() {
 }
 
 # Whether this server is new or lost its volume, and would answer CLUSTERDOWN until the hook Job has added it to the cluster. Takes its
-# `CLUSTER NODES`. A member stays ready during an outage of the cluster.
+# `CLUSTER NODES`, optionally with `CLUSTER INFO`. A member stays ready during an outage of the cluster.
 awaits_joining() {
   case "$1" in
+    *cluster_state:ok*) return 1 ;;
     *myself,master*) ;;
     *) return 1 ;;
   esac

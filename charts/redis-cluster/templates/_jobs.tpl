@@ -16,7 +16,7 @@ data:
   desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.7.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
-  manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
+  manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" "rareProbes" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.7.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
 {{- end }}

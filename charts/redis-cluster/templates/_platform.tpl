@@ -45,6 +45,18 @@
   {{- end }}
 {{- end }}
 {{- $_ := set .midships "fastStartup" $isFast }}
+{{- /* Whether probes may run less often than in 0.6.0. A release keeps this too. Without a cluster, it may be an older one. */}}
+{{- $isRare := and $isFast $isLive .Release.IsInstall }}
+{{- if $installed }}
+  {{- $isRare = dig "data" "manifest.json" "{}" $installed | fromJson | dig "rareProbes" false }}
+{{- else if and $isLive .Release.IsUpgrade }}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}
+  {{- $isRare = or $isRare (toJson .spec | contains "MIDSHIPS_RARE_PROBES") }}
+  {{- end }}
+  {{- end }}
+{{- end }}
+{{- $_ := set .midships "rareProbes" $isRare }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}

@@ -26,8 +26,24 @@ if [ "$*" = ready ] && [ -e "$run/started-at" ] && started="$(cat "$run/started-
   exit 0
 fi
 
+# The startup and liveness probes also maintain the data files. Where liveness is probed only every 30 seconds, every second readiness probe
+# takes that over, so that it still happens every 10 seconds and never twice at once.
+duty="$1"
+case "${MIDSHIPS_RARE_PROBES:-} $1" in
+  'true alive') duty=ready ;;
+  'true ready')
+    if [ -s "$run/maintained" ]; then
+      true >"$run/maintained" || true
+    else
+      echo >"$run/maintained" || true
+      duty=alive
+    fi
+    ;;
+esac
+
 if [ "$1" = ready ]; then
-  greet_and_record_fence
+  greet_with_info 'config get min-replicas-to-write'
+  record_fence
 else
   greet
 fi
@@ -48,7 +64,7 @@ case "$answer" in
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi
-    case "$1 ${MIDSHIPS_KEEPS:-}" in
+    case "$duty ${MIDSHIPS_KEEPS:-}" in
       ready*) ;;
       *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
       *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;

@@ -31,6 +31,7 @@
       {{- include "redis-sentinel@0.7.0.resolveSecurity" $security }}
       securityContext:
         {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 8 }}
+      {{- $isRare := and $.midships.rareProbes (not (or $.Values.sentinels.pod.livenessProbe $.Values.sentinels.pod.readinessProbe)) }}
       {{- if $hasInit }}
       initContainers:
       {{- end }}
@@ -85,6 +86,10 @@
                 fieldRef:
                   fieldPath: metadata.name
             {{- include "redis-sentinel@0.7.0.sentinelEnvironment" $ | nindent 12 }}
+            {{- if $isRare }}
+            - name: MIDSHIPS_RARE_PROBES
+              value: "true"
+            {{- end }}
             {{- if $scraped }}
             - name: MIDSHIPS_EXPORTER
               value: "true"
@@ -107,6 +112,11 @@
           readinessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
+            {{- if $isRare }}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 1
+            {{- else }}
             {{- with $.Values.sentinels.pod.readinessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 3) | toYaml | nindent 12 }}
             {{- else }}
@@ -114,15 +124,22 @@
             timeoutSeconds: 5
             failureThreshold: 3
             {{- end }}
+            {{- end }}
           livenessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
+            {{- if $isRare }}
+            periodSeconds: 30
+            timeoutSeconds: 25
+            failureThreshold: 2
+            {{- else }}
             {{- with $.Values.sentinels.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6) | toYaml | nindent 12 }}
             {{- else }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            {{- end }}
             {{- end }}
           resources:
             {{- include "redis-sentinel@0.7.0.resources" .Values.sentinels.resources | nindent 12 }}

@@ -27,6 +27,8 @@
         {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel@0.7.0.passwordSecret" .) }}
+      {{- $isRare := and $.midships.rareProbes (not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe
+              $exporterSignsIn $.Values.authentication.users $.Values.authentication.usersSecretName)) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
@@ -96,6 +98,10 @@
                   (ternary "append-only" "snapshots" (eq (include "redis-sentinel@0.7.0.hasAppendOnlyFile" .) "yes"))
                   (eq .Values.persistence.mode "None") }}
             {{- include "redis-sentinel@0.7.0.sentinelEnvironment" $ | nindent 12 }}
+            {{- if $isRare }}
+            - name: MIDSHIPS_RARE_PROBES
+              value: "true"
+            {{- end }}
             {{- if .Values.logFiles.enabled }}
             - name: MIDSHIPS_LOG_FILE_BYTES
               value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
@@ -137,12 +143,18 @@
           livenessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "alive"]
+            {{- if $isRare }}
+            periodSeconds: 30
+            timeoutSeconds: 30
+            failureThreshold: 6
+            {{- else }}
             {{- with $.Values.server.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
             {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 18
+            {{- end }}
             {{- end }}
           # Another one is the master before this one stops.
           lifecycle:

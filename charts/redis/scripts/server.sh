@@ -143,6 +143,47 @@ greet() {
   fi
 }
 
+# Does what greet does, but asks a healthy server for INFO instead of PING. The arguments are other commands, which the same client
+# sends first: starting a client costs more than the rest of a probe. $server_info gets the responses, or nothing if greet was needed.
+greet_with_info() {
+  server_info="$(
+    ! read_single_line "$used_password" || export REDISCLI_AUTH="$first_line"
+    if [ $# -eq 0 ]; then
+      ask info
+    else
+      printf '%s\n' "$@" info | ask
+    fi
+  )" || true
+  case "$server_info" in
+    *"${newline}loading:0"*)
+      answer=PONG
+      ! read_single_line "$used_password" || export REDISCLI_AUTH="$first_line"
+      ;;
+    *)
+      server_info=
+      greet
+      ;;
+  esac
+}
+
+# Sets $number to the field $2 of the INFO response $1, or to nothing. `${1#*name}` takes quadratic time, which is 20 ms in dash.
+read_number() {
+  number=
+  set -f
+  for info_word in $1; do
+    case "$info_word" in "$2":*) number="${info_word#*:}" && break ;; esac
+  done
+  set +f
+  number="${number%%[!0-9]*}"
+}
+
+# Sets $now to the Unix time of $server_info, which saves a process. Before Redis 6.2, INFO has no time.
+read_time() {
+  read_number "${server_info:-}" server_time_usec
+  now="${number%??????}"
+  [ -n "$now" ] || now="$(date +%s)"
+}
+
 # Whether the server has read its data, which takes what it takes.
 has_begun() {
   greet

@@ -300,8 +300,10 @@ fn a_server_is_not_ready_until_it_has_joined_the_cluster() {
         (without_slots("myself,slave") + &other, "fail", false),
     ] {
         pod.answers("own", "cluster info", &format!("cluster_state:{state}\r\n"));
-        let program = format!("awaits_joining '{list}'");
-        assert_eq!(pod.says(&program), awaits, "{state}: {list}");
+        for known in [String::new(), format!("cluster_state:{state}\r\n")] {
+            let program = format!("awaits_joining '{known}{list}'");
+            assert_eq!(pod.says(&program), awaits, "{state}: {known}{list}");
+        }
     }
 }
 

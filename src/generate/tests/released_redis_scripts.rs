@@ -4,6 +4,10 @@
 //! the modes `AppendOnly` and `Both`, the hash is only in the AOF's last increment. Never regenerate the fixtures.
 #![cfg(test)]
 
+mod redis_probes;
+mod sample;
+mod shells;
+
 use std::fs::{self, File};
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
@@ -140,10 +144,11 @@ impl Pod {
         );
     }
 
-    /// Runs a script in its own process group, with its output in `log`.
-    fn spawn(&mut self, script: &str) -> &mut Child {
-        let log = File::create(self.path("log")).unwrap();
-        let child = Command::new("sh")
+    /// Prepares to run a script with the container's environment.
+    fn command(&self, shell: &[&str], script: &str) -> Command {
+        let mut command = Command::new(shell[0]);
+        command
+            .args(&shell[1..])
             .arg(self.path("scripts").join(script))
             .envs([
                 ("MIDSHIPS_KEEPS", self.keeps),
@@ -158,7 +163,15 @@ impl Pod {
             .env(
                 "MIDSHIPS_SERVERS",
                 format!("shop-redis-cluster-servers.{DOMAIN}"),
-            )
+            );
+        command
+    }
+
+    /// Runs a script in its own process group, with its output in `log`.
+    fn spawn(&mut self, script: &str) -> &mut Child {
+        let log = File::create(self.path("log")).unwrap();
+        let child = self
+            .command(&["sh"], script)
             .stdout(log.try_clone().unwrap())
             .stderr(log)
             .process_group(0)

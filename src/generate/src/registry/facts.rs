@@ -79,6 +79,8 @@ pub(crate) struct ServerChartFacts {
     pub merges_preflight: bool,
     /// Whether a startup probe waits until the server has registered with its peers.
     pub probes_registration: bool,
+    /// Whether new releases run some probes less often than those of older charts.
+    pub has_rare_probes: bool,
     /// Whether the chart has on-demand Jobs, which read their values from a pod annotation.
     pub runs_jobs_on_demand: bool,
     /// Whether clients check a server's host name against its certificate.

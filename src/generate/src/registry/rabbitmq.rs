@@ -35,6 +35,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         always_generates_secrets: true,
         merges_preflight: false,
         probes_registration: false,
+        has_rare_probes: false,
         runs_jobs_on_demand: false,
         clients_verify_names: true,
         needs_image_group: false,

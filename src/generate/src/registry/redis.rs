@@ -90,6 +90,7 @@ pub(super) const STANDALONE: ServerChartFacts = ServerChartFacts {
     always_generates_secrets: false,
     merges_preflight: true,
     probes_registration: false,
+    has_rare_probes: false,
     runs_jobs_on_demand: false,
     clients_verify_names: true,
     needs_image_group: false,

@@ -18,6 +18,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         pod_services: &["-servers"],
         has_deployments_if: "",
         is_replicated: true,
+        has_rare_probes: true,
         ..STANDALONE
     }),
     title: "Redis Cluster",

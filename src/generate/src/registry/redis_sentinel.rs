@@ -20,6 +20,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         pod_services: &["-server-pods", "-sentinel-pods"],
         has_deployments_if: r#"$.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $)"#,
         is_replicated: true,
+        has_rare_probes: true,
         ..STANDALONE
     }),
     title: "Redis Sentinel",

@@ -30,6 +30,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         always_generates_secrets: false,
         merges_preflight: false,
         probes_registration: true,
+        has_rare_probes: false,
         runs_jobs_on_demand: true,
         clients_verify_names: false,
         needs_image_group: true,

@@ -170,6 +170,68 @@ fn a_release_keeps_the_startup_period_of_its_install() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_release_keeps_the_probe_periods_of_its_install() {
+    let root = checkout_with_cluster();
+    for (chart, deadlines) in [
+        ("redis-sentinel", vec![60, 180]),
+        ("redis-cluster", vec![180; 3]),
+    ] {
+        let deploy = |installed: &[Value], mut values: Value| {
+            values["hook"]["image"]["pullPolicy"] = json!("Never");
+            deploy(root.path(), chart, installed, values).unwrap()
+        };
+        // Returns the servers' period.
+        let period = |objects: &[Value]| {
+            let mut period = 0;
+            for (set, deadline) in stateful_sets(objects).into_iter().zip(&deadlines) {
+                let container = &set["spec"]["template"]["spec"]["containers"][0];
+                let field = |name: &str| container["livenessProbe"][name].as_u64().unwrap();
+                period = field("periodSeconds");
+                assert_eq!(period * field("failureThreshold"), *deadline);
+                let is_marked = container.to_string().contains("MIDSHIPS_RARE_PROBES");
+                assert_eq!(is_marked, period == 30);
+                // The latest time at which a hung process becomes unready.
+                let field = |name: &str| container["readinessProbe"][name].as_u64().unwrap();
+                let unready =
+                    field("periodSeconds") * field("failureThreshold") + field("timeoutSeconds");
+                if container["name"] == "sentinel" {
+                    assert_eq!(unready, 20);
+                    assert_eq!(field("periodSeconds"), field("timeoutSeconds"));
+                    assert_eq!(field("periodSeconds"), if is_marked { 10 } else { 5 });
+                }
+            }
+            period
+        };
+        let new = deploy(&[], json!({}));
+        assert_eq!(period(&new), 30);
+        let older = json!(new)
+            .to_string()
+            .replace(r#"\"rareProbes\":true,"#, "");
+        let older = deploy(
+            &serde_json::from_str::<Vec<Value>>(&older).unwrap(),
+            json!({}),
+        );
+        assert_eq!(period(&older), 10);
+        for objects in [&new, &older] {
+            let without_maps: Vec<_> = stateful_sets(objects).into_iter().cloned().collect();
+            for installed in [objects, &without_maps] {
+                let upgraded = deploy(installed, json!({}));
+                assert_eq!(stateful_sets(&upgraded), stateful_sets(objects));
+            }
+        }
+        for values in [
+            json!({"server": {"pod": {"livenessProbe": {"timeoutSeconds": 20}}}}),
+            json!({"server": {"pod": {"readinessProbe": {"periodSeconds": 20}}}}),
+            json!({"authentication": {"usersSecretName": "users"}}),
+            json!({"metrics": {"enabled": true}}),
+        ] {
+            assert_eq!(period(&deploy(&[], values)), 10);
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn a_new_release_suits_a_managed_cluster_and_an_old_one_keeps_its_pods() {
     const KEY: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
     let root = checkout_with_cluster();

@@ -18,14 +18,24 @@ use std::process::{Command, Output};
 use shells::shells;
 
 /// Answers for the own server by its socket, and for others by their names, each from the file of the first question; what changes
-/// something is written down, and teaches or promotes. If a real server listens on the socket, it answers instead.
+/// something is written down, and teaches or promotes. If a real server listens on the socket, it answers instead. A client that reads the
+/// watcher's FIFO keeps running, and notes its process ID.
 const CLIENT: &str = r#"#!/bin/sh
 [ ! -S "$2" ] || PATH="${PATH#*:}" exec redis-cli "$@"
 case "$1" in
   -s) place=own; shift 2 ;;
   -h) place="${2%%.*}"; shift 4 ;;
 esac
-if [ $# -eq 0 ]; then
+if [ /dev/stdin -ef "$STATE/run/redis/looked/$place.requests" ] || [ /dev/stdin -ef "$STATE/run/redis/looked/w0.requests" ]; then
+  echo $$ >>"$STATE/clients"
+  while read -r question; do
+    case "$question" in
+      'sentinel get-master-addr-by-name '*) cat "$STATE/$place/sentinel" ;;
+      auth*) if [ "$question" = "$(cat "$STATE/$place/login")" ]; then echo OK; else echo WRONGPASS; fi ;;
+      ping) [ ! -e "$STATE/$place/sentinel" ] || echo PONG ;;
+    esac
+  done
+elif [ $# -eq 0 ]; then
   read -r question
   rest="$(cat)"
 else

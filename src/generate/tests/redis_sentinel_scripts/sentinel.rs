@@ -124,7 +124,7 @@ fn a_sentinel_forgets_pods_that_are_gone_unless_another_master_is_being_made() {
 /// Whether the watcher of `w0`, which last saw the master `s1`, skips its full round.
 fn skips_round(pod: &Pod) -> bool {
     let program = "its_master=s1.s1-pods.domain read= REDISCLI_AUTH=current
-        if is_still_well; then echo skipped >\"$STATE/done\"; fi";
+        if is_still_well; then echo skipped >\"$STATE/done\"; fi; disconnect";
     let said = pod.watches(program);
     assert!(!said.contains("or "), "shells do not agree");
     !said.is_empty()
@@ -167,6 +167,48 @@ fn a_sentinel_makes_a_full_round_when_its_own_report_changes() {
     ] {
         pod.has("127/sentinel", &healthy.replace(from, to));
         assert_eq!(skips_round(&pod), from.is_empty(), "{to}");
+    }
+}
+
+#[test]
+fn an_idle_watcher_keeps_its_clients_until_something_changes() {
+    for change in [
+        "echo 'auth \"new\"' >127/login",
+        "echo 'auth \"new\"' >w1/login",
+        "echo s2.s2-pods.domain >w1/sentinel",
+        "kill $clients",
+    ] {
+        for shell in shells() {
+            let pod = Pod::new();
+            pod.sentinel("w1", Some(("s1", 3)));
+            let counts = "num-slaves\n2\nnum-other-sentinels\n2\n";
+            pod.has("127/sentinel", &(thought("master") + counts));
+            for place in ["127", "w1"] {
+                pod.has(&format!("{place}/login"), r#"auth "a\"b\\c d""#);
+            }
+            // The change comes after the third round. From then on, the watcher gives up sooner.
+            let program = format!(
+                r#"sed '/^await_announced$/,$d' scripts/watch.sh >scripts/parts.sh; . scripts/parts.sh
+                mkdir "$looked"; its_master=s1.s1-pods.domain read= REDISCLI_AUTH='a"b\c d'
+                sleep() {{
+                  if [ "$1" = 5 ]; then
+                    rm "$master_seen"; echo round
+                    [ "$rounds" -ne 3 ] || {change}
+                  else
+                    command sleep "$1"; [ "$rounds" -le 3 ] || waited=$((waited + 20))
+                  fi
+                }}
+                idle
+                for process in $(cat clients); do kill -0 "$process" 2>/dev/null || echo ended; done"#
+            );
+            let output = pod.run(&shell, "w0", 0, &program);
+            assert_eq!(
+                String::from_utf8_lossy(&output.stdout),
+                "round\nround\nround\nended\nended\n",
+                "{change} {shell:?}: {output:?}"
+            );
+            assert!(!pod.root.path().join("data/midships-master-seen").exists());
+        }
     }
 }
 

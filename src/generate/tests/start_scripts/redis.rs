@@ -186,25 +186,23 @@ fn only_the_fence_of_a_takeover_is_applied_again_after_a_restart() {
         ("1900000000", "1", "900001"),
         ("NOAUTH Authentication required.", "1", "900001"),
     ] {
-        // The second response is that of a server whose password has changed since its start.
-        for first in ["\nloading:0\nmin_slaves_good_slaves:0", "NOAUTH"] {
+        // INFO alone, the setting before INFO, and nothing, as from a server whose password has changed since its start.
+        let info = "loading:0\nmin_slaves_good_slaves:0";
+        let both = format!("min-replicas-to-write\n{value}\n{info}");
+        for (responses, later) in [(info, value), (&both, "unasked"), ("", value)] {
             for (file, expected) in [("a", without_marker), ("midships-taken-over", with_marker)] {
                 let pod = Pod::new(&[
                     ("config/server/redis.conf", "min-replicas-to-write 1\n"),
                     (&format!("data/{file}"), ""),
                 ]);
                 let setup = format!(
-                    "newline='\n' used_password=none; read_single_line() {{ false; }}; sync() {{ :; }}; greet() {{ answer=PONG; }}
-                    ask() {{ if [ $1 = info ]; then echo '{first}'; else printf 'min-replicas-to-write\\n{value}\\n'; fi; }}"
+                    "newline='\n' server_info='{responses}'; sync() {{ :; }}
+                    ask() {{ printf 'min-replicas-to-write\\n{later}\\n'; }}"
                 );
-                let commands = r#"greet_and_record_fence; echo "$answer $(min_replicas)""#;
+                let commands = "record_fence; min_replicas";
                 let script = "src/generate/src/templates/redis/scripts/standby.sh";
                 let output = pod.run_with(&setup, script, None, commands);
-                assert_eq!(
-                    printed(&output),
-                    format!("PONG {expected}\n"),
-                    "{value} {file}"
-                );
+                assert_eq!(printed(&output), format!("{expected}\n"), "{value} {file}");
             }
         }
     }

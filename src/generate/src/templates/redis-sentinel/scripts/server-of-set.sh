@@ -24,20 +24,6 @@ known_until() {
   fi
 }
 
-# Sets $wanted to min-replicas-to-write, or to nothing if the server does not tell. A probe asks only once.
-read_min_replicas() {
-  [ -z "${has_min_replicas:-}" ] || return 0
-  has_min_replicas=yes
-  wanted="$(ask config get min-replicas-to-write || true)"
-  case "$wanted" in
-    min-replicas-to-write*"$newline"*)
-      wanted="${wanted#*"$newline"}"
-      wanted="${wanted%%[!0-9]*}"
-      ;;
-    *) wanted= ;;
-  esac
-}
-
 # Records that this server has the newest data: that it is in step with its master, or a master that takes writes. Takes what it says of
 # its replication. One that is cut off from its replicas takes none, so that its record stays behind.
 record() {
@@ -49,16 +35,15 @@ record() {
     *role:slave*master_link_status:up*) ;;
     *role:master*)
       read_min_replicas
-      good=
-      case "$1" in *"${newline}min_slaves_good_slaves:"*) good="${1#*"${newline}min_slaves_good_slaves:"}" ;; esac
-      good="${good%%[!0-9]*}"
-      if [ "${good:-0}" -lt "${wanted:-0}" ]; then
+      read_number "$1" min_slaves_good_slaves
+      if [ "${number:-0}" -lt "${wanted:-0}" ]; then
         return
       fi
       ;;
     *) return ;;
   esac
-  if date +%s 2>/dev/null >"$history.part"; then
+  read_time
+  if echo "$now" 2>/dev/null >"$history.part"; then
     mv "$history.part" "$history"
   fi
 }

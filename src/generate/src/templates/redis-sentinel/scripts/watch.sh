@@ -178,18 +178,63 @@ reconnect() {
   fi
 }
 
-# Whether enough other Sentinels monitor $its_master that no majority can monitor another. Of three Sentinels, it asks one.
-has_witnesses() {
+# The Sentinels that `send` has started a client for, and the process IDs of those clients.
+connected='' clients=''
+# The command that ends each request. Authenticating again reveals a changed password, which an open connection would not notice.
+last_command=ping
+
+# Sends the commands $2 to the Sentinel $1, through a client that keeps running, because starting one costs more than the rest of a round.
+# The client holds its FIFO open for writing too, so it never reads an end of file, and no open blocks.
+# shellcheck disable=SC2086
+send() {
+  : >"$looked/$1"
+  [ -p "$looked/$1.requests" ] || mkfifo "$looked/$1.requests" || return 1
+  {
+    if ! is_among "$1" "$connected"; then
+      host=127.0.0.1
+      [ "$1" = "$me" ] || host="$(name_of "$1")"
+      "$client" -h "$host" -p "$sentinel_port" $secured <&3 >>"$looked/$1" 2>/dev/null &
+      connected="$connected $1" clients="$clients $!"
+    fi
+    printf '%s\n' "$2" "$last_command" >&3
+  } 3<>"$looked/$1.requests"
+}
+
+# Waits until these Sentinels have accepted $last_command, and fails after two seconds.
+await_responses() {
+  waited=0
+  sleep 0.02
+  for sentinel; do
+    until has_responded "$sentinel"; do
+      [ $((waited += 1)) -lt 100 ] || return 1
+      sleep 0.02
+    done
+  done
+}
+
+has_responded() {
+  last_line=
+  while IFS= read -r line; do
+    last_line="$line"
+  done <"$looked/$1"
+  [ "$last_line" = OK ] || [ "$last_line" = PONG ]
+}
+
+disconnect() {
+  for process in $clients; do
+    kill "$process" 2>/dev/null || true
+    wait "$process" 2>/dev/null || true
+  done
+  connected='' clients=''
+}
+
+# Sets $witnesses to enough other Sentinels that, if they monitor $its_master, no majority can monitor another. Of three, that is one.
+choose_witnesses() {
   witnesses='' missing=$(($# - $# / 2 - 1))
   for sentinel; do
     if [ "$sentinel" != "$me" ] && [ "$missing" -gt 0 ]; then
       witnesses="$witnesses $sentinel" missing=$((missing - 1))
     fi
-  done
-  # shellcheck disable=SC2086
-  ask_each "$sentinel_port" $witnesses
-  for sentinel in $witnesses; do
-    read_report "$sentinel" && [ "$reported_master" = "$its_master" ] || return 1
   done
 }
 
@@ -199,17 +244,23 @@ publish_last_seen() {
   { echo "client setname master-seen-$(stat -c %Y "$master_seen")" && sleep 15; } | ask >/dev/null &
 }
 
-# Whether a full round would still find nothing to do. An idle release spends all its time here, so this starts few processes.
-# shellcheck disable=SC2046
+# Whether a full round would still find nothing to do. An idle release spends all its time here, so this starts no client.
+# shellcheck disable=SC2046,SC2086
 is_still_well() {
   [ ! -L /config/tls/..data ] || [ "$(certificate)" = "$read" ] || return 1
   set -- $(servers)
   expected=" master $(($# - 1))"
   set -- $(sentinels)
-  request_report
-  has_witnesses "$@" || return 1
-  echo 'sentinel config get sentinel-pass' >>"$looked/question"
-  ask_itself >"$looked/$me"
+  choose_witnesses "$@"
+  request="sentinel get-master-addr-by-name $master_name"
+  for sentinel in $witnesses; do
+    send "$sentinel" "$request" || return 1
+  done
+  send "$me" "$request${newline}sentinel master $master_name${newline}sentinel config get sentinel-pass" || return 1
+  await_responses $witnesses "$me" || return 1
+  for sentinel in $witnesses; do
+    IFS= read -r line <"$looked/$sentinel" && [ "$line" = "$its_master" ] || return 1
+  done
   read_report "$me" && [ "$reported_master" = "$its_master" ] || return 1
   found='' key=''
   while IFS= read -r line; do
@@ -223,6 +274,16 @@ is_still_well() {
   [ "$found" = "$expected $(($# - 1))" ] && record_master
 }
 
+# Returns when a full round is needed, and after an hour in any case, so that no client grows without bounds.
+idle() {
+  last_command=ping rounds=0
+  [ -z "${REDISCLI_AUTH:-}" ] || last_command="auth $(quoted_password)"
+  while [ $((rounds += 1)) -le 720 ] && is_still_well; do
+    sleep 5
+  done
+  disconnect
+}
+
 await_announced
 : >"$run/records-master"
 read="$(certificate)"
@@ -230,9 +291,7 @@ since=
 misses=0
 was_well=
 while [ "$misses" -lt "$most_misses" ]; do
-  while [ -n "$was_well" ] && is_still_well; do
-    sleep 5
-  done
+  [ -z "$was_well" ] || idle
   was_well=
   # The password may be another one by now.
   greet

@@ -2,8 +2,9 @@
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/security" import owner_ids %>
-<% from "shared/pods" import disruption_budget, init_containers, sidecars %>
-<% from "macros" import environment, exporter, exporter_password, passwords, sentinel_ports, sentinel_probe %>
+<% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars, startup_timing %>
+<% from "macros" import decide_probes, environment, exporter, exporter_password, liveness_timing, probes_variable %>
+<% from "macros" import passwords, sentinel_ports, sentinel_probe %>
 <% from "shared/redis-access" import users_mount, users_volume %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}
@@ -28,6 +29,7 @@
         {{- end }}
     spec:
 << pod_start("sentinels", "sentinel", user, user) >>
+<< decide_probes("sentinels") >>
       {{- if $hasInit }}
       initContainers:
       {{- end }}
@@ -76,15 +78,26 @@
                 fieldRef:
                   fieldPath: metadata.name
 << environment() >>
+<< probes_variable() >>
             {{- if $scraped }}
             - name: MIDSHIPS_EXPORTER
               value: "true"
             {{- end }}
           ports:
 << sentinel_ports(12, of_service=false) >>
-<< sentinel_probe("startupProbe", 2, 60) >>
-<< sentinel_probe("readinessProbe", 5, 3) >>
-<< sentinel_probe("livenessProbe", 10, 6) >>
+<< sentinel_probe("startupProbe") >>
+<< startup_timing(2, 60, 5) >>
+<< sentinel_probe("readinessProbe") >>
+<# Only a hang fails this probe. Both timings add up to 20 seconds, and leave no gap in which a recovery would go unnoticed. #>
+            {{- if $isRare }}
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 1
+            {{- else }}
+<< probe_timing("sentinels", "readinessProbe", 5, 5, 3) >>
+            {{- end }}
+<< sentinel_probe("livenessProbe") >>
+<< liveness_timing("sentinels", 5, 6) >>
           resources:
             {{- include "<< chart >>.resources" .Values.sentinels.resources | nindent 12 }}
 << container_security(10) >>

@@ -35,11 +35,39 @@ if [ "$*" = ready ] && [ -e "$run/started-at" ] && started="$(cat "$run/started-
 fi
 
 <% endif %>
+# The startup and liveness probes also maintain the data files. Where liveness is probed only every 30 seconds, every second readiness probe
+# takes that over, so that it still happens every 10 seconds and never twice at once.
+duty="$1"
+<% if isCluster or isSentinel %>
+case "${MIDSHIPS_RARE_PROBES:-} $1" in
+  'true alive') duty=ready ;;
+  'true ready')
+    if [ -s "$run/maintained" ]; then
+      true >"$run/maintained" || true
+    else
+      echo >"$run/maintained" || true
+      duty=alive
+    fi
+    ;;
+esac
+<% endif %>
+
 <% if isCluster %>
-greet
+if [ "$1" = ready ] || [ "$duty" = alive ]; then
+  greet_with_info 'cluster info' 'cluster nodes'
+  # The server may have finished loading between the commands.
+  case "$server_info" in *myself*) ;; *) server_info= ;; esac
+else
+  greet
+fi
 <% else %>
 if [ "$1" = ready ]; then
-  greet_and_record_fence
+<% if isSentinel %>
+  greet_with_info 'config get min-replicas-to-write'
+<% else %>
+  greet_with_info
+<% endif %>
+  record_fence
 else
   greet
 fi
@@ -64,7 +92,7 @@ case "$answer" in
 <% if isCluster %>
     [ ! -e /data/midships-standby ] || MIDSHIPS_KEEPS=snapshots
 <% endif %>
-    case "$1 ${MIDSHIPS_KEEPS:-}" in
+    case "$duty ${MIDSHIPS_KEEPS:-}" in
       ready*) ;;
       *append-only) (. /scripts/aof.sh && cd /data && rewrite_deleted_files) || true ;;
       *snapshots) (. /scripts/aof.sh && cd /data && rewrite_deleted_snapshot) || true ;;
@@ -83,7 +111,7 @@ case "$answer" in
     # A standby serves no clients. Its feeder reports whether it is up to date.
     [ ! -e /data/midships-standby ] || exit 0
     copy_nodes_file || true
-    if [ "$1" = alive ]; then
+    if [ "$duty" = alive ]; then
       refresh_time_series || true
       refresh_master_address || true
     fi
@@ -91,10 +119,10 @@ case "$answer" in
       echo 'the other masters have not confirmed yet that no failover has replaced this one' >&2
       exit 1
     elif [ "$1" = ready ]; then
-      list="$(ask cluster nodes)" || stop_probe "$list"
+      list="${server_info:-$(ask cluster nodes)}" || stop_probe "$list"
       case "$list" in
         *myself,master*) state=role:master ;;
-        *) state="$(ask info)" ;;
+        *) state="${server_info:-$(ask info)}" ;;
       esac
       record_history "$state" || true
       if lacks_data "$state" "$list"; then

@@ -73,30 +73,32 @@ probe_standby() {
   fi
 }
 
-# Does what greet does, and updates the fence marker. A healthy server is asked for INFO instead of PING, which is kept in $server_info.
-greet_and_record_fence() {
-  server_info="$(
-    ! read_single_line "${used_password:?}" || export REDISCLI_AUTH="${first_line:?}"
-    ask info
-  )" || true
-  case "$server_info" in
-    *"${newline:?}loading:0"*)
-      # shellcheck disable=SC2034
-      answer=PONG
-      ! read_single_line "$used_password" || export REDISCLI_AUTH="$first_line"
-      # INFO has this field only if min-replicas-to-write is set.
-      [ -e "$fence_marker" ] || case "$server_info" in *min_slaves_good_slaves:*) ;; *) return 0 ;; esac
-      ;;
-    *)
-      server_info=
-      greet
-      ;;
+# Sets $wanted to min-replicas-to-write, or to nothing if the server does not tell. A probe asks only once.
+read_min_replicas() {
+  [ -z "${has_min_replicas:-}" ] || return 0
+  has_min_replicas=yes
+  case "${server_info:-}" in
+    min-replicas-to-write*) wanted="$server_info" ;;
+    *) wanted="$(ask config get min-replicas-to-write || true)" ;;
   esac
-  fence_setting="$(ask config get min-replicas-to-write || true)"
-  case "${fence_setting#min-replicas-to-write"$newline"}" in
+  case "$wanted" in
+    min-replicas-to-write*"${newline:?}"*)
+      wanted="${wanted#*"$newline"}"
+      wanted="${wanted%%[!0-9]*}"
+      ;;
+    *) wanted= ;;
+  esac
+}
+
+# Updates the fence marker, after greet_with_info.
+record_fence() {
+  # INFO has this field only if min-replicas-to-write is set.
+  [ -e "$fence_marker" ] || case "$server_info" in '' | *min_slaves_good_slaves:*) ;; *) return 0 ;; esac
+  read_min_replicas
+  case "$wanted" in
     90[0-9][0-9][0-9][0-9]) [ -e "$fence_marker" ] || { touch "$fence_marker" && sync /data; } || true ;;
     # An error, or a value with which a start or a switchover stops writes, says nothing about the fence.
-    '' | *[!0-9]* | ??????*) ;;
+    '' | ??????*) ;;
     *) [ ! -e "$fence_marker" ] || { rm -f "$fence_marker" && sync /data; } || true ;;
   esac
 }
