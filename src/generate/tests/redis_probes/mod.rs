@@ -1,6 +1,7 @@
 //! The probes of Sentinel and Cluster servers, under the liveness periods of old and new pods.
 
 use std::fs;
+use std::process::Stdio;
 use std::time::UNIX_EPOCH;
 
 use super::shells::shells;
@@ -123,6 +124,31 @@ fn the_probes_follow_a_changed_password_and_fail_without_a_server() {
         for shell in shells() {
             for (is_rare, question) in [(true, "ready"), (true, "alive"), (false, "alive")] {
                 assert!(probe(&pod, &shell, is_rare, question).is_some(), "{chart}");
+            }
+        }
+    }
+}
+
+/// containerd kills a probe at its timeout, but reports the failure only once its output is closed.
+#[test]
+#[ignore = "needs redis-server"]
+fn a_probe_that_is_killed_while_the_server_hangs_closes_its_output() {
+    for chart in CHARTS {
+        let pod = master(chart);
+        let hang = "client=hung; hung() { : >/data/asked; sleep 20; : >/data/answered; }\n";
+        pod.append("scripts/server.sh", hang);
+        for shell in shells() {
+            for (question, password) in [("ready", ""), ("alive", ""), ("alive", "secret")] {
+                fs::write(pod.path("run/redis/password"), password).unwrap();
+                _ = fs::remove_file(pod.path("data/asked"));
+                let mut command = pod.command(&shell, "probe.sh");
+                command.stdout(Stdio::piped()).stderr(Stdio::piped());
+                let mut probe = command.arg(question).spawn().unwrap();
+                pod.wait_until(|| pod.path("data/asked").exists());
+                probe.kill().unwrap();
+                probe.wait_with_output().unwrap();
+                let has_waited = pod.path("data/answered").exists();
+                assert!(!has_waited, "{chart} {shell:?} {question} {password}");
             }
         }
     }

@@ -120,14 +120,15 @@ greet() {
   # A healthy server accepts the password that it was started with, which takes one request instead of two.
   refused_file=
   if [ -z "${REDISCLI_AUTH:-}" ] && read_single_line "$used_password"; then
-    answer="$(export REDISCLI_AUTH="$first_line" && ask ping || true)"
+    # A subshell that waits for a hung server must not keep the probe's stderr open: containerd would wait for it, past the timeout.
+    answer="$(exec 2>&1 && export REDISCLI_AUTH="$first_line" && ask ping || true)"
     if [ "$answer" = PONG ]; then
       export REDISCLI_AUTH="$first_line"
       return 0
     fi
     ! is_shut_out "$answer" || refused_file="$used_password"
   fi
-  answer="$(how_it_is)"
+  answer="$(exec 2>&1 && how_it_is)"
   for file in "$used_password" "$password"; do
     if is_shut_out "$answer" && [ -r "$file" ] && [ "$file" != "$refused_file" ]; then
       REDISCLI_AUTH="$(cat "$file")"
@@ -147,6 +148,7 @@ greet() {
 # sends first: starting a client costs more than the rest of a probe. $server_info gets the responses, or nothing if greet was needed.
 greet_with_info() {
   server_info="$(
+    exec 2>&1
     ! read_single_line "$used_password" || export REDISCLI_AUTH="$first_line"
     if [ $# -eq 0 ]; then
       ask info
