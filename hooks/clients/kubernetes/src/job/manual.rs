@@ -125,13 +125,13 @@ impl Client {
         Ok(())
     }
 
-    /// Whether another Job of the same CronJob has failed.
+    /// Whether the Job is a `reconcile` or a `restart`, and another Job of its CronJob has failed.
     ///
     /// # Errors
     /// When a request fails.
     #[doc(hidden)]
     pub async fn has_failed_predecessor(&self, name: &str) -> Result<bool> {
-        let Some(job) = self.get::<Job>(name).await? else {
+        let Some(job) = self.get::<Job>(name).await?.filter(is_repair) else {
             return Ok(false);
         };
         let mut selector = ListParams::default();
@@ -339,6 +339,13 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
 
 fn condition(status: PodStatus) -> Option<String> {
     status.conditions?.into_iter().find_map(|it| it.message)
+}
+
+fn is_repair(job: &Job) -> bool {
+    let pods = job.spec.iter().filter_map(|it| it.template.spec.as_ref());
+    pods.flat_map(|pod| &pod.containers)
+        .flat_map(|container| container.args.iter().flatten())
+        .any(|word| word == "--action=reconcile" || word == "--action=restart")
 }
 
 fn is_failed_predecessor(other: &Job, job: &Job) -> bool {
