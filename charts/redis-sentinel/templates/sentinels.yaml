@@ -131,7 +131,7 @@
             {{- if $isRare }}
             periodSeconds: 30
             timeoutSeconds: 25
-            failureThreshold: 2
+            failureThreshold: 3
             {{- else }}
             {{- with $.Values.sentinels.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6) | toYaml | nindent 12 }}

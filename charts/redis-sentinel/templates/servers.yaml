@@ -146,7 +146,7 @@
             {{- if $isRare }}
             periodSeconds: 30
             timeoutSeconds: 30
-            failureThreshold: 6
+            failureThreshold: 7
             {{- else }}
             {{- with $.Values.server.pod.livenessProbe }}
             {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}

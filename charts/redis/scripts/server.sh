@@ -156,6 +156,8 @@ greet_with_info() {
       printf '%s\n' "$@" info | ask
     fi
   )" || true
+  # A server without a password rejects the login, and answers anyway.
+  case "$server_info" in *'AUTH failed'*) server_info= ;; esac
   case "$server_info" in
     *"${newline}loading:0"*)
       answer=PONG

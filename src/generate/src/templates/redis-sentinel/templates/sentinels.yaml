@@ -88,7 +88,7 @@
 << sentinel_probe("startupProbe") >>
 << startup_timing(2, 60, 5) >>
 << sentinel_probe("readinessProbe") >>
-<# Only a hang fails this probe. Both timings add up to 20 seconds, and leave no gap in which a recovery would go unnoticed. #>
+<# For a hang, both timings add up to 20 seconds, and leave no gap in which a recovery would go unnoticed. #>
             {{- if $isRare }}
             periodSeconds: 10
             timeoutSeconds: 10
