@@ -134,9 +134,10 @@ impl Client {
         let Some(job) = self.get::<Job>(name).await?.filter(is_repair) else {
             return Ok(false);
         };
-        let mut selector = ListParams::default();
-        selector.label_selector =
-            (job.labels().get(CLUSTER_LABEL)).map(|it| format!("{CLUSTER_LABEL}={it}"));
+        let Some(cluster) = job.labels().get(CLUSTER_LABEL) else {
+            return Ok(false);
+        };
+        let selector = ListParams::default().labels(&format!("{CLUSTER_LABEL}={cluster}"));
         let failed = |other: Job| is_failed_predecessor(&other, &job).then_some(());
         let found = self.resources().about("Jobs").select(selector, failed);
         Ok(!found.await?.is_empty())
