@@ -12,7 +12,7 @@ from scenarios.redis_release import CLUSTER, RedisRelease
 # These follow from a server's role, address, password or history, which two installs do not share.
 INDIVIDUAL = re.compile(
     r"pidfile|replicaof|slaveof|.*auth|requirepass|.*announce-.*|default_pass|broker(Id|Role|IP.)|haMasterAddress|.*[sS]ecretKey"
-    r"|cluster_nodes"
+    r"|cluster_nodes|midshipsLastMessage"
     # A broker that has files also gets their size under its name before RocketMQ 4.5.2. The current name is compared.
     r"|mapedFileSizeConsumeQueue"
     # This is set only for a start that rebuilds the index, and has no effect afterwards.
