@@ -244,7 +244,8 @@ class RabbitMQ:
         """See `Client`. They are empty quorum queues with bindings, of which `observe` reads only the definitions."""
         self.api("PUT", f"permissions/%2F/{self.login[0]}", {"configure": ".*", "write": ".*", "read": ".*"})
         common, binding = {"vhost": "/", "durable": True, "auto_delete": False}, {"source": "amq.direct", "destination_type": "queue"}
-        for names in ([f"{MANY}{number}" for number in range(count)][start : start + 20] for start in range(0, count, 20)):
+        for start in range(0, count, 20):
+            names = [f"{MANY}{number}" for number in range(start, min(start + 20, count))]
             queues = [{**common, "name": name, "arguments": {"x-queue-type": "quorum"}} for name in names]
             keys = [(name, f"{name}.{number}") for name in names for number in range(BINDINGS_PER_QUEUE)]
             bindings = [{"vhost": "/", **binding, "destination": name, "routing_key": key, "arguments": {}} for name, key in keys]

@@ -141,9 +141,12 @@ class Clients:
 
     def await_return(self) -> None:
         """Waits until all servers are back after an accident, and the stock client has had time to write to them."""
-        pods = self.release.pods
-        eventually(lambda: not all(ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in pods()), 10)
-        until("the servers are back", lambda: all(ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in pods()), 400)
+
+        def are_up() -> bool:
+            return all(ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in self.release.pods())
+
+        eventually(lambda: not are_up(), 10)
+        until("the servers are back", are_up, 400)
         time.sleep(3)
 
     def check_successor(self, target: RedisRelease) -> None:

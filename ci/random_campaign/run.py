@@ -32,9 +32,10 @@ from .subject import Outcome, Subject
 from .surroundings import denied_pods, has_warned_of_start, surrounded
 from .writes import writing
 
-# How long before an accident a write may still be on its way to a disk or a replica, and how long afterwards a replaced master may
-# still accept writes.
-IN_FLIGHT_SECONDS, DEMOTION_SECONDS = 3, 20
+# The longest time from a write's acknowledgment until it is synced to disk and replicated.
+IN_FLIGHT_SECONDS = 3
+# The longest time for which an old master still accepts writes after a failover.
+DEMOTION_SECONDS = 20
 
 
 @dataclass
