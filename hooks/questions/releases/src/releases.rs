@@ -9,6 +9,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation;
+use midships_client_kubernetes::job::manual::{action_of, is_repair};
 use midships_client_kubernetes::place::APPLIED;
 use midships_client_kubernetes::resources::AS_METADATA;
 use schemars::JsonSchema;
@@ -312,20 +313,9 @@ fn job_findings(jobs: &[Job]) -> BTreeMap<ReleaseKey, FindingKind> {
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
 pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<FindingKind> {
-    let action = |job: &Job| {
-        let containers = job
-            .spec
-            .iter()
-            .filter_map(|spec| spec.template.spec.as_ref())
-            .flat_map(|pod| &pod.containers);
-        containers
-            .flat_map(|container| container.args.iter().flatten())
-            .find_map(|argument| argument.strip_prefix("--action=").map(str::to_owned))
-    };
     // Ignore the failed Jobs of user-started actions other than `reconcile` and `restart`. Such a
     // Job either changed nothing, or left an unfinished plan that is reported separately.
-    let reconciles =
-        |job: &Job| action(job).is_none_or(|action| action == "reconcile" || action == "restart");
+    let reconciles = |job: &Job| action_of(job).is_none() || is_repair(job);
     let jobs: Vec<_> = jobs
         .iter()
         .filter(|job| state_of(job) == JobState::Running || reconciles(job))
@@ -347,7 +337,7 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<FindingKind>
     // user-started action or of a point-in-time restore is never replaced, so it counts only until
     // a later Job succeeds.
     let is_hook = |job: &Job| {
-        action(job).is_none() && !job_name(job).starts_with(&format!("{full_name}-replay-"))
+        action_of(job).is_none() && !job_name(job).starts_with(&format!("{full_name}-replay-"))
     };
     (latest_failed || unscheduled(JobState::Failed).any(|job| is_hook(job)))
         .then_some(FindingKind::OperationFailed)

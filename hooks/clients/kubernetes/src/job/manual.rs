@@ -342,11 +342,21 @@ fn condition(status: PodStatus) -> Option<String> {
     status.conditions?.into_iter().find_map(|it| it.message)
 }
 
-fn is_repair(job: &Job) -> bool {
+/// The action that a user has started the Job for. A hook or a scheduled run has none.
+#[doc(hidden)]
+#[must_use]
+pub fn action_of(job: &Job) -> Option<&str> {
     let pods = job.spec.iter().filter_map(|it| it.template.spec.as_ref());
     pods.flat_map(|pod| &pod.containers)
         .flat_map(|container| container.args.iter().flatten())
-        .any(|word| word == "--action=reconcile" || word == "--action=restart")
+        .find_map(|argument| argument.strip_prefix("--action="))
+}
+
+/// Whether a user has started the Job as a `reconcile` or a `restart`.
+#[doc(hidden)]
+#[must_use]
+pub fn is_repair(job: &Job) -> bool {
+    matches!(action_of(job), Some("reconcile" | "restart"))
 }
 
 fn is_failed_predecessor(other: &Job, job: &Job) -> bool {
