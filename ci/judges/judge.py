@@ -22,6 +22,8 @@ Part = Literal[
     "databases",
 ]
 MANY = "judge-many-"
+# The RabbitMQ queue that gets a message with each mark.
+MARKS = "judge-marks"
 
 
 class JudgeError(Exception):

@@ -23,7 +23,7 @@ import pika  # type: ignore[import-untyped,import-not-found,unused-ignore]
 import rstream  # type: ignore[import-not-found]
 
 from .comparison import Items, Observation, Subject, digest, matches, settings
-from .judge import MANY, JudgeError, Part, require
+from .judge import MANY, MARKS, JudgeError, Part, require
 
 VHOST, EXCHANGE, STREAM = "judge", "judge-events", "judge-stream"
 USER = ("judge-application", "judge-password")
@@ -241,7 +241,7 @@ class RabbitMQ:
                     raise JudgeError(f"{host} has not retained its messages")
 
     def enlarge(self, count: int) -> None:
-        """See `Client`. They are empty quorum queues with bindings, of which `observe` reads only the definitions."""
+        """See `Client`. They are empty quorum queues with bindings."""
         self.api("PUT", f"permissions/%2F/{self.login[0]}", {"configure": ".*", "write": ".*", "read": ".*"})
         common, binding = {"vhost": "/", "durable": True, "auto_delete": False}, {"source": "amq.direct", "destination_type": "queue"}
         for start in range(0, count, 20):
@@ -252,8 +252,10 @@ class RabbitMQ:
             self.api("POST", "definitions", {"queues": queues, "bindings": bindings})
 
     def mark(self, label: str) -> None:
-        """See `Client`. The item is a definition, because a backup holds no messages."""
+        """See `Client`. It adds a message, and also a definition, because a backup holds no messages."""
         self.api("PUT", f"global-parameters/judge-mark-{label}", {"value": label})
+        self._declare(MARKS, "quorum", 0)
+        self.publish(MARKS, [label])
 
     def observe(self, ignore: Collection[str]) -> Observation:
         """See `Client`. It reads the queues of the virtual hosts in which the administrator has permissions."""
@@ -271,7 +273,7 @@ class RabbitMQ:
         vhosts = {entry["vhost"] for entry in definitions["permissions"] if entry["user"] == self.login[0]}
         for queue in definitions["queues"]:
             name, vhost = queue["name"], queue["vhost"]
-            if vhost in vhosts and Subject("queue", name, vhost) in seen and not name.startswith(MANY):
+            if vhost in vhosts and Subject("queue", name, vhost) in seen:
                 try:
                     seen |= self._read_queue(vhost, name, queue.get("type") or queue["arguments"].get("x-queue-type"))
                 except pika.exceptions.ChannelClosedByBroker as error:

@@ -162,6 +162,10 @@ class RocketMQ:
         self._expire(max(int(master.configuration()["mappedFileSizeCommitLog"]) for master in self.masters.values()))
         self.delete(FILLER)
 
+    def refill(self, label: str) -> None:
+        """After `age`, leaves unread messages again."""
+        self.send(*self.drafts(ORDERS, label, 6, USED_QUEUES), *self.drafts(UNREAD, label, 12, 2))
+
     def clean_up(self) -> None:
         """Has every broker delete the files that have expired, as it does each night."""
         for broker in self._brokers:

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from judges.comparison import WHOLE, Difference, Excuse, Observation, Subject
-from judges.judge import MANY, Judge, eventually
+from judges.judge import MANY, MARKS, Judge, eventually
 from judges.rocketmq_client import ORDERS, RocketMQ
 from scenarios.chart_release import ChartRelease
 from scenarios.judging import LOAD_NAMES, UNREPLICATED, expect_none, judge_of, rabbitmq_client, redis_client
@@ -19,7 +19,7 @@ from scenarios.trial import Failed, until
 
 from . import limits
 from .limits import Limit
-from .shapes import QUEUES, SHOP
+from .shapes import QUEUES, SHOP, SHOP_QUEUES
 from .steps import Shape, Values
 from .stock_client import StockClient, stock_client
 
@@ -45,6 +45,7 @@ class Allowance:
     limits: set[Limit]
     excuses: list[Excuse] = field(default_factory=list)
     caches: list[set[Key]] = field(default_factory=list)  # the keys of each master that may return empty
+    prepared: float = field(default_factory=time.monotonic)  # no later than the last snapshot
     window: tuple[float, float] = (0, 0)  # when the writes were acknowledged that may be lost
 
 
@@ -57,6 +58,7 @@ class Clients:
     judge: Judge
     stock: StockClient = field(init=False)
     before: Observation = field(default_factory=dict)
+    stored: tuple[float, dict[str, int]] = (0, {})  # when each broker group had how many of the stock client's messages
 
     def fill(self) -> None:
         """Writes the judge's data. Scheduled messages would come due during a campaign."""
@@ -64,6 +66,7 @@ class Clients:
         client.fill(("scheduled messages", *(part for part in UNREPLICATED if part not in self.shape.unreplicated)))
         if self.shape.size:
             client.enlarge(self.shape.size)
+        client.mark("first")
 
     def observe(self) -> Observation:
         """What the judge sees. The fill has one RocketMQ group. Any other must have its topics and consumer groups, but no messages."""
@@ -103,19 +106,39 @@ class Clients:
         self.stock.check(moment, may_lose)
         if isinstance(self.release, RedisRelease) and self.check_keys(self.release, allowance, may_lose):
             return
-        label = str(time.time_ns())
-        self.judge.connect().mark(label)
+        label, client = str(time.time_ns()), self.judge.connect()
+        if isinstance(client, RocketMQ):
+            self.check_log(client, may_lose)
+        client.mark(label)
         seen = self.observe()
         found = self.judge.compare(self.before, seen, allowance.excuses)
         others = [it for it in found if not is_marker(it, label, self.before)]
         expect_none(others, "after the step")
         self.release.trial.check(len(others) < len(found), "clients do not see the marker that they have just written")
         self.before = seen
+        if isinstance(client, RocketMQ) and limits.EXPIRED_MESSAGES in allowance.limits:
+            client.refill(label)
+            self.before = self.observe()
+
+    def check_log(self, client: RocketMQ, may_lose: tuple[float, float]) -> None:
+        """Expects the stock client's newest messages in the log, although it has consumed them. A removed group takes its share away."""
+        since, old = self.stored
+        sent = sum(at > since and not may_lose[0] <= at <= may_lose[1] for at in self.stock.acknowledged().values())
+        new = {group: sum(master.end(SHOP, queue) for queue in range(SHOP_QUEUES)) for group, master in client.masters.items()}
+        # A message may be stored a moment before its acknowledgment is printed.
+        self.stored = (time.monotonic() + 1, new)
+        added = sum(new.values()) - sum(old.values())
+        if old.keys() <= new.keys() and added < sent:
+            raise Failed(f"{sent} messages were acknowledged, but their queues have grown by only {added}: from {old} to {new}")
+
+    def bulk_keys(self) -> set[Key]:
+        """The keys that give a Redis release its size."""
+        return {(f"{MANY}{number}", "0") for number in range(self.shape.size)}
 
     def check_keys(self, release: RedisRelease, allowance: Allowance, may_lose: tuple[float, float]) -> bool:
         """Expects each acknowledged key. A cache is empty or current, never older. Returns whether one was emptied, and is filled again."""
         written = self.stock.acknowledged()
-        expected = {(f"{MANY}{number}", "0") for number in range(self.shape.size)} | {(name, "0") for name in written}
+        expected = self.bulk_keys() | {(name, "0") for name in written}
         stored = set[Key]().union(*keys_by_master(release))
         emptied = set[Key]().union(*(keys for keys in allowance.caches if not keys & stored))
         if emptied:
@@ -159,6 +182,9 @@ class Clients:
         """Expects the judge's data in another release."""
         kinds = ("*message", "*offset") if copy.chart_name == "rabbitmq" else ()
         excuses = [Excuse(str(limits.MESSAGES_IN_BACKUP), "missing", kind) for kind in kinds]
+        if isinstance(copy, RedisRelease):
+            lost = self.bulk_keys() - set[Key]().union(*keys_by_master(copy))
+            copy.trial.check(not lost, f"the second release lacks {len(lost)} of {self.shape.size} keys")
         with judge_of(copy, ignored(copy)) as judge:
             seen = Clients(copy, self.shape, judge).observe()
         expect_none(self.judge.compare(self.before, seen, excuses), "in the second release")
@@ -176,7 +202,8 @@ def is_marker(difference: Difference, label: str, before: Observation) -> bool:
         return difference.after == (str(int(before[subject][0][1]) + 1),)
     # The marker's queue may have had no message left to filter or search.
     is_first_result = subject.kind in ("tag filter", "key search") and subject[1:] == (ORDERS, "0/0") and difference.item == WHOLE
-    return difference.change == "extra" and (is_first_result or label in subject.name or label in difference.item)
+    is_next_message = subject[:2] == ("queued message", MARKS) and difference.item == f"position {len(before[subject])}"
+    return difference.change == "extra" and (is_first_result or is_next_message or label in subject.name or label in difference.item)
 
 
 def on_removed_nodes(release: RabbitMQ, replicas: int) -> list[Excuse]:

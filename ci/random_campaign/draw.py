@@ -31,6 +31,7 @@ WITH_DURATION = ("hung-server", "partition", "late-pod", "full-volume", "group-o
 # Seconds and their weights. Each lies between two timeouts: Sentinel's 5, the brokers' and the Cluster's 15, the pods' waits of 30 to 60,
 # the liveness probes' 90 to 120, and the 300 after which a volume counts as old.
 DURATIONS = {3: 6, 10: 6, 25: 4, 45: 3, 75: 1, 150: 1, 330: 0.3}
+LONGEST_TOTAL_SECONDS = 450
 SURROUNDINGS = ["full-quota", "limit-range", "sidecar", "busy-cpu"]
 CANDIDATES = 8
 # Changes that run an operation move data, and have the most faults.
@@ -113,15 +114,18 @@ class Draw:
         has_victim = accident in (*OF_SERVERS, *WHILE_IDLE)
         is_between = step.kind in ("takeover", "reinstall") or (step.kind in STOPS and accident in (*WHILE_IDLE, "late-pod"))
         longest_delay = random.choice([10, 20, 60 if self.chart.startswith("redis") else 180])
+        bystanders = [random.randrange(100) for _ in range(random.choice([0, 0, 0, 1, 2]) * has_victim)]
+        # A rolling restart waits for each late pod in turn, and must still end before its timeout.
+        durations = {seconds: weight for seconds, weight in DURATIONS.items() if seconds * (len(bystanders) + 1) <= LONGEST_TOTAL_SECONDS}
         return replace(
             step,
             accident=accident,
             victim=random.randrange(1_000),
             hits_master=has_victim and (accident == "lost-copies" or random.random() < 0.5),
-            bystanders=[random.randrange(100) for _ in range(random.choice([0, 0, 0, 1, 2]) * has_victim)],
+            bystanders=bystanders,
             delay=0 if step.kind == "wait" or is_between else round(random.uniform(1, longest_delay), 1),
             is_between=is_between,
-            seconds=random.choices(list(DURATIONS), list(DURATIONS.values()))[0] * (accident in WITH_DURATION),
+            seconds=random.choices(list(durations), list(durations.values()))[0] * (accident in WITH_DURATION),
         )
 
     def one_of(self, names: list[str], probability: float) -> str:

@@ -19,9 +19,13 @@ CONSENT = ("*discard*", "*allowDataLoss*", "*force*", "*.onScaleIn", "*.onUninst
 # Fields that need another system, or an image that the test bed builds only on demand.
 EXTERNAL = ["alerts.*", "grafana*", "metrics.*", "*.metrics", "haproxy.*", "console.*", "proxy.*", "ingress.*", "outside.*", "zones.*"]
 EXTERNAL += ["replication.*", "takeover.*", "migration.*", "restore.*", "backup.destination.*", "backup.enabled", "*.source"]
+# Debian's Redis lacks the allocator for it.
+EXTERNAL += ["tuning.activeDefragmentation"]
 # Fields that change how the campaign itself reaches or observes the release, or that another kind of step sets.
 OWN = ["hook.*", "platform.*", "*.pod.*", "*.pullPolicy", "tls.*", "accessControl.*", "stopped", "enabled", "checkReplacements"]
 OWN += ["connectionSecret.*"]
+# At their smallest, these lock clients out or cause failovers, as the user has asked.
+NEVER_SMALLEST = ("*.maxClients", "*.nodeTimeoutMilliseconds", "*.downAfterMilliseconds", "*.memoryPercent", "*.directMemoryMegabytes")
 # The most that a small machine runs of anything that the model counts.
 MOST_MEMBERS = 4
 MOST_SHARDS = 8
@@ -64,7 +68,8 @@ class Field:
             found = [not now]
         elif isinstance(now, int):
             is_count = self.effect not in ("online", "restart", "rollout") or "replicas" in self.path.lower()
-            near = (now - 1, now + 1) if is_count else (now // 2, now * 2, schema.get("default"), schema.get("minimum", 0) + 1)
+            smallest = None if any(fnmatchcase(self.path, pattern) for pattern in NEVER_SMALLEST) else schema.get("minimum", 0) + 1
+            near = (now - 1, now + 1) if is_count else (now // 2, now * 2, schema.get("default"), smallest)
             most = MOST_SHARDS if self.path == "shards.count" else MOST_MEMBERS if is_count else schema.get("maximum", now * 2)
             found = [number for number in near if isinstance(number, int) and schema.get("minimum", 0) <= number <= most]
         elif match := re.fullmatch(r"(\d+)([MG])i", str(now)):

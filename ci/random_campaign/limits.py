@@ -55,11 +55,13 @@ def limits_of(step: Step, chart: str, old: Values, new: Values) -> set[Limit]:
         return {limit for limit, is_true in applies.items() if is_true}
     modes, copies = {persistence(values) for values in both}, [has_copies(chart, values) for values in both]
     # A master hands over when its pod is deleted, unless its replicas end too.
-    end_together = (step.kind in STOPS and bool(accident)) or (accident in DELETIONS and bool(step.bystanders)) or accident == "hand-edit"
+    end_together = accident == "hand-edit" or (accident in DELETIONS | VOLUME_LOSSES and (step.kind in STOPS or bool(step.bystanders)))
+    # Beside an idle release's only victim, a copy keeps running.
+    has_survivor = step.kind == "wait" and not step.bystanders and accident not in ("group-outage", "days-later", "hand-edit")
     applies = {
         UNREPLICATED_WRITES: any(copies) and (is_killed or accident == "partition" or end_together),
         UNSYNCED_WRITES: is_killed and any(values.get("persistence", {}).get("flush", "EverySecond") == "EverySecond" for values in both),
         UNSAVED_WRITES: is_killed and "Snapshots" in modes,
-        EVERYTHING: "None" in modes and (not all(copies) or step.kind in STOPS or accident in KILLS | DELETIONS),
+        EVERYTHING: "None" in modes and (not all(copies) or step.kind in STOPS or (accident in KILLS | DELETIONS and not has_survivor)),
     }
     return {limit for limit, is_true in applies.items() if is_true}

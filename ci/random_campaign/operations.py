@@ -133,6 +133,9 @@ class Operation:
             return
         if step.values and step.kind not in STOPS and may_be_applied and self.change(step.values, is_retry=True).code == 0:
             return
+        if not (may_be_applied or step.accident or subject.release.values.get("stopped")) and subject.status() == "deployed":
+            # The chart has refused the values before Helm stored a revision.
+            return
         good = merged(subject.release.values, {"stopped": False, **without_consent(subject.release.values)})
         if subject.deploy(good).code != 0:
             await_health(subject, may_repair=True)

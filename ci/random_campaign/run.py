@@ -28,7 +28,7 @@ from .operations import Operation
 from .people import OVERLAPS
 from .scene import Pod, Scene, name_of
 from .steps import Step, Values
-from .subject import Outcome, Subject
+from .subject import Identities, Outcome, Subject
 from .surroundings import denied_pods, has_warned_of_start, surrounded
 from .writes import writing
 
@@ -47,7 +47,7 @@ class Campaign:
     declarations: Declarations
     outcomes: Counter[tuple[str, str]] = field(default_factory=Counter)  # by the kind of step and how its command ended
     seconds: dict[str, float] = field(default_factory=dict)  # by the part of a step
-    has_hit: bool = False  # whether the last step's accident found a victim
+    was_disturbed: bool = False  # whether the last step's accident met its operation
     has_stale_queues: bool = False  # whether a replica that cannot delete topics keeps the queues of the load's topic
 
     def is_useful(self, change: Values) -> bool:
@@ -73,11 +73,11 @@ class Campaign:
             with self.timed("preparation"):
                 new = subject.rollback_target(step.target)[1] if step.kind == "rollback" else merged(release.values, step.values)
                 allowance = self.clients.prepare(limits_of(step, subject.shape.chart, release.values, new), new)
-                scene = Scene(subject, step, release.pods(), self.victim(step))
+                scene, before = Scene(subject, step, release.pods(), self.victim(step)), subject.identities()
                 if step.is_loaded and limits.EVERYTHING not in allowance.limits:
                     load.enter_context(writing(release, may_lose_newest=bool(allowance.limits & limits.NEWEST)))
             with self.timed("disturbed commands" if step.accident or step.surrounding else "undisturbed commands"):
-                operation, outcome = self.operate(scene, allowance)
+                operation, outcome = self.operate(scene, allowance, before)
             moment = time.monotonic()
             with self.timed("recovery"):
                 if step.accident in OVERLAPS:
@@ -92,6 +92,8 @@ class Campaign:
                 await_health(subject, may_repair=may_repair)
                 if step.accident == "days-later":
                     self.clients.let_expire(is_overdue=True)
+            # Only a server that has restarted may return empty.
+            allowance.caches *= bool(restarted(before, subject.identities()))
             with self.timed("the fast client's check"):
                 load.close()
         with self.timed("checks"):
@@ -109,22 +111,24 @@ class Campaign:
             servers = [pod for pod in servers if f" {pod['status']['podIP']}:" in addresses or f" {name_of(pod)}." in addresses]
         return servers[step.victim % len(servers)]
 
-    def operate(self, scene: Scene, allowance: Allowance) -> tuple[Operation, Outcome]:
+    def operate(self, scene: Scene, allowance: Allowance, before: Identities) -> tuple[Operation, Outcome]:
         """Runs a step's commands with its accident and its surrounding, and checks how they end."""
         subject, release, step = self.subject, self.subject.release, scene.step
-        before, preview = subject.identities(), subject.preview(step.values) if step.values and step.kind not in STOPS else None
-        start, began = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), time.monotonic()
+        preview = subject.preview(step.values) if step.values and step.kind not in STOPS else None
+        start = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         subject.forces_conflicts = False
         with surrounded(release, step.surrounding), self.accident(scene, allowance) as between:
             operation = Operation(subject, self.clients, step, between)
             outcome = operation.run()
         if limits.UNSAVED_WRITES in allowance.limits or step.is_between:
-            allowance.window = (began - IN_FLIGHT_SECONDS, allowance.window[1])
-        subject.forces_conflicts, self.has_hit = step.accident == "hand-edit", scene.has_hit
+            allowance.window = (allowance.prepared - IN_FLIGHT_SECONDS, allowance.window[1])
+        if not scene.has_hit:
+            allowance.limits -= limits.NEWEST
+        subject.forces_conflicts, self.was_disturbed = step.accident == "hand-edit", scene.has_disturbed
         release.trial.note(outcome.summary)
         end = "refused" if outcome.is_refusal else "failed" if outcome.code else "done"
         self.outcomes[step.kind, f"{end} with `midships upgrade`" if step.uses_command else end] += 1
-        if outcome.code and not (outcome.is_refusal or scene.has_hit or step.surrounding):
+        if outcome.code and not (outcome.is_refusal or scene.has_disturbed or step.surrounding):
             raise Failed(f"an undisturbed command failed: {outcome.text[-3000:]}")
         # A stop only warns of an obstacle that is not its own change, as docs/operate.md says.
         was_warned = operation.has_stopped and bool(step.surrounding) and has_warned_of_start(release, start)
@@ -132,25 +136,26 @@ class Campaign:
             release.trial.equal(denied_pods(release, start) & before.keys(), set(), "pods that were stopped and could not return")
             if outcome.is_refusal and not outcome.follows_success:
                 release.trial.equal(subject.identities(), before, f"pods and PVCs after a refusal ({outcome.summary})")
-        if outcome.code == 0 and preview and not step.accident:
+        if not (step.accident or step.surrounding):
+            release.trial.equal(crashed(before, subject.identities()), [], "pods whose containers restarted without an accident")
+        # Today's `midships change` says nothing about a released chart.
+        if outcome.code == 0 and preview and not (step.accident or subject.against):
             self.check_prediction(preview, before)
-        if not step.accident and step.kind not in STOPS:
-            # Only a server that has restarted may return empty.
-            allowance.caches *= subject.identities() != before
         return operation, outcome
 
     @contextmanager
     def accident(self, scene: Scene, allowance: Allowance) -> Iterator[Callable[[], None]]:
         """Lets the step's accident happen during the block. Yields what to call before the last of several commands."""
-        step, release, began = scene.step, scene.release, [time.monotonic()]
+        step, release, began, ended = scene.step, scene.release, [time.monotonic()], list[float]()
 
         def strike() -> None:
             # The delay begins with Helm's revision. Otherwise, most accidents would meet only the previews.
             pending = "owner=helm,status=pending-upgrade"
             while step.uses_command and not scene.has_ended.wait(0.5) and not release.bed.api.list("secrets", release.namespace, pending):
                 pass
-            scene.has_ended.wait(step.delay)
+            scene.is_late = scene.has_ended.wait(step.delay) and step.kind != "wait"
             begin()
+            ended.append(time.monotonic())
 
         def begin() -> None:
             began[0] = time.monotonic()
@@ -172,20 +177,19 @@ class Campaign:
                 scene.has_ended.set()
             if striking:
                 striking.result()
-        allowance.window = (began[0] - IN_FLIGHT_SECONDS, time.monotonic() + DEMOTION_SECONDS)
+        allowance.window = (began[0] - IN_FLIGHT_SECONDS, min([*ended, time.monotonic()]) + DEMOTION_SECONDS)
 
-    def check_prediction(self, preview: dict[str, Any], before: dict[str, object]) -> None:
+    def check_prediction(self, preview: dict[str, Any], before: Identities) -> None:
         """Expects that servers restarted exactly if `midships change` said so. Other operations than a volume's growth may do either."""
-        after = self.subject.identities()
-        restarted = sorted(name for name in before.keys() & after.keys() if before[name] != after[name])
+        pods = restarted(before, self.subject.identities())
         effects = {one["effect"] for one in preview["changes"]}
         if "refused" in effects:
             raise Failed(f"a change succeeded that `midships change` calls refused: {preview['changes']}")
         if set(preview["operations"]) - {"grow_volumes"}:
             return
         is_resized = self.subject.release.values.get("server", {}).get("resizeInPlace")
-        if bool(restarted) != bool(effects & {"restart", "rollout"}) and (restarted or not is_resized):
-            raise Failed(f"`midships change` predicted {sorted(effects)}, but the restarted pods are {restarted}")
+        if bool(pods) != bool(effects & {"restart", "rollout"}) and (pods or not is_resized):
+            raise Failed(f"`midships change` predicted {sorted(effects)}, but the restarted pods are {pods}")
 
     def finish(self) -> None:
         """Expects that clients can continue, and that the servers are configured like those of a fresh install."""
@@ -193,6 +197,17 @@ class Campaign:
         own = settings.of_release(self.subject.release)
         with self.subject.second() as second:
             self.subject.release.trial.equal(own, settings.of_release(second.release), "settings, compared with a fresh install")
+
+
+def restarted(before: Identities, after: Identities) -> list[str]:
+    """The pods and PVCs that were replaced, and the pods with a restarted container."""
+    return sorted(name for name in before.keys() & after.keys() if before[name] != after[name])
+
+
+def crashed(before: Identities, after: Identities) -> list[str]:
+    """The pods with a restarted container."""
+    restarts = dict(before.values())
+    return sorted(name for name, (uid, count) in after.items() if count > restarts.get(uid, 0))
 
 
 @contextmanager

@@ -36,6 +36,12 @@ class Scene:
     victim: Pod
     has_ended: Event = field(default_factory=Event)  # set once the step's commands have returned
     has_hit: bool = False  # whether the accident has found a victim
+    is_late: bool = False  # whether it began after the step's commands had returned
+
+    @property
+    def has_disturbed(self) -> bool:
+        """Whether the accident has met the operation."""
+        return self.has_hit and not self.is_late
 
     @property
     def release(self) -> ChartRelease:

@@ -22,6 +22,7 @@ VERSIONS = {
 QUEUES = ["orders", "payments"]
 # The topic and consumer group of the stock client.
 SHOP = "shop-go"
+SHOP_QUEUES = 2
 # The largest are what two cores can serve beside the test bed.
 SIZES = {"redis": [0, 5_000, 50_000], "rabbitmq": [0, 0, 20, 200], "4.9.7": [0, 0, 300], "5.4.0": [0, 0, 400, 3_000]}
 
@@ -58,7 +59,7 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
 
 def for_stock_client(chart: str) -> Values:
     """The values that the stock client needs."""
-    declarations = {"topics": [{"name": SHOP, "queues": 2}], "consumerGroups": [{"name": SHOP}]} if chart == "rocketmq" else {}
+    declarations = {"topics": [{"name": SHOP, "queues": SHOP_QUEUES}], "consumerGroups": [{"name": SHOP}]} if chart == "rocketmq" else {}
     return {"connectionSecret": {"enabled": True}, **declarations}
 
 

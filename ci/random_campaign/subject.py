@@ -30,7 +30,12 @@ from .fields import without_consent
 from .shapes import for_stock_client
 from .steps import Shape, Values
 
+# The UID and the container restarts of each pod and PVC, by name.
+Identities = dict[str, tuple[str, int]]
+
 TIMEOUT = "10m"
+# Helm deletes older revisions, also when a rollback adds one.
+KEPT_REVISIONS = 9
 COMMAND_SECONDS = 900
 INTERNAL_ERROR = 70
 REFUSALS = ("Refused", "execution error", "values don't meet", "the upgrade is refused")
@@ -208,7 +213,7 @@ class Subject:
     def rollback_target(self, choice: int) -> tuple[int, Values]:
         """One of the last revisions that served, and had no consent to a loss."""
         serving = [(revision, values) for revision, values in self.history if not (values.get("stopped") or without_consent(values))]
-        earlier = serving[:-1][-3:] or serving
+        earlier = [it for it in serving[:-1][-3:] if it[0] > self.history[-1][0] - KEPT_REVISIONS] or serving[-1:]
         return earlier[choice % len(earlier)]
 
     def roll_back(self, revision: int, values: Values) -> Outcome:
@@ -228,10 +233,13 @@ class Subject:
 
     def unlock(self) -> None:
         """Unlocks the release if a killed Helm or a failed rollback has left it pending."""
-        if self.shape.deployer == "argo":
-            return
-        if json.loads(self.release.helm("status", "--output", "json").stdout)["info"]["status"].startswith("pending"):
+        if self.status().startswith("pending"):
             self.release.unlock()
+
+    def status(self) -> str:
+        """The status of the newest revision, or the empty string if Helm has none."""
+        result = self.release.helm("status", "--output", "json")
+        return "" if result.returncode else str(json.loads(result.stdout)["info"]["status"])
 
     def _record(self, outcome: Outcome, previous: Values) -> Outcome:
         if outcome.code == 0:
@@ -279,8 +287,8 @@ class Subject:
         pods = self.servers()
         return pods[choice % len(pods)]
 
-    def identities(self) -> dict[str, object]:
-        """The UID and the restarts of each server, and the UID of each PVC."""
+    def identities(self) -> Identities:
+        """The release's pods and PVCs."""
         release = self.release
         claims = release.bed.api.list("persistentvolumeclaims", release.namespace, f"midships/cluster={release.full_name}")
-        return {**lives(release.pods()), **{claim["metadata"]["name"]: claim["metadata"]["uid"] for claim in claims}}
+        return lives([*release.pods(), *claims])

@@ -43,3 +43,12 @@ class Limits(unittest.TestCase):
     def test_a_replicated_cache_survives_a_rolling_restart(self):
         self.assertEqual(of_redis(Step("restart"), "redis-sentinel", mode="None"), set())
         self.assertEqual(of_redis(Step("restart"), mode="None"), {EVERYTHING})
+
+    def test_a_replicated_cache_survives_one_victim(self):
+        for accident in ("killed-server", "deleted-pod", "hung-server", "lost-volume"):
+            self.assertNotIn(EVERYTHING, of_redis(Step("wait", accident=accident), "redis-sentinel", mode="None"))
+            self.assertIn(EVERYTHING, of_redis(Step("wait", accident=accident, bystanders=[1]), "redis-sentinel", mode="None"))
+
+    def test_a_clean_stop_loses_nothing(self):
+        for accident in ("killed-helm", "killed-job", "days-later"):
+            self.assertEqual(of_redis(Step("stop-and-start", accident=accident, is_between=True), "redis-sentinel"), set())

@@ -16,6 +16,9 @@ from scenarios.release import Release
 from .access import secret
 from .shapes import QUEUES
 
+# Any number of broker groups up to four shares these evenly.
+LOAD_QUEUES = 12
+
 
 def redis_target(release: RedisRelease) -> Target:
     """Where the writer finds the servers, with TLS if they have it."""
@@ -43,7 +46,7 @@ def writing(release: ChartRelease, *, may_lose_newest: bool) -> Iterator[None]:
         messages.await_progress()
         messages.verify()
     elif isinstance(release, Release) and not may_lose_newest:
-        load = Load(release, watched=1, rate=50)
+        load = Load(release, watched=1, queues=LOAD_QUEUES, rate=50)
         yield
         load.finish(send_errors=None, least=load.acknowledged() + 100)
         load.remove()

@@ -72,7 +72,7 @@ class Load:
         self._known = known
         self._create(watched, node, groups, f"{more} " if prepare else None, options)
         self._lines = self._api.follow(release.namespace, POD)
-        until("the load has 500 acknowledged messages", lambda: self.acknowledged() >= 500, 120)
+        until("the load has its first acknowledged messages", lambda: self.acknowledged() >= 500 * rate // RATE, 120)
         self.trial.note("the load runs")
 
     def _create(self, watched: int, node: str, groups: str, prepare: str | None, options: str) -> None:
