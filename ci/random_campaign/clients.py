@@ -12,13 +12,13 @@ from judges.judge import MANY, MARKS, Judge, eventually
 from judges.rocketmq_client import ORDERS, RocketMQ
 from scenarios.chart_release import ChartRelease
 from scenarios.judging import LOAD_NAMES, UNREPLICATED, expect_none, judge_of, rabbitmq_client, redis_client
-from scenarios.kubernetes import ready
 from scenarios.rabbitmq_release import RabbitMQ
 from scenarios.redis_release import RedisRelease
 from scenarios.trial import Failed, until
 
 from . import limits
 from .limits import Limit
+from .scene import is_up
 from .shapes import QUEUES, SHOP, SHOP_QUEUES
 from .steps import Shape, Values
 from .stock_client import StockClient, stock_client
@@ -166,7 +166,7 @@ class Clients:
         """Waits until all servers are back after an accident, and the stock client has had time to write to them."""
 
         def are_up() -> bool:
-            return all(ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in self.release.pods())
+            return all(map(is_up, self.release.pods()))
 
         eventually(lambda: not are_up(), 10)
         until("the servers are back", are_up, 400)

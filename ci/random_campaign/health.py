@@ -12,10 +12,10 @@ from typing import Any
 from judges.rocketmq_client import DELETED, RocketMQ
 from scenarios.bed import command_result
 from scenarios.judging import judge_of
-from scenarios.kubernetes import ready
 from scenarios.trial import Failed
 
 from .limits import REINDEXED_TOPIC
+from .scene import is_up
 from .subject import COMMAND_SECONDS, Subject, checked
 
 # The judge's idle data and a small cluster cause these. Accidents and stops leave the last two for a while.
@@ -36,11 +36,11 @@ def is_pausing(subject: Subject) -> bool:
 
 
 def complaints(subject: Subject, *, is_impatient: bool) -> list[dict[str, Any]]:
-    """The findings that remain after a while. A pod that is not ready counts even if `doctor` does not report it."""
+    """The findings that remain after a while. A pod that is not up counts even if `doctor` does not report it."""
     start = time.monotonic()
     while True:
         found = [finding for finding in subject.findings() if finding["id"] not in HARMLESS]
-        found += [{"id": "unreported", "evidence": pod["metadata"]["name"]} for pod in subject.release.pods() if not ready(pod)]
+        found += [{"id": "unreported", "evidence": pod["metadata"]["name"]} for pod in subject.release.pods() if not is_up(pod)]
         patience = IMPATIENCE_SECONDS if is_impatient and any(finding.get("isFix") for finding in found) else PATIENCE_SECONDS
         is_late = time.monotonic() > start + patience
         if not found or (is_late and not ({it["id"] for it in found} == {"recording-behind"} and is_pausing(subject))):

@@ -8,6 +8,7 @@ from threading import Event
 from typing import Any
 
 from scenarios.chart_release import ChartRelease
+from scenarios.kubernetes import ready
 
 from .steps import Step
 from .subject import Subject
@@ -18,6 +19,11 @@ Pod = dict[str, Any]
 def name_of(pod: Pod) -> str:
     """A pod's name."""
     return str(pod["metadata"]["name"])
+
+
+def is_up(pod: Pod) -> bool:
+    """Whether a pod is ready, and not terminating."""
+    return ready(pod) and "deletionTimestamp" not in pod["metadata"]
 
 
 def group_of(pod: Pod) -> str:
