@@ -15,9 +15,10 @@ from scenarios.stock_clients import RESUME_SECONDS, Application, Applications, r
 
 from .access import CERTIFICATES, secret
 
-# The connection Secret of a released chart lacks these lists.
-WITH_LISTS = """export ROCKETMQ_nameServerUrls="${ROCKETMQ_nameServerUrls:-http://$(echo "$ROCKETMQ_uri" | sed 's,;,;http://,g')}"
+# The connection Secret of a released chart lacks these keys.
+WITH_NEW_KEYS = """export ROCKETMQ_nameServerUrls="${ROCKETMQ_nameServerUrls:-http://$(echo "$ROCKETMQ_uri" | sed 's,;,;http://,g')}"
 export REDIS_sentinels="${REDIS_sentinels:-$REDIS_host:$REDIS_port}"
+case "${REDIS_uri:-}" in rediss*) export REDIS_tls="${REDIS_tls:-true}" ;; esac
 exec "$0" "$@"
 """
 
@@ -60,7 +61,7 @@ def stock_client(release: ChartRelease) -> Iterator[StockClient]:
     """Runs the client, which trusts each CA that a step may choose."""
     family, is_redis = release.chart_name.partition("-")[0], isinstance(release, RedisRelease)
     topology = [release.target().mode] if isinstance(release, RedisRelease) else []
-    command = ("sh", "-c", WITH_LISTS, *examples.go(f"{family}/go"), *topology)
+    command = ("sh", "-c", WITH_NEW_KEYS, *examples.go(f"{family}/go"), *topology)
     application = Application(f"{family}-go", command, consumes=not is_redis)
     authorities = "".join(secret(release, name)["ca.crt"] for name in CERTIFICATES)
     with running(release, f"{family.upper()}_", [application], authorities) as applications:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import subprocess
 import tempfile
 import time
@@ -61,6 +62,9 @@ class Application:
             until("the sync is ready to be terminated", lambda: driver.poll() is not None or terminate(), SYNC_SECONDS, every=1)
             driver.terminate()
         result, errors = driver.communicate(timeout=SYNC_SECONDS)
+        if terminate and driver.returncode == -signal.SIGTERM:
+            self.status = {"Phase": "Failed", "Message": "terminated before it began", "Resources": []}
+            return
         self.release.trial.equal(driver.returncode, 0, f"exit code of the sync driver ({errors[-2000:]})")
         self.status = json.loads(result)
 
