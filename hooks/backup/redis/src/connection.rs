@@ -43,7 +43,15 @@ struct Socket(Box<dyn Transport>, Duration);
 
 impl Read for Socket {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        block_on(self.1, self.0.read(buffer))
+        match block_on(self.1, self.0.read(buffer)) {
+            // Redis 8 sends a snapshot from a child process, and then ends TLS with the parent's outdated state. That record is
+            // invalid, but the records before it are authentic, and may be waiting in the TLS buffer.
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                let rest = block_on(Duration::ZERO, self.0.read(buffer));
+                rest.ok().filter(|count| *count > 0).ok_or(error)
+            }
+            read => read,
+        }
     }
 }
 
