@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::jiff::{Timestamp, Unit};
+use kube::ResourceExt;
 use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
 
 use crate::client::Client;
@@ -30,6 +31,11 @@ mod key {
     /// The time of the last write, by the writer's clock.
     pub(super) const RENEWAL: &str = "renewTime";
 }
+
+/// The mark of the time at which a post-upgrade Job last succeeded, in Unix milliseconds. It is
+/// stored as an annotation, because listing releases reads only object metadata.
+#[doc(hidden)]
+pub const UPGRADE_FINISHED: &str = "midships/upgrade-finished";
 
 type ConfigMapData = BTreeMap<String, String>;
 
@@ -113,7 +119,10 @@ impl CachedConfigMap {
         }
         let mut next = seen.clone();
         next.metadata.managed_fields = None;
-        next.data = Some(data(&known.data).map_err(|error| error.store_fault())?);
+        let mut data = data(&known.data).map_err(|error| error.store_fault())?;
+        next.annotations_mut()
+            .extend(data.remove_entry(UPGRADE_FINISHED));
+        next.data = Some(data);
         let written = client
             .resources()
             .replace(&self.name, &next)

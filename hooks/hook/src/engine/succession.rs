@@ -6,6 +6,7 @@
 //! Jobs even after Helm has deleted it. If the pre-upgrade Job is refused, the older Jobs continue.
 
 use midships_actions::checks::UPGRADE_STARTED;
+use midships_client_kubernetes::store::UPGRADE_FINISHED;
 use midships_client_kubernetes::{Client, Error, Store};
 use midships_engine::step::Moment;
 use midships_engine::world::{LeaseRecord, Priority};
@@ -250,6 +251,7 @@ impl JobRank {
     ) -> Vec<(&'static str, String)> {
         let is_pre_upgrade = self.trigger == JobTrigger::PreUpgrade;
         let announces_apply = is_pre_upgrade && has_succeeded;
+        let ends_upgrade = self.trigger == JobTrigger::PostUpgrade && has_succeeded;
         let marks = [
             (YIELDING_EPOCH, Some(epoch.to_string())),
             (
@@ -261,6 +263,7 @@ impl JobRank {
                 is_pre_upgrade.then(|| self.created.to_string()),
             ),
             (UPGRADE_PREPARED, announces_apply.then(|| now.to_string())),
+            (UPGRADE_FINISHED, ends_upgrade.then(|| now.to_string())),
             (
                 REPLACED_VALUES,
                 self.replaces.clone().filter(|_| announces_apply),

@@ -12,6 +12,7 @@ use midships_client_kubernetes::degradation;
 use midships_client_kubernetes::job::manual::{action_of, is_repair};
 use midships_client_kubernetes::place::APPLIED;
 use midships_client_kubernetes::resources::AS_METADATA;
+use midships_client_kubernetes::store::UPGRADE_FINISHED;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -147,7 +148,10 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
             .iter()
             .all(Option::is_some)
             .then(|| ready_counts(tables.into_iter().flatten()));
-        let jobs = value_or_record("Jobs", jobs, &mut unknown).map(|jobs| job_findings(&jobs));
+        let jobs = value_or_record("Jobs", jobs, &mut unknown).map(|mut jobs| {
+            jobs.retain(|job| !is_outdated_failure(job, maps.iter().map(|map| &map.metadata)));
+            job_findings(&jobs)
+        });
         let degraded: BTreeSet<_> = maps
             .iter()
             .map(|map| &map.metadata)
@@ -343,6 +347,37 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<FindingKind>
         .then_some(FindingKind::OperationFailed)
 }
 
+/// Whether a Job failed before the last successful upgrade or rollback of its release. Helm deletes the successful Job, so the evidence
+/// is in the metadata of the hook's ConfigMaps.
+pub(crate) fn is_outdated_failure<'a>(
+    job: &Job,
+    maps: impl Iterator<Item = &'a ObjectMeta>,
+) -> bool {
+    let Some(failed) = failure_time(job) else {
+        return false;
+    };
+    maps.filter(|map| {
+        map.namespace == job.metadata.namespace
+            && labelled(map, CLUSTER) == labelled(&job.metadata, CLUSTER)
+    })
+    .filter_map(|map| {
+        map.annotations
+            .as_ref()?
+            .get(UPGRADE_FINISHED)?
+            .parse()
+            .ok()
+    })
+    .any(|finished: i64| finished > failed)
+}
+
+/// When the Job failed, in Unix milliseconds.
+fn failure_time(job: &Job) -> Option<i64> {
+    let conditions = job.status.as_ref()?.conditions.iter().flatten();
+    let times = conditions.filter_map(|it| it.last_transition_time.as_ref());
+    let last = times.map(|time| time.0.as_millisecond()).max();
+    last.filter(|_| state_of(job) == JobState::Failed)
+}
+
 fn job_name(job: &Job) -> &str {
     job.metadata.name.as_deref().unwrap_or_default()
 }
@@ -392,6 +427,25 @@ mod tests {
             );
         }
         assert_eq!(job_finding("r", &[&job(1, "rebuild", "Failed")]), None);
+    }
+
+    #[test]
+    fn a_failure_counts_until_a_later_upgrade_of_the_same_release() {
+        let metadata = |release: &str| json!({"namespace": "shop", "labels": {CLUSTER: release}});
+        let condition = json!({"type": "Failed", "status": "True", "lastTransitionTime": "1970-01-01T00:01:00Z"});
+        let job = json!({"metadata": metadata("carts"), "status": {"conditions": [condition]}});
+        let job: Job = serde_json::from_value(job).unwrap();
+        for (release, finished, expected) in [
+            ("carts", "61000", true),
+            ("carts", "59000", false),
+            ("carts", "", false),
+            ("orders", "61000", false),
+        ] {
+            let mut map = metadata(release);
+            map["annotations"] = json!({UPGRADE_FINISHED: finished});
+            let map: ObjectMeta = serde_json::from_value(map).unwrap();
+            assert_eq!(is_outdated_failure(&job, [&map].into_iter()), expected);
+        }
     }
 
     #[test]

@@ -13,7 +13,7 @@ use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, PLAN, state_of};
 use crate::families;
 use crate::operations::{self, Operations};
-use crate::releases::job_finding;
+use crate::releases::{is_outdated_failure, job_finding};
 
 /// The annotation that the hook puts on a pod when it skips the pod's restart, because only the
 /// chart version changed.
@@ -25,7 +25,11 @@ pub(super) fn examine(seen: &ReleaseSnapshot, found: &mut Diagnosis) -> bool {
     let is_operation = |job: &&Job| {
         !job.name_any().ends_with(PLAN) && BackupAction::of_job(full_name, job).is_none()
     };
-    let jobs: Vec<_> = seen.jobs.iter().filter(is_operation).collect();
+    let is_current =
+        |job: &&Job| !is_outdated_failure(job, seen.maps.iter().map(|map| &map.metadata));
+    let jobs: Vec<_> = (seen.jobs.iter().filter(is_operation))
+        .filter(is_current)
+        .collect();
     let newest = |state| {
         jobs.iter()
             .filter(|job| state_of(job) == state)
