@@ -131,7 +131,28 @@ read_certificate() {
   fi
 }
 
-# Forgets those who have left, while all is well. It then knows nobody but the master for some seconds, so Sentinels do it in turn.
+# Sleeps between two rounds, and then notes whether the Sentinel process is running or runnable. A healthy one nearly always sleeps.
+sentinel_process=$PPID busy=0 least_busy=8
+rest() {
+  sleep 5
+  read -r _ _ process_state _ 2>/dev/null <"/proc/$sentinel_process/stat" || process_state=
+  if [ "$process_state" = R ]; then
+    busy=$((busy + 1))
+  elif [ $((busy -= 3)) -le -3 ]; then
+    busy=0 least_busy=8
+  elif [ "$busy" -lt 0 ]; then
+    busy=0
+  fi
+}
+
+# Whether the Sentinel is in a busy loop (redis/redis#9956). If a connection attempt is rejected, as for a Service without endpoints, and
+# then succeeds, its socket reports an error that Sentinel never reads. Only a new connection ends that.
+is_spinning() {
+  [ "$busy" -ge "$least_busy" ]
+}
+
+# Forgets those who have left, and ends a busy loop, while all is well. It then knows nobody but the master for some seconds, so Sentinels
+# do it in turn.
 forget() {
   if ! has_turn || ! is_well; then
     return
@@ -140,12 +161,18 @@ forget() {
   ask_itself >"$looked/replicas-known"
   printf 'sentinel sentinels %s\n' "$master_name" >"$looked/question"
   ask_itself >"$looked/sentinels-known"
-  if ! remembers_others "$looked/replicas-known" "$(servers)" && ! remembers_others "$looked/sentinels-known" "$(sentinels)"; then
-    return
+  if is_spinning; then
+    purpose='reconnect: the Sentinel is in a busy loop'
+  elif remembers_others "$looked/replicas-known" "$(servers)" || remembers_others "$looked/sentinels-known" "$(sentinels)"; then
+    purpose='forget removed pods'
+  else
+    return 0
   fi
   # A failover that has begun since it looked would be forgotten half way, and with it who the new master is.
   if ask sentinel master "$master_name" | is_at_rest; then
-    echo 'running SENTINEL RESET to forget removed pods'
+    echo "running SENTINEL RESET to $purpose"
+    # If clients are what keeps it busy, resets become rare.
+    ! is_spinning || least_busy=$((least_busy * 4)) busy=0
     printf 'sentinel reset %s\n' "$master_name" | tell
   fi
 }
@@ -278,8 +305,8 @@ is_still_well() {
 idle() {
   last_command=ping rounds=0
   [ -z "${REDISCLI_AUTH:-}" ] || last_command="auth $(quoted_password)"
-  while [ $((rounds += 1)) -le 720 ] && is_still_well; do
-    sleep 5
+  while [ $((rounds += 1)) -le 720 ] && ! is_spinning && is_still_well; do
+    rest
   done
   disconnect
 }
@@ -313,6 +340,6 @@ while [ "$misses" -lt "$most_misses" ]; do
     reconnect
     forget
     ! is_well || was_well=yes
-    sleep 5
+    rest
   fi
 done

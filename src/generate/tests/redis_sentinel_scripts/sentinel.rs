@@ -121,6 +121,30 @@ fn a_sentinel_forgets_pods_that_are_gone_unless_another_master_is_being_made() {
     assert_eq!(does("s7", gone, &failover), "");
 }
 
+#[test]
+fn a_sentinel_in_a_busy_loop_reconnects_ever_more_rarely() {
+    let pod = Pod::new();
+    for sentinel in ["w1", "w2"] {
+        pod.sentinel(sentinel, Some(("s1", 3)));
+    }
+    pod.has("127/sentinel", &thought("master"));
+    pod.has("127/sentinel master mymaster", &thought("master"));
+    for (process, rounds, resets) in [
+        ("sleep 60", 12, 0),
+        ("yes", 7, 0),
+        ("yes", 12, 1),
+        ("yes", 45, 2),
+    ] {
+        let program = format!(
+            "{process} >/dev/null & sentinel_process=$!; trap 'kill $sentinel_process' EXIT
+            sleep 0.2; sleep() {{ true; }}; has_turn() {{ true; }}
+            for round in $(seq {rounds}); do rest; ! is_spinning || forget; done"
+        );
+        let expected = "127 sentinel reset mymaster\n".repeat(resets);
+        assert_eq!(pod.watches(&program), expected, "{process} {rounds}");
+    }
+}
+
 /// Whether the watcher of `w0`, which last saw the master `s1`, skips its full round.
 fn skips_round(pod: &Pod) -> bool {
     let program = "its_master=s1.s1-pods.domain read= REDISCLI_AUTH=current
