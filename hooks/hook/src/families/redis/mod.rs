@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn each_chart_has_its_own_server_addresses() {
+    fn each_chart_has_its_own_server_addresses_and_peers() {
         for (chart, values, address) in [
             (
                 "redis",
@@ -163,6 +163,9 @@ mod tests {
                 .next()
                 .map(|server| server.address.as_str());
             assert_eq!(first, Some(address));
+            for server in desired.servers() {
+                assert_eq!(stopping::is_alone(&desired, server), chart == "redis");
+            }
         }
     }
 }

@@ -173,7 +173,10 @@ impl Release for Desired {
             |it: &&Server| !self.is_standby() && pods.is_none_or(|pods| pods.contains(&it.pod));
         if let Ok(client) = credentials::client(access) {
             let servers = stopping::persistent(self).filter(is_meant);
-            let saves = servers.map(|server| stopping::save(&client, server, pods.is_none()));
+            let saves = servers.map(|server| {
+                let has_no_running_peer = pods.is_none() || stopping::is_alone(self, server);
+                stopping::save(&client, server, has_no_running_peer)
+            });
             let _ = block_on(join_all(saves));
         }
     }

@@ -71,18 +71,24 @@ pub async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -
 
 /// Whether the server has to save a snapshot now, to prove that it would keep its data. If the save
 /// during its shutdown failed, it would be too late to cancel the stop.
-fn needs_save(info: &Information, is_whole_release: bool) -> bool {
-    let is_only_copy = is_whole_release
+fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
+    let is_only_copy = has_no_running_peer
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
     let has_changes = info.value("rdb_changes_since_last_save") != Some(0_u64);
     info.truth("aof_enabled") == Some(false)
         && (StopRisk::of_redis(info).is_some() || (is_only_copy && has_changes))
 }
 
+/// Whether the server's shard has no other server. Its number of replicas cannot tell, because that
+/// includes a recorder, a standby and the target of a takeover.
+pub fn is_alone(desired: &Desired, server: &Server) -> bool {
+    (desired.shards.iter()).any(|shard| matches!(&shard.servers[..], [it] if it.pod == server.pod))
+}
+
 /// Saves a snapshot where that is needed, and waits for it. [`risk`] reports a failure.
-pub async fn save(client: &Client, server: &Server, is_whole_release: bool) -> Option<()> {
+pub async fn save(client: &Client, server: &Server, has_no_running_peer: bool) -> Option<()> {
     let info = information(client, server, "default").await.ok()?;
-    needs_save(&info, is_whole_release).then_some(())?;
+    needs_save(&info, has_no_running_peer).then_some(())?;
     // An error means that a save is running already, or that the server has recorded the failure.
     let _ = (client.connect(&server.address).await.ok()?)
         .ask(&["BGSAVE"])
@@ -183,7 +189,7 @@ mod tests {
     #[test]
     fn a_snapshot_is_taken_of_an_only_copy_and_after_a_failure() {
         let changed = "aof_enabled:0 rdb_changes_since_last_save:1 role:master";
-        for (fields, is_whole_release, expected) in [
+        for (fields, has_no_running_peer, expected) in [
             (format!("{changed} connected_slaves:0"), false, true),
             (format!("{changed} connected_slaves:1"), false, false),
             (format!("{changed} connected_slaves:1"), true, true),
@@ -191,7 +197,7 @@ mod tests {
             (changed.replace("enabled:0", "enabled:1"), true, false),
             (changed.replace("save:1", "save:0"), true, false),
         ] {
-            let is_needed = needs_save(&info(&fields), is_whole_release);
+            let is_needed = needs_save(&info(&fields), has_no_running_peer);
             assert_eq!(is_needed, expected, "{fields}");
         }
     }
