@@ -259,8 +259,8 @@ class Subject:
 
     def command(self, verb: str, *words: str) -> Outcome:
         """Runs a command for the release."""
-        # Argo CD's label tracking replaces the release's name on its objects.
-        name = self.release.full_name if self.shape.deployer == "argo" else self.release.name
+        # Older hooks find a release only by its labels, in which Argo CD replaces the name.
+        name = self.release.full_name if self.shape.deployer == "argo" and self.against else self.release.name
         return self.run(*verb.split(), name, *words, "-n", self.release.namespace)
 
     def findings(self) -> list[dict[str, Any]]:

@@ -7,7 +7,7 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use axum::extract::{Path as Segments, RawQuery, Request, State, WebSocketUpgrade};
+use axum::extract::{Path as Segments, Query, RawQuery, Request, State, WebSocketUpgrade};
 use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
@@ -92,9 +92,16 @@ fn objects(kind: &str) -> Vec<Value> {
     }
 }
 
-async fn list(Segments(path): Segments<BTreeMap<String, String>>) -> Json<Value> {
+/// No object has the release's name in its labels, as under Argo CD's label tracking.
+async fn list(
+    Segments(path): Segments<BTreeMap<String, String>>,
+    Query(query): Query<BTreeMap<String, String>>,
+) -> Json<Value> {
     assert_ne!(path["kind"], "secrets", "a list includes Helm's Secrets");
-    Json(json!({"metadata": {}, "items": objects(&path["kind"])}))
+    let selector = query.get("labelSelector").map_or("", String::as_str);
+    let mut items = objects(&path["kind"]);
+    items.retain(|_| !selector.ends_with("=shop") && !selector.ends_with("=shop-2"));
+    Json(json!({"metadata": {}, "items": items}))
 }
 
 async fn one(Segments((kind, name)): Segments<(String, String)>) -> Response {
@@ -215,6 +222,14 @@ fn assert_clean(name: &str, text: &str) {
     ] {
         assert!(!text.contains(planted), "{name} contains {planted}: {text}");
     }
+}
+
+#[tokio::test]
+async fn a_release_is_found_only_by_its_recorded_name() {
+    let workstation = Workstation::new(&[]).await;
+    workstation.report().await;
+    let text = workstation.run("report shop-2 --to other.tar.gz", 1).await;
+    assert!(text.contains("no journal found"), "{text}");
 }
 
 #[tokio::test]

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use k8s_openapi::api::core::v1 as core;
+use midships_client_kubernetes::objects::ConfigMap;
+use midships_client_kubernetes::place::{OF_HOOKS, input_of};
 use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
@@ -49,6 +52,9 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
     if maps.is_empty() {
         maps = client.config_maps_of_cluster(release).await?;
     }
+    if maps.is_empty() {
+        maps = by_recorded_name(client, release).await?;
+    }
     // A release whose journal was deleted is found by its lease, so that `doctor` can say so.
     let names: BTreeSet<_> = maps
         .iter()
@@ -60,6 +66,22 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
         .filter(|name| selected.is_empty() || *name == selected)
         .collect();
     Ok(names.into_iter().map(str::to_owned).collect())
+}
+
+/// The ConfigMaps of the clusters that were rendered with this release name. Argo CD's label tracking
+/// replaces that name in their labels, but every message prints it.
+async fn by_recorded_name(client: &Client, release: &str) -> Result<Vec<ConfigMap>, Error> {
+    let all = client.resources::<core::ConfigMap>().list(OF_HOOKS).await?;
+    let inputs = all.iter().filter_map(|map| input_of(map).ok());
+    let clusters: BTreeSet<_> = inputs
+        .filter(|input| input.desired.release == release)
+        .map(|input| input.desired.full_name)
+        .collect();
+    let mut maps = Vec::new();
+    for full_name in clusters {
+        maps.extend(client.config_maps_of_cluster(&full_name).await?);
+    }
+    Ok(maps)
 }
 
 /// Removes the names of manually started topic transfers from a list of clusters. Such a transfer
@@ -94,7 +116,7 @@ pub async fn read(
 /// The error message for a release that was not found.
 pub fn absent(release: &str) -> String {
     format!(
-        "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces --deployed --failed --pending`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`. Under Argo CD, try the name of the Application"
+        "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces --deployed --failed --pending`. If its install was refused, read the log of its failed Job. If it is pending and no Helm command is running, run `unlock`"
     )
 }
 
