@@ -36,6 +36,8 @@ from .writes import writing
 IN_FLIGHT_SECONDS = 3
 # The longest time for which an old master still accepts writes after a failover.
 DEMOTION_SECONDS = 20
+# The share of refused steps above which no change is drawn that `midships change` calls refused.
+MOST_REFUSED = 0.1
 
 
 @dataclass
@@ -56,7 +58,10 @@ class Campaign:
         if memory.get("percent") == 1 and memory.get("policy", "noeviction") != "noeviction":
             return False
         preview = self.subject.preview(change)
-        return preview is not None and any(one["effect"] != "nothing" for one in preview["changes"])
+        effects = {one["effect"] for one in preview["changes"]} if preview else set()
+        refusals = sum(count for (_, end), count in self.outcomes.items() if end.startswith("refused"))
+        # A refusal ends before most accidents begin, so its pairs stay unmet and would be drawn again and again.
+        return bool(effects - {"nothing"}) and ("refused" not in effects or refusals <= self.outcomes.total() * MOST_REFUSED)
 
     @contextmanager
     def timed(self, part: str) -> Iterator[None]:
