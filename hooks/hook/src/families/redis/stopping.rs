@@ -89,17 +89,21 @@ pub fn is_alone(desired: &Desired, server: &Server) -> bool {
 pub async fn save(client: &Client, server: &Server, has_no_running_peer: bool) -> Option<()> {
     let info = information(client, server, "default").await.ok()?;
     needs_save(&info, has_no_running_peer).then_some(())?;
-    // An error means that a save is running already, or that the server has recorded the failure.
-    let _ = (client.connect(&server.address).await.ok()?)
-        .ask(&["BGSAVE"])
-        .await;
-    let started = Instant::now();
+    let (started, mut has_tried) = (Instant::now(), false);
     for poll in 0.. {
         if poll % REPORT_EVERY == 0 {
             log::note(&format!("waiting for pod {} to save its data", server.pod));
         }
+        if !has_tried {
+            // A save that is running already proves nothing, because it may be a snapshot that is
+            // streamed to a replica. After any other error, the server has recorded the failure.
+            let mut connection = client.connect(&server.address).await.ok()?;
+            let reply = connection.ask(&["BGSAVE"]).await;
+            has_tried = !reply.is_err_and(|error| error.to_string().contains("in progress"));
+        }
         let info = information(client, server, "persistence").await.ok()?;
-        if info.truth("rdb_bgsave_in_progress") != Some(true) || started.elapsed() > LONGEST_SAVE {
+        let has_ended = has_tried && info.truth("rdb_bgsave_in_progress") != Some(true);
+        if has_ended || started.elapsed() > LONGEST_SAVE {
             break;
         }
         tokio::time::sleep(POLL).await;
@@ -180,6 +184,10 @@ pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{Read, Write};
+    use std::net::{TcpListener, TcpStream};
+    use std::process::{Command, Stdio};
+
     use super::*;
 
     fn info(fields: &str) -> Information {
@@ -200,6 +208,49 @@ mod tests {
             let is_needed = needs_save(&info(&fields), has_no_running_peer);
             assert_eq!(is_needed, expected, "{fields}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_streamed_snapshot_does_not_count_as_a_save() {
+        let directory = tempfile::tempdir().unwrap();
+        let address = TcpListener::bind("127.0.0.1:0")
+            .unwrap()
+            .local_addr()
+            .unwrap();
+        let settings = "--bind 127.0.0.1 --repl-diskless-sync yes --repl-diskless-sync-delay 0 --rdb-key-save-delay 900000";
+        let mut process = Command::new("redis-server")
+            .args(settings.split(' '))
+            .args(["--port", &address.port().to_string()])
+            .current_dir(&directory)
+            .stdout(Stdio::null())
+            .spawn()
+            .unwrap();
+        let (pod, address) = ("r-0".to_owned(), address.to_string());
+        let (client, server) = (Client::default(), Server { pod, address });
+        let until = async |field: &str, text: &str| {
+            while !(information(&client, &server, "persistence").await)
+                .is_ok_and(|it| it.text(field) == Some(text))
+            {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        let trial = tokio::time::timeout(Duration::from_mins(1), async {
+            until("loading", "0").await;
+            directory.close().unwrap();
+            let mut recorder = TcpStream::connect(&server.address).unwrap();
+            for command in ["SET key value\r\n", "REPLCONF capa eof\r\n"] {
+                recorder.write_all(command.as_bytes()).unwrap();
+                recorder.read_exact(&mut [0; 5]).unwrap();
+            }
+            recorder.write_all(b"SYNC\r\n").unwrap();
+            until("rdb_bgsave_in_progress", "1").await;
+            save(&client, &server, true).await;
+            restart_risk(&client, &server, true).await
+        });
+        let risk = trial.await;
+        process.kill().unwrap();
+        process.wait().unwrap();
+        assert_eq!(risk, Ok(Some(StopRisk::Unsaved("rdb_last_bgsave_status"))));
     }
 
     #[test]
