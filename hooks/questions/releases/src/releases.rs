@@ -127,7 +127,7 @@ pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Release
 fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Result<Releases>> {
     Box::pin(async move {
         let (maps, sets, deployments, jobs) = futures::join!(
-            hook_maps(api, namespace),
+            config_maps(api, namespace, OF_HOOKS),
             resources::<StatefulSet>(api, namespace)
                 .about("StatefulSets")
                 .list_as::<TableResponse>(CLUSTER, AS_TABLE),
@@ -148,10 +148,14 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
             .iter()
             .all(Option::is_some)
             .then(|| ready_counts(tables.into_iter().flatten()));
-        let jobs = value_or_record("Jobs", jobs, &mut unknown).map(|mut jobs| {
-            jobs.retain(|job| !is_outdated_failure(job, maps.iter().map(|map| &map.metadata)));
-            job_findings(&jobs)
-        });
+        let mut jobs = value_or_record("Jobs", jobs, &mut unknown);
+        if let Some(jobs) = &mut jobs
+            && jobs.iter().any(|job| repair_failure_time(job).is_some())
+            && let Ok(all) = config_maps(api, namespace, CLUSTER).await
+        {
+            jobs.retain(|job| !is_outdated_failure(job, all.iter().map(|map| &map.metadata)));
+        }
+        let jobs = jobs.map(|jobs| job_findings(&jobs));
         let degraded: BTreeSet<_> = maps
             .iter()
             .map(|map| &map.metadata)
@@ -243,20 +247,26 @@ fn operation_state(journal: &Operations) -> Health {
 /// # Errors
 /// If the hook's ConfigMaps, which identify the releases, cannot be listed.
 pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<String>> {
-    let maps = hook_maps(api, Some(namespace)).await?.into_iter();
+    let maps = config_maps(api, Some(namespace), OF_HOOKS)
+        .await?
+        .into_iter();
     Ok(maps
         .filter_map(|map| labelled(&map.metadata, CLUSTER).map(str::to_owned))
         .collect())
 }
 
-/// The metadata of the hook's `ConfigMap`s.
-async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<MetadataOnlyObject>> {
+/// The metadata of the `ConfigMap`s with these labels.
+async fn config_maps(
+    api: &dyn DynApi,
+    namespace: Option<&str>,
+    labels: &str,
+) -> Result<Vec<MetadataOnlyObject>> {
     #[derive(Deserialize)]
     struct ConfigMapList {
         items: Option<Vec<MetadataOnlyObject>>,
     }
     let maps = resources::<ConfigMap>(api, namespace).about("ConfigMaps");
-    let list: ConfigMapList = maps.list_as(OF_HOOKS, AS_METADATA).await?;
+    let list: ConfigMapList = maps.list_as(labels, AS_METADATA).await?;
     Ok(list.items.unwrap_or_default())
 }
 
@@ -347,13 +357,13 @@ pub(crate) fn job_finding(full_name: &str, jobs: &[&Job]) -> Option<FindingKind>
         .then_some(FindingKind::OperationFailed)
 }
 
-/// Whether a Job failed before the last successful upgrade or rollback of its release. Helm deletes the successful Job, so the evidence
-/// is in the metadata of the hook's ConfigMaps.
+/// Whether a repair failed before the last successful upgrade or rollback of its release. Helm deletes the successful Job, so the
+/// evidence is in the metadata of the lease's ConfigMap.
 pub(crate) fn is_outdated_failure<'a>(
     job: &Job,
     maps: impl Iterator<Item = &'a ObjectMeta>,
 ) -> bool {
-    let Some(failed) = failure_time(job) else {
+    let Some(failed) = repair_failure_time(job) else {
         return false;
     };
     maps.filter(|map| {
@@ -370,8 +380,11 @@ pub(crate) fn is_outdated_failure<'a>(
     .any(|finished: i64| finished > failed)
 }
 
-/// When the Job failed, in Unix milliseconds.
-fn failure_time(job: &Job) -> Option<i64> {
+/// When a command's or a self-healing Job failed, in Unix milliseconds. An upgrade repeats their work, but not that of a restore.
+fn repair_failure_time(job: &Job) -> Option<i64> {
+    job_name(job)
+        .strip_prefix(labelled(&job.metadata, CLUSTER)?)?
+        .strip_prefix("-after-")?;
     let conditions = job.status.as_ref()?.conditions.iter().flatten();
     let times = conditions.filter_map(|it| it.last_transition_time.as_ref());
     let last = times.map(|time| time.0.as_millisecond()).max();
@@ -429,22 +442,50 @@ mod tests {
         assert_eq!(job_finding("r", &[&job(1, "rebuild", "Failed")]), None);
     }
 
-    #[test]
-    fn a_failure_counts_until_a_later_upgrade_of_the_same_release() {
-        let metadata = |release: &str| json!({"namespace": "shop", "labels": {CLUSTER: release}});
-        let condition = json!({"type": "Failed", "status": "True", "lastTransitionTime": "1970-01-01T00:01:00Z"});
-        let job = json!({"metadata": metadata("carts"), "status": {"conditions": [condition]}});
-        let job: Job = serde_json::from_value(job).unwrap();
-        for (release, finished, expected) in [
-            ("carts", "61000", true),
-            ("carts", "59000", false),
-            ("carts", "", false),
-            ("orders", "61000", false),
+    /// A release with a Job that failed after one minute, and an upgrade that ended at some time.
+    struct FailedJob {
+        name: &'static str,
+        upgraded: &'static str,
+    }
+
+    impl Api for FailedJob {
+        async fn ask<T: serde::de::DeserializeOwned + Send>(
+            &self,
+            _: &str,
+            request: http::Request<Vec<u8>>,
+        ) -> Result<T> {
+            let object = |name: &str| {
+                let labels = json!({CLUSTER: "r", "app.kubernetes.io/name": "redis", "app.kubernetes.io/instance": "r"});
+                json!({"metadata": {"name": name, "namespace": "shop", "labels": labels}})
+            };
+            let (mut job, mut lease) = (object(self.name), object("r-operations"));
+            let failed = json!({"type": "Failed", "status": "True", "lastTransitionTime": "1970-01-01T00:01:00Z"});
+            job["status"] = json!({"conditions": [failed]});
+            job["spec"] = json!({"template": {"spec": {"containers": [{"name": "hook", "args": ["--action=restart"]}]}}});
+            lease["metadata"]["annotations"] = json!({UPGRADE_FINISHED: self.upgraded});
+            let uri = request.uri().to_string();
+            let items = match (uri.contains("/jobs"), uri.contains("component")) {
+                (true, _) => vec![job],
+                // The lease has no component label.
+                (false, true) => vec![object("r-after")],
+                (false, false) => vec![object("r-after"), lease],
+            };
+            let row = json!({"cells": ["1/1"], "object": object("r-server")});
+            let all = json!({"metadata": {}, "items": items, "columnDefinitions": [{"name": "Ready"}], "rows": [row]});
+            Ok(serde_json::from_value(all).unwrap())
+        }
+    }
+
+    #[tokio::test]
+    async fn a_failed_command_counts_until_a_later_upgrade() {
+        for (name, upgraded, expected) in [
+            ("r-after-x", "61000", Health::Serving),
+            ("r-after-x", "59000", Health::Failed),
+            ("r-after-x", "", Health::Failed),
+            ("r-replay-x", "61000", Health::Failed),
         ] {
-            let mut map = metadata(release);
-            map["annotations"] = json!({UPGRADE_FINISHED: finished});
-            let map: ObjectMeta = serde_json::from_value(map).unwrap();
-            assert_eq!(is_outdated_failure(&job, [&map].into_iter()), expected);
+            let found = releases(&FailedJob { name, upgraded }, None).await.unwrap();
+            assert_eq!(found.releases[0].health, expected, "{name} {upgraded}");
         }
     }
 
