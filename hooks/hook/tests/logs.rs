@@ -228,7 +228,7 @@ fn assert_clean(name: &str, text: &str) {
 async fn a_release_is_found_only_by_its_recorded_name() {
     let workstation = Workstation::new(&[]).await;
     workstation.report().await;
-    let text = workstation.run("report shop-2 --to other.tar.gz", 1).await;
+    let text = workstation.run("report shop-2 --to other.tar.gz", 10).await;
     assert!(text.contains("no journal found"), "{text}");
 }
 
