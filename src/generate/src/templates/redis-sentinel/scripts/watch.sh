@@ -132,16 +132,15 @@ read_certificate() {
 }
 
 # Sleeps between two rounds, and then notes whether the Sentinel process is running or runnable. A healthy one nearly always sleeps.
-sentinel_process=$PPID busy=0 least_busy=8
+sentinel_process=$PPID busy=0 calm=0 least_busy=8
 rest() {
   sleep 5
   read -r _ _ process_state _ 2>/dev/null <"/proc/$sentinel_process/stat" || process_state=
   if [ "$process_state" = R ]; then
-    busy=$((busy + 1))
-  elif [ $((busy -= 3)) -le -3 ]; then
-    busy=0 least_busy=8
-  elif [ "$busy" -lt 0 ]; then
-    busy=0
+    busy=$((busy + 1)) calm=0
+  else
+    busy=$((busy > 3 ? busy - 3 : 0))
+    [ $((calm += 1)) -lt 8 ] || least_busy=8
   fi
 }
 
