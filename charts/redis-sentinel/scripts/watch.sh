@@ -150,8 +150,8 @@ is_spinning() {
   [ "$busy" -ge "$least_busy" ]
 }
 
-# Forgets those who have left, and ends a busy loop, while all is well. It then knows nobody but the master for some seconds, so Sentinels
-# do it in turn.
+# Runs SENTINEL RESET to forget removed pods or to end a busy loop, if the release is healthy. For a few seconds afterwards, the Sentinel
+# knows only the master, so the Sentinels take turns.
 forget() {
   if ! has_turn || ! is_well; then
     return
