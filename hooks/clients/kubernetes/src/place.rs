@@ -18,6 +18,13 @@ pub const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
 /// has no operation journal.
 pub const WITHOUT_OPERATIONS: &str = "-desired";
 
+/// Whether a hook `ConfigMap` with this name describes a deployed revision.
+#[doc(hidden)]
+#[must_use]
+pub fn is_applied(name: &str) -> bool {
+    APPLIED.iter().any(|suffix| name.ends_with(suffix))
+}
+
 /// The namespace and full name that identify a release.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct ReleaseRef {

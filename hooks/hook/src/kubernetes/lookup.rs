@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1 as core;
 use midships_client_kubernetes::objects::ConfigMap;
-use midships_client_kubernetes::place::{APPLIED, OF_HOOKS, input_of};
+use midships_client_kubernetes::place::{OF_HOOKS, input_of, is_applied};
 use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, StoredJournal};
@@ -73,13 +73,9 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
 async fn by_recorded_name(client: &Client, release: &str) -> Result<Vec<ConfigMap>, Error> {
     let all = client.resources::<core::ConfigMap>().list(OF_HOOKS).await?;
     // A refused upgrade leaves the pre-upgrade Job's input, which may name another release.
-    let is_applied = |map: &&core::ConfigMap| {
-        let name = map.metadata.name.as_deref().unwrap_or_default();
-        APPLIED.iter().any(|end| name.ends_with(end))
-    };
     let inputs = all
         .iter()
-        .filter(is_applied)
+        .filter(|map| map.metadata.name.as_deref().is_some_and(is_applied))
         .filter_map(|map| input_of(map).ok());
     let clusters: BTreeSet<_> = inputs
         .filter(|input| input.desired.release == release)

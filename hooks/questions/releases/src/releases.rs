@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation;
 use midships_client_kubernetes::job::manual::{action_of, is_repair};
-use midships_client_kubernetes::place::APPLIED;
+use midships_client_kubernetes::place::is_applied;
 use midships_client_kubernetes::resources::AS_METADATA;
 use midships_client_kubernetes::store::UPGRADE_FINISHED;
 use schemars::JsonSchema;
@@ -172,10 +172,7 @@ fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Re
             .collect();
         let releases = maps.iter().filter_map(|map| {
             let name = map.metadata.name.as_deref()?;
-            APPLIED
-                .iter()
-                .any(|end| name.ends_with(end))
-                .then_some(())?;
+            is_applied(name).then_some(())?;
             let label = |label: &str| labelled(&map.metadata, label).map(str::to_owned);
             let (namespace, full_name) = (map.metadata.namespace.clone()?, label(CLUSTER)?);
             let key = (namespace.clone(), full_name.clone());
