@@ -2,6 +2,8 @@
 //!
 //! A PVC that is being deleted is one more reason, which [`crate::checks::doomed_pod`] finds without a query.
 
+use std::time::Duration;
+
 use midships_client_redis::Information;
 use midships_engine::step::Problem;
 
@@ -13,6 +15,8 @@ pub enum StopRisk {
     /// A Redis server persists only through RDB snapshots, and could not be queried to verify that
     /// it can still save. The text gives the reason.
     Unverified(String),
+    /// A Redis server persists only through RDB snapshots, and has not saved one within this time.
+    UnfinishedSave(Duration),
     /// A server still has this data file open, but the file has been deleted.
     DeletedFile(String),
 }
@@ -45,6 +49,9 @@ impl StopRisk {
         match self {
             Self::Unsaved(field) => format!("reports {field}:err"),
             Self::Unverified(why) => format!("may be unable to save its snapshot, and {why}"),
+            Self::UnfinishedSave(limit) => {
+                format!("has not saved a snapshot within {} s", limit.as_secs())
+            }
             Self::DeletedFile(file) => format!("still uses {file}, which was deleted"),
         }
     }
@@ -61,11 +68,14 @@ impl StopRisk {
                 "let the Job reach it: keep the old password in the Secret's key previous-password, or stop the release first and \
                  change TLS in the next upgrade"
             }
+            Self::UnfinishedSave(_) => {
+                "find the cause in its log, such as a slow volume or a replica that keeps resynchronizing, and try again"
+            }
             Self::DeletedFile(_) => {
                 "run `rebuild` for it if it has peers, or else consume its messages first"
             }
         };
-        let is_known = !matches!(self, Self::Unverified(_));
+        let is_known = !matches!(self, Self::Unverified(_) | Self::UnfinishedSave(_));
         let certainty = if is_known { "would" } else { "could" };
         Problem::new(
             format!("pod {pod}"),

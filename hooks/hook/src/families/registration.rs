@@ -1,5 +1,6 @@
 //! The interface of a product family: its charts, its credentials Secret and its subcommands.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 
@@ -317,8 +318,10 @@ pub trait Release {
     }
 
     /// Makes servers save unwritten data to disk: those of `pods` before a restart, or all before a
-    /// stop.
-    fn save(&self, _access: &SecretMounts, _pods: Option<&[String]>) {}
+    /// stop. Returns the risk of each pod whose save has not ended.
+    fn save(&self, _access: &SecretMounts, _pods: Option<&[String]>) -> BTreeMap<String, StopRisk> {
+        BTreeMap::new()
+    }
 
     /// Returns why stopping a pod would lose data. Fails if the pod cannot be inspected.
     fn stop_risk(&self, _access: &SecretMounts, pod: &Pod) -> Result<Option<StopRisk>, Failure> {

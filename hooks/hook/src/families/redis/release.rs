@@ -1,5 +1,6 @@
 //! Implements [`Release`] for Redis, as used by `run`, `plan` and `backup`.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 
@@ -167,18 +168,21 @@ impl Release for Desired {
         check_bus_usage(self, directory)
     }
 
-    fn save(&self, access: &SecretMounts, pods: Option<&[String]>) {
+    fn save(&self, access: &SecretMounts, pods: Option<&[String]>) -> BTreeMap<String, StopRisk> {
         // A standby needs no save, because its primary has the data.
         let is_meant =
             |it: &&Server| !self.is_standby() && pods.is_none_or(|pods| pods.contains(&it.pod));
-        if let Ok(client) = credentials::client(access) {
-            let servers = stopping::persistent(self).filter(is_meant);
-            let saves = servers.map(|server| {
-                let has_no_running_peer = pods.is_none() || stopping::is_alone(self, server);
-                stopping::save(&client, server, has_no_running_peer)
-            });
-            let _ = block_on(join_all(saves));
-        }
+        let Ok(client) = credentials::client(access) else {
+            return BTreeMap::new();
+        };
+        let servers = stopping::persistent(self).filter(is_meant);
+        let saves = servers.map(async |server| {
+            let has_no_running_peer = pods.is_none() || stopping::is_alone(self, server);
+            let risk = stopping::save(&client, server, has_no_running_peer, stopping::LONGEST_SAVE);
+            Some((server.pod.clone(), risk.await?))
+        });
+        let risks = block_on(join_all(saves)).unwrap_or_default();
+        risks.into_iter().flatten().collect()
     }
 
     fn stop_risk(&self, access: &SecretMounts, pod: &Pod) -> Result<Option<StopRisk>, Failure> {

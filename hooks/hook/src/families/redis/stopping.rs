@@ -12,7 +12,8 @@ use crate::output::log;
 
 const POLL: Duration = Duration::from_millis(250);
 const REPORT_EVERY: u32 = 40;
-const LONGEST_SAVE: Duration = Duration::from_mins(30);
+/// How long a Job waits for a save before a stop or a restart.
+pub const LONGEST_SAVE: Duration = Duration::from_mins(30);
 /// The fields of `INFO keyspace` that count keys with a TTL, and hashes whose fields have one.
 const EXPIRING: [&str; 3] = ["expires=", "subexpiry=", "keys_with_volatile_items="];
 /// Parts of the names of the commands that can remove a key or give it a TTL.
@@ -76,6 +77,7 @@ fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
     let has_changes = info.value("rdb_changes_since_last_save") != Some(0_u64);
     info.truth("aof_enabled") == Some(false)
+        && info.truth("loading") != Some(true)
         && (StopRisk::of_redis(info).is_some() || (is_only_copy && has_changes))
 }
 
@@ -85,30 +87,56 @@ pub fn is_alone(desired: &Desired, server: &Server) -> bool {
     (desired.shards.iter()).any(|shard| matches!(&shard.servers[..], [it] if it.pod == server.pod))
 }
 
-/// Saves a snapshot where that is needed, and waits for it. [`risk`] reports a failure.
-pub async fn save(client: &Client, server: &Server, has_no_running_peer: bool) -> Option<()> {
-    let info = information(client, server, "default").await.ok()?;
-    needs_save(&info, has_no_running_peer).then_some(())?;
-    let (started, mut has_tried) = (Instant::now(), false);
-    for poll in 0.. {
+/// Starts a save, unless `has_started`. Returns whether it has ended, successfully or not.
+async fn poll_save(
+    client: &Client,
+    server: &Server,
+    has_started: &mut bool,
+) -> Result<bool, CallError> {
+    if !*has_started {
+        let mut connection = client.connect(&server.address).await?;
+        match connection.ask(&["BGSAVE"]).await {
+            Ok(_) => *has_started = true,
+            // A save that is running already proves nothing, because it may be a snapshot that is
+            // streamed to a replica.
+            Err(CallError::Refused { .. }) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    let info = information(client, server, "persistence").await?;
+    // A server that cannot fork refuses the command, and records the failure.
+    let has_tried = *has_started || StopRisk::of_redis(&info).is_some();
+    Ok(has_tried && info.truth("rdb_bgsave_in_progress") != Some(true))
+}
+
+/// Saves a snapshot where that is needed, and waits for it. Returns a risk if the save has not ended
+/// within `limit`. [`risk`] reports a save that has failed, and a server that does not respond.
+pub async fn save(
+    client: &Client,
+    server: &Server,
+    has_no_running_peer: bool,
+    limit: Duration,
+) -> Option<StopRisk> {
+    let is_needed = async || {
+        let info = information(client, server, "default").await;
+        info.is_ok_and(|info| needs_save(&info, has_no_running_peer))
+    };
+    is_needed().await.then_some(())?;
+    let (started, mut has_started) = (Instant::now(), false);
+    for poll in (0..).take_while(|_| started.elapsed() < limit) {
         if poll % REPORT_EVERY == 0 {
             log::note(&format!("waiting for pod {} to save its data", server.pod));
         }
-        if !has_tried {
-            // A save that is running already proves nothing, because it may be a snapshot that is
-            // streamed to a replica. After any other error, the server has recorded the failure.
-            let mut connection = client.connect(&server.address).await.ok()?;
-            let reply = connection.ask(&["BGSAVE"]).await;
-            has_tried = !reply.is_err_and(|error| error.to_string().contains("in progress"));
-        }
-        let info = information(client, server, "persistence").await.ok()?;
-        let has_ended = has_tried && info.truth("rdb_bgsave_in_progress") != Some(true);
-        if has_ended || started.elapsed() > LONGEST_SAVE {
-            break;
+        match poll_save(client, server, &mut has_started).await {
+            Ok(true) => return None,
+            Ok(false) => {}
+            // The server may have restarted, and then its status is not that of this save.
+            Err(_) if is_needed().await => has_started = false,
+            Err(_) => return None,
         }
         tokio::time::sleep(POLL).await;
     }
-    Some(())
+    Some(StopRisk::UnfinishedSave(limit))
 }
 
 fn field(line: &str, name: &str) -> u64 {
@@ -188,6 +216,8 @@ mod tests {
     use std::net::{TcpListener, TcpStream};
     use std::process::{Command, Stdio};
 
+    use tempfile::TempDir;
+
     use super::*;
 
     fn info(fields: &str) -> Information {
@@ -204,14 +234,15 @@ mod tests {
             (format!("{changed} rdb_last_bgsave_status:err"), false, true),
             (changed.replace("enabled:0", "enabled:1"), true, false),
             (changed.replace("save:1", "save:0"), true, false),
+            (format!("{changed} loading:1"), true, false),
         ] {
             let is_needed = needs_save(&info(&fields), has_no_running_peer);
             assert_eq!(is_needed, expected, "{fields}");
         }
     }
 
-    #[tokio::test]
-    async fn a_streamed_snapshot_does_not_count_as_a_save() {
+    /// Runs `trial` on a real server with one unsaved key, whose snapshots take about a second.
+    async fn with_slow_server<T>(trial: impl AsyncFnOnce(&Client, &Server, TempDir) -> T) -> T {
         let directory = tempfile::tempdir().unwrap();
         let address = TcpListener::bind("127.0.0.1:0")
             .unwrap()
@@ -227,30 +258,60 @@ mod tests {
             .unwrap();
         let (pod, address) = ("r-0".to_owned(), address.to_string());
         let (client, server) = (Client::default(), Server { pod, address });
-        let until = async |field: &str, text: &str| {
-            while !(information(&client, &server, "persistence").await)
-                .is_ok_and(|it| it.text(field) == Some(text))
-            {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        let trial = tokio::time::timeout(Duration::from_mins(1), async {
-            until("loading", "0").await;
-            directory.close().unwrap();
-            let mut recorder = TcpStream::connect(&server.address).unwrap();
-            for command in ["SET key value\r\n", "REPLCONF capa eof\r\n"] {
-                recorder.write_all(command.as_bytes()).unwrap();
-                recorder.read_exact(&mut [0; 5]).unwrap();
-            }
-            recorder.write_all(b"SYNC\r\n").unwrap();
-            until("rdb_bgsave_in_progress", "1").await;
-            save(&client, &server, true).await;
-            restart_risk(&client, &server, true).await
+        let result = tokio::time::timeout(Duration::from_mins(1), async {
+            until(&client, &server, "loading", "0").await;
+            send(&client, &server, &["SET", "key", "value"]).await;
+            trial(&client, &server, directory).await
         });
-        let risk = trial.await;
+        let result = result.await;
         process.kill().unwrap();
         process.wait().unwrap();
-        assert_eq!(risk, Ok(Some(StopRisk::Unsaved("rdb_last_bgsave_status"))));
+        result.unwrap()
+    }
+
+    async fn send(client: &Client, server: &Server, command: &[&str]) {
+        let mut connection = client.connect(&server.address).await.unwrap();
+        connection.ask(command).await.unwrap();
+    }
+
+    async fn until(client: &Client, server: &Server, field: &str, text: &str) {
+        while !(information(client, server, "persistence").await)
+            .is_ok_and(|it| it.text(field) == Some(text))
+        {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    #[tokio::test]
+    async fn a_streamed_snapshot_does_not_count_as_a_save() {
+        let risk = with_slow_server(async |client, server, directory| {
+            directory.close().unwrap();
+            let mut recorder = TcpStream::connect(&server.address).unwrap();
+            recorder.write_all(b"REPLCONF capa eof\r\n").unwrap();
+            recorder.read_exact(&mut [0; 5]).unwrap();
+            recorder.write_all(b"SYNC\r\n").unwrap();
+            until(client, server, "rdb_bgsave_in_progress", "1").await;
+            let unfinished = save(client, server, true, LONGEST_SAVE).await;
+            unfinished.or(restart_risk(client, server, true).await)
+        });
+        let expected = StopRisk::Unsaved("rdb_last_bgsave_status");
+        assert_eq!(risk.await, Some(expected));
+    }
+
+    #[tokio::test]
+    async fn a_save_that_does_not_start_or_end_in_time_is_a_risk() {
+        let limit = Duration::from_millis(100);
+        for earlier in ["PING", "BGSAVE", "BGREWRITEAOF"] {
+            let results = with_slow_server(async |client, server, _directory| {
+                send(client, server, &[earlier]).await;
+                let hurried = save(client, server, true, limit).await;
+                let patient = save(client, server, true, LONGEST_SAVE).await;
+                let info = information(client, server, "persistence").await.unwrap();
+                (hurried, patient, info.value("rdb_changes_since_last_save"))
+            });
+            let expected = (Some(StopRisk::UnfinishedSave(limit)), None, Some(0_u64));
+            assert_eq!(results.await, expected, "{earlier}");
+        }
     }
 
     #[test]

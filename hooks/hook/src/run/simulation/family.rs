@@ -1,7 +1,7 @@
 //! A simulated product family. A test can make any of its checks fail. Its operations delete the
 //! data that the real operations would delete, given the `discard…` fields that they see.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use futures::future::LocalBoxFuture;
@@ -207,8 +207,14 @@ impl Release for SimulatedFamily {
         Ok(self.process.release.call("check_scale_in")?)
     }
 
-    fn save(&self, _: &SecretMounts, _: Option<&[String]>) {
-        self.process.release.record("save");
+    fn save(&self, _: &SecretMounts, _: Option<&[String]>) -> BTreeMap<String, StopRisk> {
+        let release = &self.process.release;
+        let is_unfinished = release.call("save").is_err();
+        let risk = StopRisk::UnfinishedSave(std::time::Duration::from_mins(1));
+        let objects = release.objects();
+        let pods = objects.live.pods.iter().filter(|_| is_unfinished);
+        pods.filter_map(|pod| Some((pod.metadata.name.clone()?, risk.clone())))
+            .collect()
     }
 
     fn stop_risk(&self, _: &SecretMounts, _: &Pod) -> Result<Option<StopRisk>, Failure> {

@@ -143,7 +143,7 @@ fn perform(
         Stage::ReportBlankServers => blank_servers::report(run, &rollout.desired.full_name),
         Stage::RequireNoPlan => checks::no_open_plan(run)?,
         Stage::RevokePasswordJob => hook_objects::revoke_password_job(env, rollout)?,
-        Stage::SaveData => operations::save_data(run, installation),
+        Stage::SaveData => operations::save_data(run, installation)?,
         Stage::StopWrites if release.has_elected_masters() => members()?.run(&Request::Stop)?,
         Stage::StopWrites => env.log("the masters keep their roles across a stop"),
         Stage::Switchover => {

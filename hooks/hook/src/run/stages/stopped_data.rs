@@ -65,14 +65,15 @@ pub fn check_risks(
         return Ok(());
     }
     let ((release, access), pods) = (running(run)?, &it.live.pods);
-    release.save(&access, None);
+    let mut unfinished = release.save(&access, None);
     let consent = if it.had_consent_to_stop() {
         "set allowDataLossOnStop to false first, and then to true together with stopped"
     } else {
         "set allowDataLossOnStop to true together with stopped"
     };
     for pod in pods {
-        match release.stop_risk(&access, pod) {
+        let unfinished = unfinished.remove(pod.name());
+        match unfinished.map_or_else(|| release.stop_risk(&access, pod), |it| Ok(Some(it))) {
             Ok(None) => {}
             Ok(Some(risk)) if it.consents_to_stop() => run.warn(&[format!(
                 "pod {} loses data in this stop: it {}",
