@@ -13,6 +13,7 @@ from typing import Literal, NamedTuple
 Change = Literal["missing", "extra", "repeated", "changed"]
 # The items that stand for a subject itself, and for the order of its items.
 WHOLE, ORDER = "(whole)", "(order)"
+REPORTED_LINES = 50
 
 
 class Subject(NamedTuple):
@@ -117,7 +118,7 @@ def _compare_items(subject: Subject, before: Items, after: Items) -> Iterator[Di
 
 
 def report(differences: Iterable[Difference]) -> str:
-    """One line for each subject and kind of change, with a count and an example."""
+    """One line for each subject and kind of change, with a count and an example. Only the first lines are listed."""
     groups = defaultdict(list)
     for difference in differences:
         groups[difference.subject, difference.change].append(difference)
@@ -125,4 +126,5 @@ def report(differences: Iterable[Difference]) -> str:
     for (subject, change), (first, *others) in groups.items():
         contents = f" was {list(first.before)}, is {list(first.after)}" if first.item != WHOLE else ""
         lines.append(f"{change}: {subject}: {first.item}{contents}" + (f", and {len(others)} more" if others else ""))
-    return "\n".join(lines)
+    omitted = len(lines) - REPORTED_LINES
+    return "\n".join(lines[:REPORTED_LINES]) + (f"\nand {omitted} more lines" if omitted > 0 else "")

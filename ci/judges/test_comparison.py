@@ -54,6 +54,11 @@ class Comparison(unittest.TestCase):
     def test_the_report_counts_similar_differences(self):
         self.assertEqual(report(compare(queue("a1 b c"), queue(""))), "missing: message orders at 0/1: a was ['1'], is [], and 2 more")
 
+    def test_the_report_of_a_large_loss_is_short(self):
+        [lost] = compare(queue("a"), queue(""))
+        lines = report(replace(lost, subject=f"topic {number}") for number in range(3000)).splitlines()
+        self.assertEqual((len(lines), lines[-1]), (51, "and 2950 more lines"))
+
 
 class Excuses(unittest.TestCase):
     def test_every_field_must_match(self):

@@ -28,6 +28,8 @@ ACCIDENTS = ["killed-job", "killed-helm", *OF_SERVERS, *WHILE_IDLE, *SECOND_COMM
 # With these, only the operation itself can replace a pod.
 SPARING_PODS = ("", "killed-job", "killed-helm", "partition")
 WITH_DURATION = ("hung-server", "partition", "late-pod", "full-volume", "group-outage", "lost-copies", "days-later", "helm-timeout")
+# These take every server down in turn. An accident after a fixed delay rarely meets the short outage of a master.
+WITH_OUTAGES = ("restart", "tls", "change:restart", "change:replace_volumes", "change:enable_controllers")
 # Seconds and their weights. Each lies between two timeouts: Sentinel's 5, the brokers' and the Cluster's 15, the pods' waits of 30 to 60,
 # the liveness probes' 90 to 120, and the 300 after which a volume counts as old.
 DURATIONS = {3: 6, 10: 6, 25: 4, 45: 3, 75: 1, 150: 1, 330: 0.3}
@@ -113,7 +115,8 @@ class Draw:
         random = self.random
         has_victim = accident in (*OF_SERVERS, *WHILE_IDLE)
         is_between = step.kind in ("takeover", "reinstall") or (step.kind in STOPS and accident in (*WHILE_IDLE, "late-pod"))
-        longest_delay = random.choice([10, 20, 60 if self.chart.startswith("redis") else 180])
+        awaits_outage = step.kind in WITH_OUTAGES and random.random() < 0.5
+        longest_delay = 3 if awaits_outage else random.choice([10, 20, 60 if self.chart.startswith("redis") else 180])
         bystanders = [random.randrange(100) for _ in range(random.choice([0, 0, 0, 1, 2]) * has_victim)]
         # A rolling restart waits for each late pod in turn, and must still end before its timeout.
         durations = {seconds: weight for seconds, weight in DURATIONS.items() if seconds * (len(bystanders) + 1) <= LONGEST_TOTAL_SECONDS}
@@ -121,9 +124,10 @@ class Draw:
             step,
             accident=accident,
             victim=random.randrange(1_000),
-            hits_master=has_victim and (accident == "lost-copies" or random.random() < 0.5),
+            hits_master=(has_victim or awaits_outage) and (accident == "lost-copies" or random.random() < 0.5),
             bystanders=bystanders,
             delay=0 if step.kind == "wait" or is_between else round(random.uniform(1, longest_delay), 1),
+            awaits_outage=awaits_outage,
             is_between=is_between,
             seconds=random.choices(list(durations), list(durations.values()))[0] * (accident in WITH_DURATION),
         )

@@ -160,6 +160,8 @@ class Campaign:
             pending = "owner=helm,status=pending-upgrade"
             while step.uses_command and not scene.has_ended.wait(0.5) and not release.bed.api.list("secrets", release.namespace, pending):
                 pass
+            while step.awaits_outage and not scene.has_ended.wait(0.5) and scene.is_victim_up:
+                pass
             scene.is_late = scene.has_ended.wait(step.delay) and step.kind != "wait"
             begin()
             ended.append(time.monotonic())

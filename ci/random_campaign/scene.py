@@ -66,6 +66,11 @@ class Scene:
         kinds = (group_of(self.victim), *(("sentinel", "controller") if self.step.bystanders else ()))
         return [pod for pod in self.pods if group_of(pod) in kinds]
 
+    @property
+    def is_victim_up(self) -> bool:
+        """Whether a pod with the victim's name is up now."""
+        return any(map(is_up, self.now([self.victim])))
+
     def now(self, pods: list[Pod]) -> list[Pod]:
         """The pods that have these names now."""
         names = set(map(name_of, pods))

@@ -37,6 +37,7 @@ class Step:
     hits_master: bool = False  # whether it selects only among the masters
     bystanders: list[int] = field(default_factory=list)  # select further victims among all pods
     delay: float = 0  # seconds from the start of the operation to the accident
+    awaits_outage: bool = False  # whether the delay instead begins when the operation takes the victim down
     is_between: bool = False  # whether the accident instead happens before the last of the operation's commands
     seconds: int = 0  # how long the accident lasts
     surrounding: str = ""
