@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write;
@@ -92,7 +93,12 @@ fn objects(kind: &str) -> Vec<Value> {
     }
 }
 
-/// No object has the release's name in its labels, as under Argo CD's label tracking.
+thread_local! {
+    /// Whether another Application of Argo CD has the release's name.
+    static HAS_NAMESAKE: Cell<bool> = const { Cell::new(false) };
+}
+
+/// No object of the release has its name in its labels, as under Argo CD's label tracking.
 async fn list(
     Segments(path): Segments<BTreeMap<String, String>>,
     Query(query): Query<BTreeMap<String, String>>,
@@ -101,6 +107,9 @@ async fn list(
     let selector = query.get("labelSelector").map_or("", String::as_str);
     let mut items = objects(&path["kind"]);
     items.retain(|_| !selector.ends_with("=shop") && !selector.ends_with("=shop-2"));
+    if HAS_NAMESAKE.get() && selector.ends_with("=shop") {
+        items.push(json!({"metadata": {"name": "cache-redis-journal"}}));
+    }
     Json(json!({"metadata": {}, "items": items}))
 }
 
@@ -230,6 +239,18 @@ async fn a_release_is_found_only_by_its_recorded_name() {
     workstation.report().await;
     let text = workstation.run("report shop-2 --to other.tar.gz", 10).await;
     assert!(text.contains("no journal found"), "{text}");
+}
+
+#[tokio::test]
+async fn an_application_with_the_name_of_another_release_is_not_chosen_silently() {
+    HAS_NAMESAKE.set(true);
+    let workstation = Workstation::new(&[]).await;
+    let text = workstation.run("restart shop", 64).await;
+    assert!(
+        text.contains("shop/cache-redis, shop/shop-rocketmq"),
+        "{text}"
+    );
+    workstation.run("logs shop/shop-rocketmq", 0).await;
 }
 
 #[tokio::test]

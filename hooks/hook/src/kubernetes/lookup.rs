@@ -49,11 +49,10 @@ pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec
 pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
     let (release, selected) = release.split_once('/').unwrap_or((release, ""));
     let mut maps = client.config_maps_of_release(release).await?;
+    // A label match is no reason to skip these: it may be another Application of Argo CD with this name.
+    maps.extend(by_recorded_name(client, release, &maps).await?);
     if maps.is_empty() {
         maps = client.config_maps_of_cluster(release).await?;
-    }
-    if maps.is_empty() {
-        maps = by_recorded_name(client, release).await?;
     }
     // A release whose journal was deleted is found by its lease, so that `doctor` can say so.
     let names: BTreeSet<_> = maps
@@ -69,8 +68,12 @@ pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, E
 }
 
 /// The ConfigMaps of the clusters that were rendered with this release name. Argo CD's label tracking
-/// replaces that name in their labels, but every message prints it.
-async fn by_recorded_name(client: &Client, release: &str) -> Result<Vec<ConfigMap>, Error> {
+/// replaces that name in their labels, but every message prints it. Clusters that are among `known` are skipped.
+async fn by_recorded_name(
+    client: &Client,
+    release: &str,
+    known: &[ConfigMap],
+) -> Result<Vec<ConfigMap>, Error> {
     let all = client.resources::<core::ConfigMap>().list(OF_HOOKS).await?;
     // A refused upgrade leaves the pre-upgrade Job's input, which may name another release.
     let inputs = all
@@ -80,6 +83,7 @@ async fn by_recorded_name(client: &Client, release: &str) -> Result<Vec<ConfigMa
     let clusters: BTreeSet<_> = inputs
         .filter(|input| input.desired.release == release)
         .map(|input| input.desired.full_name)
+        .filter(|name| (known.iter()).all(|map| map.name.strip_suffix(JOURNAL) != Some(name)))
         .collect();
     let mut maps = Vec::new();
     for full_name in clusters {
