@@ -49,6 +49,12 @@ fn a_start_completes_a_table_from_any_moment_of_a_fetch() {
 }
 
 #[test]
+fn the_watcher_outlasts_a_table_that_is_being_replaced() {
+    let commands = "table a b >$topics; start; role=0; is_fetched() { mv $topics $topics.bak; false; }; keep_table topics.json || mv $topics.bak $topics";
+    assert_eq!(after(commands), "ab");
+}
+
+#[test]
 fn a_full_volume_starts_with_the_copy() {
     for interruption in ["table b c >$topics", "table >$topics"] {
         let commands = format!(

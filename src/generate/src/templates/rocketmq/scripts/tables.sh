@@ -35,7 +35,9 @@ is_fetched() {
 
 # A master's table is the truth, unless it was elected during a fetch that still goes on.
 is_settled_master() {
-  [ $(($(date +%s) - $(date -r "$config/$1" +%s))) -ge 3 ] && ask "$own" 26 '' 2>/dev/null | grep -a -q '^brokerId=0'
+  # The file is missing for a moment during each write, and an invalid arithmetic expression would end the shell.
+  table_time="$(date -r "$config/$1" +%s 2>/dev/null)" || return 1
+  [ $(($(date +%s) - table_time)) -ge 3 ] && ask "$own" 26 '' 2>/dev/null | grep -a -q '^brokerId=0'
 }
 
 # Copies the table $1 if it is provably complete, and fails otherwise.
