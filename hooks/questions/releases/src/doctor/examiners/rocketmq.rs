@@ -1,5 +1,6 @@
 //! Examines the name servers, brokers and consumers of RocketMQ.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::api::{Refusal, Result};
@@ -14,9 +15,11 @@ use crate::doctor::{
 };
 use crate::families;
 
-/// The time limit for comparing replicas with their masters. It is long, because the comparison
-/// sends a request for each queue.
-const COMPARISON_TIMEOUT: Duration = Duration::from_secs(45);
+/// The time limit for comparing replicas with a master that has this many topics. The comparison
+/// sends requests for each topic, often through a port-forward.
+fn comparison_timeout(topics: usize) -> Duration {
+    Duration::from_secs(45 + topics as u64 / 20)
+}
 
 pub(super) const EXAMINER: ProductChecks = ProductChecks {
     family: &families::rocketmq::FAMILY,
@@ -72,8 +75,9 @@ async fn examine(servers: ServerQueryContext<'_>, found: &mut Diagnosis) -> Resu
         let client = api.client(&seen.desired.namespace);
         let masters = survey.masters().filter(|_| is_thorough);
         let groups = masters.map(|master| {
+            let topics = survey.view().topic_configurations(&master.address);
             with_timeout(
-                COMPARISON_TIMEOUT,
+                comparison_timeout(topics.map_or(0, BTreeMap::len)),
                 rocketmq_replicas::query(access, client.as_ref(), &survey, master),
             )
         });
