@@ -22,7 +22,9 @@ NEED_HELM = {"second-upgrade", "second-rollback", "helm-timeout", "hand-edit", "
 def finish(scene: Scene, helm: Helm) -> bool:
     """Waits for a second Helm command."""
     result = helm.finish()
-    scene.release.trial.note(f"the second command: {checked(result.returncode, result.stdout + result.stderr).summary}")
+    outcome = checked(result.returncode, result.stdout + result.stderr)
+    scene.release.trial.note(f"the second command: {outcome.summary}")
+    scene.was_refused = outcome.is_refusal
     return True
 
 

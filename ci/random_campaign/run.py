@@ -10,6 +10,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from judges.judge import eventually
 from judges.rocketmq_client import RocketMQ
 from scenarios.bed import merged
 from scenarios.judging import expect_none
@@ -36,6 +37,8 @@ from .writes import writing
 IN_FLIGHT_SECONDS = 3
 # The longest time for which an old master still accepts writes after a failover.
 DEMOTION_SECONDS = 20
+# The longest time until a server that was stopped is ready again, including the kubelet's back-off.
+RETURN_SECONDS = 180
 # The share of refused steps above which no change is drawn that `midships change` calls refused.
 MOST_REFUSED = 0.1
 
@@ -89,6 +92,8 @@ class Campaign:
                     # Nothing is broken, so clients must not have to wait for a further command.
                     self.clients.stock.check(moment)
                     subject.unlock()
+                    if scene.was_refused and not eventually(lambda: not scene.down(), RETURN_SECONDS):
+                        raise Failed(f"a refused second command has left pods down: {scene.down()}")
                 if outcome.code != 0 or step.accident in OVERLAPS:
                     operation.recover(outcome)
                 operation.withdraw_consent()

@@ -42,6 +42,7 @@ class Scene:
     victim: Pod
     has_ended: Event = field(default_factory=Event)  # set once the step's commands have returned
     has_hit: bool = False  # whether the accident has found a victim
+    was_refused: bool = False  # whether it is a second command, and was refused
     is_late: bool = False  # whether it began after the step's commands had returned
 
     @property
@@ -70,6 +71,10 @@ class Scene:
     def is_victim_up(self) -> bool:
         """Whether a pod with the victim's name is up now."""
         return any(map(is_up, self.now([self.victim])))
+
+    def down(self) -> list[str]:
+        """The names of the step's pods that still exist, and are not up."""
+        return [name_of(pod) for pod in self.now(self.pods) if not is_up(pod)]
 
     def now(self, pods: list[Pod]) -> list[Pod]:
         """The pods that have these names now."""

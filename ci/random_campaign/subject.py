@@ -264,11 +264,12 @@ class Subject:
         return self.run(*verb.split(), name, *words, "-n", self.release.namespace)
 
     def findings(self) -> list[dict[str, Any]]:
-        """The warnings and critical findings of `doctor`, worst first."""
+        """The warnings and critical findings of `doctor`, worst first, and then the checks that it could not make."""
         text = self.command("doctor", "--output", "json").text
         self.release.trial.check(text.startswith("{"), f"doctor printed no report: {text[-3000:]}")
-        found = json.JSONDecoder().raw_decode(text)[0]["findings"]
-        return [finding for finding in found if finding["severity"] != "notice"]
+        report = json.JSONDecoder().raw_decode(text)[0]
+        unchecked = [{"id": "not-checked", **part} for part in report["unknown"] if not self.against]
+        return [finding for finding in report["findings"] if finding["severity"] != "notice"] + unchecked
 
     def preview(self, change: Values) -> dict[str, Any] | None:
         """What `midships change` predicts, unless the new values are invalid."""
