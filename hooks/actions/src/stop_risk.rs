@@ -17,6 +17,8 @@ pub enum StopRisk {
     Unverified(String),
     /// A Redis server persists only through RDB snapshots, and has not saved one within this time.
     UnfinishedSave(Duration),
+    /// The same server needs about as long to save one as this termination grace period, or longer.
+    SlowSave(Duration),
     /// A server still has this data file open, but the file has been deleted.
     DeletedFile(String),
 }
@@ -52,6 +54,10 @@ impl StopRisk {
             Self::UnfinishedSave(limit) => {
                 format!("has not saved a snapshot within {} s", limit.as_secs())
             }
+            Self::SlowSave(grace_period) => format!(
+                "saves its snapshot too slowly for its termination grace period of {} s",
+                grace_period.as_secs()
+            ),
             Self::DeletedFile(file) => format!("still uses {file}, which was deleted"),
         }
     }
@@ -65,17 +71,21 @@ impl StopRisk {
                 "fix the cause in its log, such as a full volume (raise persistence.storage.size), and try again"
             }
             Self::Unverified(_) => {
-                "let the Job reach it: keep the old password in the Secret's key previous-password, or stop the release first and \
-                 change TLS in the next upgrade"
+                "let the Job reach it: follow `doctor` if it is busy or has too many clients, keep the old password in the Secret's \
+                 key previous-password, or stop the release first and change TLS in the next upgrade"
             }
             Self::UnfinishedSave(_) => {
                 "find the cause in its log, such as a slow volume or a replica that keeps resynchronizing, and try again"
+            }
+            Self::SlowSave(_) => {
+                "raise server.pod.terminationGracePeriodSeconds for the next pod, then give this one enough time with \
+                 `kubectl delete pod --grace-period=SECONDS`, and run `reconcile`"
             }
             Self::DeletedFile(_) => {
                 "run `rebuild` for it if it has peers, or else consume its messages first"
             }
         };
-        let is_known = !matches!(self, Self::Unverified(_) | Self::UnfinishedSave(_));
+        let is_known = matches!(self, Self::Unsaved(_) | Self::DeletedFile(_));
         let certainty = if is_known { "would" } else { "could" };
         Problem::new(
             format!("pod {pod}"),

@@ -317,9 +317,14 @@ pub trait Release {
         ServerCertificate::read(directory).map(drop)
     }
 
-    /// Makes servers save unwritten data to disk: those of `pods` before a restart, or all before a
-    /// stop. Returns the risk of each pod whose save has not ended.
-    fn save(&self, _access: &SecretMounts, _pods: Option<&[String]>) -> BTreeMap<String, StopRisk> {
+    /// Makes servers save unwritten data to disk: those of `pods`, before their restart or the stop
+    /// of the whole release. Returns the risk of each pod whose save has not ended in time.
+    fn save(
+        &self,
+        _access: &SecretMounts,
+        _pods: &[&Pod],
+        _is_stop: bool,
+    ) -> BTreeMap<String, StopRisk> {
         BTreeMap::new()
     }
 

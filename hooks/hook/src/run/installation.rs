@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use midships_actions::checks::{doomed_pod, doomed_volume};
 use midships_client_kubernetes::degradation::RECONCILED;
 use midships_client_kubernetes::fields::has_condition;
@@ -264,13 +264,11 @@ impl InstalledRelease {
     }
 
     /// The server pods that are outdated or marked for a restart.
-    pub fn pending_restarts(&self) -> Vec<String> {
+    pub fn pending_restarts(&self) -> Vec<&Pod> {
         let outdated = self.live.outdated().map(|(_, pod, _)| pod);
         let marked =
             (self.live.pods.iter()).filter(|pod| !pod.annotation(RESTART_ANNOTATION).is_empty());
-        (outdated.chain(marked))
-            .map(|pod| pod.name().to_owned())
-            .collect()
+        outdated.chain(marked).collect()
     }
 
     /// Whether this upgrade raises a number of replicas.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
@@ -168,18 +169,32 @@ impl Release for Desired {
         check_bus_usage(self, directory)
     }
 
-    fn save(&self, access: &SecretMounts, pods: Option<&[String]>) -> BTreeMap<String, StopRisk> {
-        // A standby needs no save, because its primary has the data.
-        let is_meant =
-            |it: &&Server| !self.is_standby() && pods.is_none_or(|pods| pods.contains(&it.pod));
+    fn save(
+        &self,
+        access: &SecretMounts,
+        pods: &[&Pod],
+        is_stop: bool,
+    ) -> BTreeMap<String, StopRisk> {
         let Ok(client) = credentials::client(access) else {
             return BTreeMap::new();
         };
-        let servers = stopping::persistent(self).filter(is_meant);
+        // A standby needs no save, because its primary has the data.
+        let servers = stopping::persistent(self).filter(|_| !self.is_standby());
         let saves = servers.map(async |server| {
-            let has_no_running_peer = pods.is_none() || stopping::is_alone(self, server);
-            let risk = stopping::save(&client, server, has_no_running_peer, stopping::LONGEST_SAVE);
-            Some((server.pod.clone(), risk.await?))
+            let pod = (pods.iter()).find(|it| it.metadata.name.as_ref() == Some(&server.pod))?;
+            let seconds = pod
+                .spec
+                .as_ref()
+                .and_then(|it| it.termination_grace_period_seconds);
+            let has_no_running_peer = is_stop || stopping::is_alone(self, server);
+            let trial = stopping::TrialSave {
+                has_no_running_peer,
+                needs_proof: has_no_running_peer && stopping::has_only_snapshots(self),
+                // The API server always sets it.
+                grace_period: Duration::from_secs(seconds.unwrap_or_default().unsigned_abs()),
+                limit: stopping::LONGEST_SAVE,
+            };
+            Some((server.pod.clone(), trial.run(&client, server).await?))
         });
         let risks = block_on(join_all(saves)).unwrap_or_default();
         risks.into_iter().flatten().collect()

@@ -6,6 +6,9 @@ use futures::future::join_all;
 use midships_actions::stop_risk::StopRisk;
 use midships_client_redis::{CallError, Client, Information};
 use midships_operations_redis::{Desired, Server};
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use crate::families::counts::DataCount;
 use crate::output::log;
@@ -14,6 +17,10 @@ const POLL: Duration = Duration::from_millis(250);
 const REPORT_EVERY: u32 = 40;
 /// How long a Job waits for a save before a stop or a restart.
 pub const LONGEST_SAVE: Duration = Duration::from_mins(30);
+/// The share of a pod's grace period that a save may take. The rest allows for slower ones.
+const SAVE_SHARE: f32 = 0.8;
+/// How long a server with too many clients may need to close a connection.
+const CLOSING: Duration = Duration::from_secs(2);
 /// The fields of `INFO keyspace` that count keys with a TTL, and hashes whose fields have one.
 const EXPIRING: [&str; 3] = ["expires=", "subexpiry=", "keys_with_volatile_items="];
 /// Parts of the names of the commands that can remove a key or give it a TTL.
@@ -60,25 +67,45 @@ pub async fn risk(
     }
 }
 
-/// Returns why restarting a server would lose data. A server that is down may restart. So may a
-/// server that the Job cannot reach because its TLS settings change: it was checked before Helm
-/// applied the manifests.
+/// Whether the error comes from a running server, such as one that is busy with a script or has too
+/// many clients.
+async fn is_rejection(server: &Server, error: &CallError) -> bool {
+    if matches!(
+        error,
+        CallError::Refused { .. } | CallError::NotLetIn { .. }
+    ) {
+        return true;
+    }
+    // A server with too many clients closes each new connection, often before its message is read,
+    // and with TLS always. One with other TLS settings than the Job's waits for the client.
+    let is_closed = async {
+        let mut stream = TcpStream::connect(&server.address).await.ok()?;
+        Some(stream.read(&mut [0]).await)
+    };
+    matches!(timeout(CLOSING, is_closed).await, Ok(Some(_)))
+}
+
+/// Returns why restarting a server would lose data. A server that is down or silent may restart. So
+/// may a server that the Job cannot reach because its TLS settings change: it was checked before
+/// Helm applied the manifests.
 pub async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -> Option<StopRisk> {
     match information(client, server, "default").await {
-        Err(error @ CallError::NotLetIn { .. }) if needs_proof => Some(unverified(server, &error)),
+        Err(error) if needs_proof && is_rejection(server, &error).await => {
+            Some(unverified(server, &error))
+        }
         info => StopRisk::of_redis_restart(&info.ok()?),
     }
 }
 
 /// Whether the server has to save a snapshot now, to prove that it would keep its data. If the save
-/// during its shutdown failed, it would be too late to cancel the stop.
+/// during its shutdown failed, it would be too late to cancel the stop. That also applies without
+/// unsaved changes, because a server whose shutdown has failed accepts writes until it is killed.
 fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
     let is_only_copy = has_no_running_peer
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
-    let has_changes = info.value("rdb_changes_since_last_save") != Some(0_u64);
     info.truth("aof_enabled") == Some(false)
         && info.truth("loading") != Some(true)
-        && (StopRisk::of_redis(info).is_some() || (is_only_copy && has_changes))
+        && (StopRisk::of_redis(info).is_some() || is_only_copy)
 }
 
 /// Whether the server's shard has no other server. Its number of replicas cannot tell, because that
@@ -87,56 +114,75 @@ pub fn is_alone(desired: &Desired, server: &Server) -> bool {
     (desired.shards.iter()).any(|shard| matches!(&shard.servers[..], [it] if it.pod == server.pod))
 }
 
-/// Starts a save, unless `has_started`. Returns whether it has ended, successfully or not.
-async fn poll_save(
-    client: &Client,
-    server: &Server,
-    has_started: &mut bool,
-) -> Result<bool, CallError> {
-    if !*has_started {
-        let mut connection = client.connect(&server.address).await?;
-        match connection.ask(&["BGSAVE"]).await {
-            Ok(_) => *has_started = true,
-            // A save that is running already proves nothing, because it may be a snapshot that is
-            // streamed to a replica.
-            Err(CallError::Refused { .. }) => {}
-            Err(error) => return Err(error),
-        }
-    }
-    let info = information(client, server, "persistence").await?;
-    // A server that cannot fork refuses the command, and records the failure.
-    let has_tried = *has_started || StopRisk::of_redis(&info).is_some();
-    Ok(has_tried && info.truth("rdb_bgsave_in_progress") != Some(true))
+/// The save that proves that a server would keep its data during a shutdown.
+#[derive(Clone, Copy)]
+pub struct TrialSave {
+    /// Whether no other server keeps the data meanwhile.
+    pub has_no_running_peer: bool,
+    /// Whether a server that rejects the Job is a risk.
+    pub needs_proof: bool,
+    /// The pod's termination grace period.
+    pub grace_period: Duration,
+    /// How long to wait, including the time until the server accepts the command.
+    pub limit: Duration,
 }
 
-/// Saves a snapshot where that is needed, and waits for it. Returns a risk if the save has not ended
-/// within `limit`. [`risk`] reports a save that has failed, and a server that does not respond.
-pub async fn save(
-    client: &Client,
-    server: &Server,
-    has_no_running_peer: bool,
-    limit: Duration,
-) -> Option<StopRisk> {
-    let is_needed = async || {
-        let info = information(client, server, "default").await;
-        info.is_ok_and(|info| needs_save(&info, has_no_running_peer))
-    };
-    is_needed().await.then_some(())?;
-    let (started, mut has_started) = (Instant::now(), false);
-    for poll in (0..).take_while(|_| started.elapsed() < limit) {
-        if poll % REPORT_EVERY == 0 {
-            log::note(&format!("waiting for pod {} to save its data", server.pod));
+impl TrialSave {
+    /// Saves a snapshot where that is needed, and waits for it. Returns a risk if it cannot begin or
+    /// is too slow. [`risk`] reports a save that has failed, and a server that does not respond.
+    pub async fn run(self, client: &Client, server: &Server) -> Option<StopRisk> {
+        let (start, mut accepted) = (Instant::now(), None);
+        for poll in (0..).take_while(|_| start.elapsed() < self.limit) {
+            match self.poll(client, server, &mut accepted).await {
+                Ok(true) => return None,
+                Ok(false) => {}
+                // A password rotation may let the Job in before the check that precedes the eviction.
+                Err(CallError::NotLetIn { .. }) => return None,
+                Err(error) if self.needs_proof && is_rejection(server, &error).await => {
+                    return Some(unverified(server, &error));
+                }
+                // The server may have restarted, and then its status is not that of this save.
+                Err(_) if accepted.take().is_some() => {}
+                Err(_) => return None,
+            }
+            if accepted.is_some_and(|it| it.elapsed() > self.grace_period.mul_f32(SAVE_SHARE)) {
+                return Some(StopRisk::SlowSave(self.grace_period));
+            }
+            if poll % REPORT_EVERY == 0 {
+                log::note(&format!("waiting for pod {} to save its data", server.pod));
+            }
+            tokio::time::sleep(POLL).await;
         }
-        match poll_save(client, server, &mut has_started).await {
-            Ok(true) => return None,
-            Ok(false) => {}
-            // The server may have restarted, and then its status is not that of this save.
-            Err(_) if is_needed().await => has_started = false,
-            Err(_) => return None,
-        }
-        tokio::time::sleep(POLL).await;
+        Some(StopRisk::UnfinishedSave(self.limit))
     }
-    Some(StopRisk::UnfinishedSave(limit))
+
+    /// Starts the save unless the server has `accepted` it. Returns whether nothing is left to wait for.
+    async fn poll(
+        self,
+        client: &Client,
+        server: &Server,
+        accepted: &mut Option<Instant>,
+    ) -> Result<bool, CallError> {
+        let info = information(client, server, "default").await?;
+        if accepted.is_some() {
+            return Ok(info.truth("rdb_bgsave_in_progress") != Some(true));
+        }
+        if !needs_save(&info, self.has_no_running_peer) {
+            return Ok(true);
+        }
+        let mut connection = client.connect(&server.address).await?;
+        match connection.ask(&["BGSAVE"]).await {
+            Ok(_) => *accepted = Some(Instant::now()),
+            // A save that is running already proves nothing, because it may be a snapshot that is
+            // streamed to a replica. A server that cannot fork records the failure.
+            Err(CallError::Refused { .. }) => {
+                let is_idle = info.truth("rdb_bgsave_in_progress") != Some(true);
+                return Ok(is_idle && StopRisk::of_redis(&info).is_some());
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(false)
+    }
 }
 
 fn field(line: &str, name: &str) -> u64 {
@@ -214,11 +260,19 @@ pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
 mod tests {
     use std::io::{Read, Write};
     use std::net::{TcpListener, TcpStream};
-    use std::process::{Command, Stdio};
+    use std::process::Stdio;
 
     use tempfile::TempDir;
+    use tokio::process::Command;
 
     use super::*;
+
+    const TRIAL: TrialSave = TrialSave {
+        has_no_running_peer: true,
+        needs_proof: true,
+        grace_period: LONGEST_SAVE,
+        limit: LONGEST_SAVE,
+    };
 
     fn info(fields: &str) -> Information {
         Information::of(&fields.replace(' ', "\n"))
@@ -233,7 +287,7 @@ mod tests {
             (format!("{changed} connected_slaves:1"), true, true),
             (format!("{changed} rdb_last_bgsave_status:err"), false, true),
             (changed.replace("enabled:0", "enabled:1"), true, false),
-            (changed.replace("save:1", "save:0"), true, false),
+            (changed.replace("save:1", "save:0"), true, true),
             (format!("{changed} loading:1"), true, false),
         ] {
             let is_needed = needs_save(&info(&fields), has_no_running_peer);
@@ -249,11 +303,12 @@ mod tests {
             .local_addr()
             .unwrap();
         let settings = "--bind 127.0.0.1 --repl-diskless-sync yes --repl-diskless-sync-delay 0 --rdb-key-save-delay 900000";
-        let mut process = Command::new("redis-server")
+        let _process = Command::new("redis-server")
             .args(settings.split(' '))
             .args(["--port", &address.port().to_string()])
             .current_dir(&directory)
             .stdout(Stdio::null())
+            .kill_on_drop(true)
             .spawn()
             .unwrap();
         let (pod, address) = ("r-0".to_owned(), address.to_string());
@@ -263,10 +318,7 @@ mod tests {
             send(&client, &server, &["SET", "key", "value"]).await;
             trial(&client, &server, directory).await
         });
-        let result = result.await;
-        process.kill().unwrap();
-        process.wait().unwrap();
-        result.unwrap()
+        result.await.unwrap()
     }
 
     async fn send(client: &Client, server: &Server, command: &[&str]) {
@@ -291,7 +343,7 @@ mod tests {
             recorder.read_exact(&mut [0; 5]).unwrap();
             recorder.write_all(b"SYNC\r\n").unwrap();
             until(client, server, "rdb_bgsave_in_progress", "1").await;
-            let unfinished = save(client, server, true, LONGEST_SAVE).await;
+            let unfinished = TRIAL.run(client, server).await;
             unfinished.or(restart_risk(client, server, true).await)
         });
         let expected = StopRisk::Unsaved("rdb_last_bgsave_status");
@@ -304,13 +356,81 @@ mod tests {
         for earlier in ["PING", "BGSAVE", "BGREWRITEAOF"] {
             let results = with_slow_server(async |client, server, _directory| {
                 send(client, server, &[earlier]).await;
-                let hurried = save(client, server, true, limit).await;
-                let patient = save(client, server, true, LONGEST_SAVE).await;
+                let hurried = TrialSave { limit, ..TRIAL }.run(client, server).await;
+                let patient = TRIAL.run(client, server).await;
                 let info = information(client, server, "persistence").await.unwrap();
                 (hurried, patient, info.value("rdb_changes_since_last_save"))
             });
             let expected = (Some(StopRisk::UnfinishedSave(limit)), None, Some(0_u64));
             assert_eq!(results.await, expected, "{earlier}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_save_that_would_outlast_the_grace_period_is_a_risk() {
+        let grace_period = Duration::from_millis(200);
+        let risk = with_slow_server(async |client, server, _directory| {
+            let trial = TrialSave {
+                grace_period,
+                ..TRIAL
+            };
+            trial.run(client, server).await
+        });
+        assert_eq!(risk.await, Some(StopRisk::SlowSave(grace_period)));
+    }
+
+    #[tokio::test]
+    async fn a_broken_volume_is_found_without_unsaved_changes() {
+        let risk = with_slow_server(async |client, server, directory| {
+            send(client, server, &["SAVE"]).await;
+            directory.close().unwrap();
+            let unfinished = TRIAL.run(client, server).await;
+            unfinished.or(restart_risk(client, server, true).await)
+        });
+        let expected = StopRisk::Unsaved("rdb_last_bgsave_status");
+        assert_eq!(risk.await, Some(expected));
+    }
+
+    #[tokio::test]
+    async fn a_server_that_is_down_or_has_other_tls_settings_may_restart() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let (client, pod) = (Client::default(), "r-0".to_owned());
+        let server = Server { pod, address };
+        // Like a server with TLS, it closes a connection when it receives plain text.
+        let serve = async {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let _ = stream.read(&mut [0]).await;
+            }
+        };
+        tokio::select! {
+            () = serve => panic!("the listener failed"),
+            risk = restart_risk(&client, &server, true) => assert_eq!(risk, None),
+        }
+        drop(listener);
+        assert_eq!(restart_risk(&client, &server, true).await, None);
+    }
+
+    #[tokio::test]
+    async fn a_running_server_that_rejects_the_job_is_a_risk() {
+        for commands in [
+            "CONFIG SET maxclients 1\r\n",
+            "CONFIG SET lua-time-limit 1\r\nEVAL 'while true do end' 0\r\n",
+        ] {
+            with_slow_server(async |client, server, _directory| {
+                let mut application = TcpStream::connect(&server.address).unwrap();
+                application.write_all(commands.as_bytes()).unwrap();
+                while information(client, server, "default").await.is_ok() {}
+                for _ in 0..100 {
+                    let before_eviction = restart_risk(client, server, true).await;
+                    for risk in [TRIAL.run(client, server).await, before_eviction] {
+                        let is_unverified = matches!(risk, Some(StopRisk::Unverified(_)));
+                        assert!(is_unverified, "{commands}: {risk:?}");
+                    }
+                }
+                assert_eq!(restart_risk(client, server, false).await, None);
+            })
+            .await;
         }
     }
 

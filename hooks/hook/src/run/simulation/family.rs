@@ -207,12 +207,11 @@ impl Release for SimulatedFamily {
         Ok(self.process.release.call("check_scale_in")?)
     }
 
-    fn save(&self, _: &SecretMounts, _: Option<&[String]>) -> BTreeMap<String, StopRisk> {
+    fn save(&self, _: &SecretMounts, pods: &[&Pod], _: bool) -> BTreeMap<String, StopRisk> {
         let release = &self.process.release;
         let is_unfinished = release.call("save").is_err();
         let risk = StopRisk::UnfinishedSave(std::time::Duration::from_mins(1));
-        let objects = release.objects();
-        let pods = objects.live.pods.iter().filter(|_| is_unfinished);
+        let pods = pods.iter().filter(|_| is_unfinished);
         pods.filter_map(|pod| Some((pod.metadata.name.clone()?, risk.clone())))
             .collect()
     }

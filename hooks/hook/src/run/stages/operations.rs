@@ -108,11 +108,11 @@ fn scope(run: &JobRun<'_, impl Environment>) -> OperationScope {
 }
 
 /// Makes the servers that this run may restart save their data, so that the check before each
-/// eviction detects a failed save. Refuses the restart if a save does not end.
+/// eviction detects a failed save. Refuses the restart if a save does not end in time.
 pub fn save_data(run: &JobRun<'_, impl Environment>, it: &InstalledRelease) -> Result<(), Failure> {
     let pods = it.pending_restarts();
     if !pods.is_empty() && (!run.is_scheduled() || scope(run) == OperationScope::HealingRestarts) {
-        let mut unfinished = run.release.save(run.access, Some(&pods));
+        let mut unfinished = run.release.save(run.access, &pods, false);
         if let Some((pod, risk)) = unfinished.pop_first() {
             return Err(risk.refusal_of_restart(&pod).into());
         }

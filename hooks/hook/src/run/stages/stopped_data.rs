@@ -65,7 +65,7 @@ pub fn check_risks(
         return Ok(());
     }
     let ((release, access), pods) = (running(run)?, &it.live.pods);
-    let mut unfinished = release.save(&access, None);
+    let mut unfinished = release.save(&access, &Vec::from_iter(pods), true);
     let consent = if it.had_consent_to_stop() {
         "set allowDataLossOnStop to false first, and then to true together with stopped"
     } else {

@@ -213,7 +213,7 @@ fn unresponsive(seen: &ReleaseSnapshot, pod: &str, error: &CallError, found: &mu
         && refusal.code == "BUSY"
     {
         let remedy = Remedy::fix(
-            "End it. If it has already written, that is refused: delete the pod, which loses the script's writes.",
+            "End it. If it has already written, that is refused: delete the pod, which loses the script's writes and, without an AOF or a replica, all writes since the last snapshot.",
             seen.cli("redis kill-script", "--yes"),
         );
         found.add_fix(
