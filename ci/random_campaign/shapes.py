@@ -41,7 +41,9 @@ def draw_shape(chart: str, versions: list[str], deployers: list[str], random: Ra
         if random.random() < 0.5:
             values["accessControl"] = {"secretName": ADMINISTRATOR}
     else:
-        values = {"persistence": {"mode": random.choice(["AppendOnly", "AppendOnly", "Both", "Snapshots", "None"])}}
+        # A single server without persistence has no volume, and may lose everything in any step.
+        modes = ["AppendOnly", "AppendOnly", "Both", "Snapshots", "Snapshots" if chart == "redis" else "None"]
+        values = {"persistence": {"mode": random.choice(modes)}}
         if chart == "redis-sentinel":
             values["servers"] = {"replicas": 2}
         if chart == "redis-cluster":
