@@ -54,10 +54,15 @@ pub trait Adapter {
 
 /// Refuses to stop a pod whose server still uses data files that were deleted from its volume.
 pub async fn deleted_files_refusal(client: &Client, name: &str) -> Option<Problem> {
-    let selector = format!("statefulset.kubernetes.io/pod-name={name}");
-    let pod = client.list::<Pod>(&selector).await.ok()?.pop()?;
+    let pod = server_pod(client, name).await?;
     let risk = deleted_files::stop_risk(client, &pod).await??;
     Some(risk.refusal_of_restart(name))
+}
+
+/// Reads a StatefulSet's pod, if it exists and the API server responds.
+pub async fn server_pod(client: &Client, name: &str) -> Option<Pod> {
+    let selector = format!("statefulset.kubernetes.io/pod-name={name}");
+    client.list::<Pod>(&selector).await.ok()?.pop()
 }
 
 /// The pods that one command removes.

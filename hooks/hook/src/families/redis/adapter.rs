@@ -69,7 +69,6 @@ pub struct RedisAdapter {
     source: Option<TakeoverConnection>,
     /// The servers that must have their data on disk before they stop.
     persistent: Vec<Server>,
-    has_only_snapshots: bool,
     progress: Mutex<Option<SlotMigrationProgress>>,
 }
 
@@ -103,7 +102,6 @@ impl RedisAdapter {
             },
             source: None,
             persistent: Vec::new(),
-            has_only_snapshots: false,
             progress: Mutex::default(),
         }
     }
@@ -112,7 +110,6 @@ impl RedisAdapter {
     /// credentials of the source.
     pub fn of_release(mut self, desired: &Desired) -> Self {
         self.persistent = stopping::persistent(desired).cloned().collect();
-        self.has_only_snapshots = stopping::has_only_snapshots(desired);
         let sentinels = desired
             .watch()
             .into_iter()
@@ -245,12 +242,18 @@ impl Adapter for RedisAdapter {
         }
     }
 
-    async fn stop_refusal(&self, _: &kubernetes::Client, command: &SiteCommand) -> Option<Problem> {
+    async fn stop_refusal(
+        &self,
+        kubernetes: &kubernetes::Client,
+        command: &SiteCommand,
+    ) -> Option<Problem> {
         let PodRemoval::Evicted(pod) = Self::removed_pods(command) else {
             return None;
         };
         let server = self.persistent.iter().find(|server| server.pod == pod)?;
-        let risk = stopping::restart_risk(&self.client, server, self.has_only_snapshots).await?;
+        let live = adapter::server_pod(kubernetes, &pod).await;
+        let needs_proof = live.is_none_or(|it| stopping::needs_proof(&it));
+        let risk = stopping::restart_risk(&self.client, server, needs_proof).await?;
         Some(risk.refusal_of_restart(&pod))
     }
 

@@ -5,6 +5,7 @@ mod agent;
 mod arguments;
 pub mod backup;
 mod check;
+mod counts;
 pub mod credentials;
 mod interventions;
 mod members;

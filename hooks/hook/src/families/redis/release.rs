@@ -187,9 +187,11 @@ impl Release for Desired {
                 .as_ref()
                 .and_then(|it| it.termination_grace_period_seconds);
             let has_no_running_peer = is_stop || stopping::is_alone(self, server);
+            let needs_proof = has_no_running_peer && stopping::needs_proof(pod);
             let trial = stopping::TrialSave {
                 has_no_running_peer,
-                needs_proof: has_no_running_peer && stopping::has_only_snapshots(self),
+                needs_proof,
+                is_serving: needs_proof && has_condition(pod, "Ready"),
                 // The API server always sets it.
                 grace_period: Duration::from_secs(seconds.unwrap_or_default().unsigned_abs()),
                 limit: stopping::LONGEST_SAVE,
@@ -205,7 +207,7 @@ impl Release for Desired {
         let Some(server) = stopping::persistent(self).find(is_it) else {
             return Ok(None);
         };
-        let needs_proof = stopping::has_only_snapshots(self) && has_condition(pod, "Ready");
+        let needs_proof = stopping::needs_proof(pod) && has_condition(pod, "Ready");
         block_on(stopping::risk(
             &credentials::client(access)?,
             server,
@@ -215,7 +217,7 @@ impl Release for Desired {
     }
 
     fn counts(&self, access: &SecretMounts) -> Vec<DataCount> {
-        let count = || block_on(stopping::counts(&credentials::client(access)?, self));
+        let count = || block_on(super::counts::counts(&credentials::client(access)?, self));
         count().unwrap_or_default()
     }
 

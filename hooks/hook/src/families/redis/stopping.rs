@@ -1,16 +1,16 @@
-//! Saves, checks and counts the data of Redis servers before they stop.
+//! Saves and checks the data of Redis servers before they stop.
 
 use std::time::{Duration, Instant};
 
-use futures::future::join_all;
+use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
+use midships_client_kubernetes::fields::main_container;
 use midships_client_redis::{CallError, Client, Information};
 use midships_operations_redis::{Desired, Server};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::families::counts::DataCount;
 use crate::output::log;
 
 const POLL: Duration = Duration::from_millis(250);
@@ -21,15 +21,9 @@ pub const LONGEST_SAVE: Duration = Duration::from_mins(30);
 const SAVE_SHARE: f32 = 0.8;
 /// How long a server with too many clients may need to close a connection.
 const CLOSING: Duration = Duration::from_secs(2);
-/// The fields of `INFO keyspace` that count keys with a TTL, and hashes whose fields have one.
-const EXPIRING: [&str; 3] = ["expires=", "subexpiry=", "keys_with_volatile_items="];
-/// Parts of the names of the commands that can remove a key or give it a TTL.
-const REMOVING: [&str; 13] = [
-    "del", "unlink", "flush", "pop", "rem", "trim", "expire", "getex", "rename", "move", "migrate",
-    "store", "sort",
-];
 
-async fn information(
+/// Reads a section of `INFO`.
+pub async fn information(
     client: &Client,
     server: &Server,
     section: &str,
@@ -45,9 +39,19 @@ pub fn persistent(desired: &Desired) -> impl Iterator<Item = &Server> {
         .filter(|_| !desired.requirements.is_ephemeral)
 }
 
-/// Whether the servers have no AOF, so that a failed save at their shutdown loses all writes since the last one.
-pub fn has_only_snapshots(desired: &Desired) -> bool {
-    !desired.settings.contains_key("appendfsync")
+/// Whether a pod's server runs and persists only through snapshots, so that a failed save at its
+/// shutdown loses all writes since the last one. The values cannot tell, because they may be newer.
+pub fn needs_proof(pod: &Pod) -> bool {
+    let Some(container) = pod.spec.as_ref().and_then(main_container) else {
+        return false;
+    };
+    let has_only_snapshots = (container.env.iter().flatten())
+        .any(|it| it.name == "MIDSHIPS_KEEPS" && it.value.as_deref() == Some("snapshots"));
+    let mut statuses = (pod.status.iter()).flat_map(|it| it.container_statuses.iter().flatten());
+    has_only_snapshots
+        && statuses.any(|it| {
+            it.name == container.name && it.state.as_ref().is_some_and(|it| it.running.is_some())
+        })
 }
 
 fn unverified(server: &Server, error: &CallError) -> StopRisk {
@@ -121,31 +125,42 @@ pub struct TrialSave {
     pub has_no_running_peer: bool,
     /// Whether a server that rejects the Job is a risk.
     pub needs_proof: bool,
+    /// Whether the pod is ready and needs proof, so that the Job waits for a slow response.
+    pub is_serving: bool,
     /// The pod's termination grace period.
     pub grace_period: Duration,
     /// How long to wait, including the time until the server accepts the command.
     pub limit: Duration,
 }
 
+/// A save that a server has begun.
+struct StartedSave {
+    at: Instant,
+    /// The server's `run_id`. After a restart, its status is not that of this save.
+    process: Option<String>,
+}
+
+fn is_timeout(error: &CallError) -> bool {
+    matches!(error, CallError::NoAnswer { source, .. } if source.is_timeout())
+}
+
 impl TrialSave {
     /// Saves a snapshot where that is needed, and waits for it. Returns a risk if it cannot begin or
     /// is too slow. [`risk`] reports a save that has failed, and a server that does not respond.
     pub async fn run(self, client: &Client, server: &Server) -> Option<StopRisk> {
-        let (start, mut accepted) = (Instant::now(), None);
+        let (start, mut started) = (Instant::now(), None);
         for poll in (0..).take_while(|_| start.elapsed() < self.limit) {
-            match self.poll(client, server, &mut accepted).await {
-                Ok(true) => return None,
+            match self.poll(client, server, &mut started).await {
                 Ok(false) => {}
-                // A password rotation may let the Job in before the check that precedes the eviction.
-                Err(CallError::NotLetIn { .. }) => return None,
+                // A slow command or fork only delays the response.
+                Err(error) if started.is_some() || (self.is_serving && is_timeout(&error)) => {}
                 Err(error) if self.needs_proof && is_rejection(server, &error).await => {
                     return Some(unverified(server, &error));
                 }
-                // The server may have restarted, and then its status is not that of this save.
-                Err(_) if accepted.take().is_some() => {}
-                Err(_) => return None,
+                Ok(true) | Err(_) => return None,
             }
-            if accepted.is_some_and(|it| it.elapsed() > self.grace_period.mul_f32(SAVE_SHARE)) {
+            let longest = self.grace_period.mul_f32(SAVE_SHARE);
+            if started.as_ref().is_some_and(|it| it.at.elapsed() > longest) {
                 return Some(StopRisk::SlowSave(self.grace_period));
             }
             if poll % REPORT_EVERY == 0 {
@@ -156,104 +171,42 @@ impl TrialSave {
         Some(StopRisk::UnfinishedSave(self.limit))
     }
 
-    /// Starts the save unless the server has `accepted` it. Returns whether nothing is left to wait for.
+    /// Starts the save unless it has `started`. Returns whether nothing is left to wait for.
     async fn poll(
         self,
         client: &Client,
         server: &Server,
-        accepted: &mut Option<Instant>,
+        started: &mut Option<StartedSave>,
     ) -> Result<bool, CallError> {
         let info = information(client, server, "default").await?;
-        if accepted.is_some() {
-            return Ok(info.truth("rdb_bgsave_in_progress") != Some(true));
+        let process = info.text("run_id").map(str::to_owned);
+        let is_saving = info.truth("rdb_bgsave_in_progress") == Some(true);
+        started.take_if(|it| it.process != process);
+        if started.is_some() {
+            return Ok(!is_saving);
         }
         if !needs_save(&info, self.has_no_running_peer) {
             return Ok(true);
         }
-        let mut connection = client.connect(&server.address).await?;
-        match connection.ask(&["BGSAVE"]).await {
-            Ok(_) => *accepted = Some(Instant::now()),
-            // A save that is running already proves nothing, because it may be a snapshot that is
-            // streamed to a replica. A server that cannot fork records the failure.
-            Err(CallError::Refused { .. }) => {
-                let is_idle = info.truth("rdb_bgsave_in_progress") != Some(true);
-                return Ok(is_idle && StopRisk::of_redis(&info).is_some());
-            }
-            Err(error) => return Err(error),
+        // A save that is running already proves nothing, because it may be a snapshot that is
+        // streamed to a replica.
+        if is_saving || info.truth("aof_rewrite_in_progress") == Some(true) {
+            return Ok(false);
+        }
+        let at = Instant::now();
+        match client
+            .connect(&server.address)
+            .await?
+            .ask(&["BGSAVE"])
+            .await
+        {
+            // A server that cannot fork records the failure.
+            Err(CallError::Refused { .. }) => return Ok(StopRisk::of_redis(&info).is_some()),
+            Err(error) if !is_timeout(&error) => return Err(error),
+            _ => *started = Some(StartedSave { at, process }),
         }
         Ok(false)
     }
-}
-
-fn field(line: &str, name: &str) -> u64 {
-    let mut pairs = line.split(',');
-    pairs
-        .find_map(|pair| pair.strip_prefix(name)?.parse().ok())
-        .unwrap_or(0)
-}
-
-/// The calls that did not fail, in a line of `INFO commandstats`.
-pub fn successful_calls(line: &str) -> u64 {
-    field(line, "calls=").saturating_sub(field(line, "failed_calls="))
-}
-
-/// Counts the keys without a TTL in a server's `INFO all`. Loading the data does not change its command statistics.
-fn count(name: String, info: &Information) -> DataCount {
-    let (mut count, mut with_ttl, mut writes) = (DataCount::exact(name, 0), 0, 0);
-    count.uptime_seconds = info.value("uptime_in_seconds").unwrap_or(0);
-    count.removals = info.value("evicted_keys").unwrap_or(0);
-    count.most_removed = count.removals;
-    let has_scripts = (info.all())
-        .any(|(key, _)| key.starts_with("cmdstat_eval") || key.starts_with("cmdstat_fcall"));
-    for (key, line) in info.all() {
-        let command = key.strip_prefix("cmdstat_").unwrap_or_default();
-        let calls = successful_calls(line);
-        if key.starts_with("db") {
-            let expiring = EXPIRING.iter().map(|name| field(line, name)).sum::<u64>();
-            with_ttl += expiring;
-            count.value += field(line, "keys=").saturating_sub(expiring);
-        } else if command.contains("set") && !command.contains('|') {
-            writes += calls;
-        } else if calls > 0 && REMOVING.iter().any(|it| command.contains(it)) {
-            count.removals += calls;
-            count.most_removed = count.most_removed.saturating_add(match command {
-                // Each key in a request takes at least six bytes, so the bytes received limit how
-                // many keys were deleted.
-                "del" | "unlink" if !has_scripts => {
-                    info.value("total_net_input_bytes").unwrap_or(u64::MAX) / 6
-                }
-                "del" | "unlink" | "flushdb" | "flushall" => u64::MAX,
-                _ => calls,
-            });
-        }
-    }
-    // `SET` can give an existing key a TTL, which removes it from the count of keys without one.
-    // Allow for that too.
-    let expiring = with_ttl + info.value("expired_keys").unwrap_or(0);
-    count.most_removed = count.most_removed.saturating_add(writes.min(expiring));
-    count
-}
-
-/// Counts the keys without a TTL in each shard whose master responds. Returns no counts for a
-/// standby, because it gets its data from its primary.
-pub async fn counts(client: &Client, desired: &Desired) -> Vec<DataCount> {
-    let is_kept = !desired.requirements.is_ephemeral && !desired.is_standby();
-    let shards = desired.shards.iter().filter(|_| is_kept);
-    let counts = shards.map(async |shard| {
-        let queries = (shard.servers.iter()).map(|server| information(client, server, "all"));
-        let masters = join_all(queries)
-            .await
-            .into_iter()
-            .flatten()
-            .filter(|info| {
-                info.text("role") == Some("master") && info.truth("loading") != Some(true)
-            });
-        let set = desired.stateful_set(shard.number);
-        masters
-            .map(|info| count(format!("keys without a TTL in {set}"), &info))
-            .max_by_key(|count| count.value)
-    });
-    join_all(counts).await.into_iter().flatten().collect()
 }
 
 #[cfg(test)]
@@ -262,6 +215,7 @@ mod tests {
     use std::net::{TcpListener, TcpStream};
     use std::process::Stdio;
 
+    use serde_json::{from_value, json};
     use tempfile::TempDir;
     use tokio::process::Command;
 
@@ -270,6 +224,7 @@ mod tests {
     const TRIAL: TrialSave = TrialSave {
         has_no_running_peer: true,
         needs_proof: true,
+        is_serving: true,
         grace_period: LONGEST_SAVE,
         limit: LONGEST_SAVE,
     };
@@ -380,6 +335,36 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_slow_response_does_not_cancel_the_save() {
+        let results = with_slow_server(async |client, server, _directory| {
+            send(client, server, &["CLIENT", "PAUSE", "5000"]).await;
+            let risk = TRIAL.run(client, server).await;
+            let info = information(client, server, "persistence").await.unwrap();
+            (risk, info.value("rdb_changes_since_last_save"))
+        });
+        assert_eq!(results.await, (None, Some(0_u64)));
+    }
+
+    #[test]
+    fn the_pod_tells_whether_its_server_needs_proof() {
+        for (mode, state, expected) in [
+            ("snapshots", "running", true),
+            ("snapshots", "waiting", false),
+            ("append-only", "running", false),
+        ] {
+            let status = json!({"name": "server", "state": {state: {}}, "restartCount": 0, "ready": false, "image": "", "imageID": ""});
+            let container =
+                json!({"name": "server", "env": [{"name": "MIDSHIPS_KEEPS", "value": mode}]});
+            let pod = json!({"spec": {"containers": [container]}, "status": {"containerStatuses": [status]}});
+            assert_eq!(
+                needs_proof(&from_value(pod).unwrap()),
+                expected,
+                "{mode} {state}"
+            );
+        }
+    }
+
+    #[tokio::test]
     async fn a_broken_volume_is_found_without_unsaved_changes() {
         let risk = with_slow_server(async |client, server, directory| {
             send(client, server, &["SAVE"]).await;
@@ -415,6 +400,7 @@ mod tests {
     async fn a_running_server_that_rejects_the_job_is_a_risk() {
         for commands in [
             "CONFIG SET maxclients 1\r\n",
+            "CONFIG SET requirepass other\r\n",
             "CONFIG SET lua-time-limit 1\r\nEVAL 'while true do end' 0\r\n",
         ] {
             with_slow_server(async |client, server, _directory| {
@@ -431,30 +417,6 @@ mod tests {
                 assert_eq!(restart_risk(client, server, false).await, None);
             })
             .await;
-        }
-    }
-
-    #[test]
-    fn only_what_clients_can_have_removed_excuses_missing_keys() {
-        let keys =
-            "db0:keys=70,expires=10 db3:keys=45,expires=0,subexpiry=5 total_net_input_bytes:600";
-        for (statistics, least_explained) in [
-            ("cmdstat_get:calls=900 cmdstat_config|set:calls=3", 100),
-            ("cmdstat_set:calls=900", 115),
-            ("cmdstat_lpop:calls=7,failed_calls=2", 105),
-            ("cmdstat_del:calls=1", 200),
-            ("evicted_keys:3", 103),
-        ] {
-            let count = count(String::new(), &info(&format!("{keys} {statistics}")));
-            assert!(!count.is_below(least_explained), "{statistics}");
-            assert!(count.is_below(least_explained + 1), "{statistics}");
-        }
-        for statistics in [
-            "cmdstat_flushall:calls=1",
-            "cmdstat_del:calls=1 cmdstat_evalsha:calls=1",
-        ] {
-            let count = count(String::new(), &info(&format!("{keys} {statistics}")));
-            assert!(!count.is_below(u64::MAX), "{statistics}");
         }
     }
 }

@@ -13,7 +13,7 @@ use midships_operations_redis::Desired;
 use midships_operations_redis::standby::{CONFIG_FILE, CUTOVER_FENCE};
 use serde_json::Value;
 
-use super::stopping::successful_calls;
+use super::counts::successful_calls;
 use super::{credentials, source};
 use crate::input::arguments::SecretMounts;
 
