@@ -84,6 +84,8 @@ def persistence(values: Values) -> str:
 def applies(kind: str, chart: str, values: Values) -> bool:
     """Whether a release has what a kind of step needs."""
     needs = {
+        # Kubernetes rejects the expansion of these volumes.
+        "change:grow_volumes": "host-directory" not in str(values),
         "restore": "backup" in values,
         "users": "accessControl" in values,
         "switchover": values.get("controllers", {}).get("enabled") or (chart.startswith("redis") and has_copies(chart, values)),
