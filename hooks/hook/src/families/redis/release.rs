@@ -191,7 +191,8 @@ impl Release for Desired {
             let trial = stopping::TrialSave {
                 has_no_running_peer,
                 needs_proof,
-                is_serving: needs_proof && has_condition(pod, "Ready"),
+                patience: (needs_proof && stopping::is_serving(pod, server))
+                    .then_some(stopping::PATIENCE),
                 // The API server always sets it.
                 grace_period: Duration::from_secs(seconds.unwrap_or_default().unsigned_abs()),
                 limit: stopping::LONGEST_SAVE,

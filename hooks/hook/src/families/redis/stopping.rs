@@ -1,10 +1,11 @@
 //! Saves and checks the data of Redis servers before they stop.
 
+use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
-use midships_client_kubernetes::fields::main_container;
+use midships_client_kubernetes::fields::{has_condition, main_container};
 use midships_client_redis::{CallError, Client, Information};
 use midships_operations_redis::{Desired, Server};
 use tokio::io::AsyncReadExt;
@@ -17,6 +18,8 @@ const POLL: Duration = Duration::from_millis(250);
 const REPORT_EVERY: u32 = 40;
 /// How long a Job waits for a save before a stop or a restart.
 pub const LONGEST_SAVE: Duration = Duration::from_mins(30);
+/// How long a Job waits for a response of a ready server.
+pub const PATIENCE: Duration = Duration::from_secs(30);
 /// The share of a pod's grace period that a save may take. The rest allows for slower ones.
 const SAVE_SHARE: f32 = 0.8;
 /// How long a server with too many clients may need to close a connection.
@@ -52,6 +55,14 @@ pub fn needs_proof(pod: &Pod) -> bool {
         && statuses.any(|it| {
             it.name == container.name && it.state.as_ref().is_some_and(|it| it.running.is_some())
         })
+}
+
+/// Whether a pod is ready and has the server's port. It lacks that port while TLS is being enabled.
+pub fn is_serving(pod: &Pod, server: &Server) -> bool {
+    let container = pod.spec.as_ref().and_then(main_container);
+    let mut ports = container.iter().flat_map(|it| it.ports.iter().flatten());
+    has_condition(pod, "Ready")
+        && ports.any(|it| server.address.ends_with(&format!(":{}", it.container_port)))
 }
 
 fn unverified(server: &Server, error: &CallError) -> StopRisk {
@@ -125,8 +136,8 @@ pub struct TrialSave {
     pub has_no_running_peer: bool,
     /// Whether a server that rejects the Job is a risk.
     pub needs_proof: bool,
-    /// Whether the pod is ready and needs proof, so that the Job waits for a slow response.
-    pub is_serving: bool,
+    /// How long the server may stay silent before that is a risk. Without it, it counts as down.
+    pub patience: Option<Duration>,
     /// The pod's termination grace period.
     pub grace_period: Duration,
     /// How long to wait, including the time until the server accepts the command.
@@ -140,8 +151,14 @@ struct StartedSave {
     process: Option<String>,
 }
 
-fn is_timeout(error: &CallError) -> bool {
-    matches!(error, CallError::NoAnswer { source, .. } if source.is_timeout())
+/// Whether the error may come from a slow command, a fork or the network.
+fn is_silence(error: &CallError) -> bool {
+    match error {
+        CallError::Unreachable { .. } => true,
+        CallError::Untrusted { source, .. } => source.kind() == ErrorKind::TimedOut,
+        CallError::NoAnswer { source, .. } => source.is_timeout(),
+        _ => false,
+    }
 }
 
 impl TrialSave {
@@ -152,8 +169,12 @@ impl TrialSave {
         for poll in (0..).take_while(|_| start.elapsed() < self.limit) {
             match self.poll(client, server, &mut started).await {
                 Ok(false) => {}
-                // A slow command or fork only delays the response.
-                Err(error) if started.is_some() || (self.is_serving && is_timeout(&error)) => {}
+                Err(_) if started.is_some() => {}
+                Err(error) if self.patience.is_some() && is_silence(&error) => {
+                    if Some(start.elapsed()) > self.patience {
+                        return Some(unverified(server, &error));
+                    }
+                }
                 Err(error) if self.needs_proof && is_rejection(server, &error).await => {
                     return Some(unverified(server, &error));
                 }
@@ -202,7 +223,7 @@ impl TrialSave {
         {
             // A server that cannot fork records the failure.
             Err(CallError::Refused { .. }) => return Ok(StopRisk::of_redis(&info).is_some()),
-            Err(error) if !is_timeout(&error) => return Err(error),
+            Err(error) if !is_silence(&error) => return Err(error),
             _ => *started = Some(StartedSave { at, process }),
         }
         Ok(false)
@@ -224,7 +245,7 @@ mod tests {
     const TRIAL: TrialSave = TrialSave {
         has_no_running_peer: true,
         needs_proof: true,
-        is_serving: true,
+        patience: Some(PATIENCE),
         grace_period: LONGEST_SAVE,
         limit: LONGEST_SAVE,
     };
@@ -343,6 +364,34 @@ mod tests {
             (risk, info.value("rdb_changes_since_last_save"))
         });
         assert_eq!(results.await, (None, Some(0_u64)));
+    }
+
+    #[tokio::test]
+    async fn an_unreachable_server_is_a_risk_only_if_its_pod_serves_that_port() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let (address, client) = (listener.local_addr().unwrap(), Client::default());
+        drop(listener);
+        let server = Server {
+            pod: "r-0".to_owned(),
+            address: address.to_string(),
+        };
+        for (ready, port, expected) in [
+            ("True", address.port(), true),
+            ("True", 1, false),
+            ("False", address.port(), false),
+        ] {
+            let container = json!({"name": "server", "ports": [{"containerPort": port}]});
+            let status = json!({"conditions": [{"type": "Ready", "status": ready}]});
+            let pod =
+                from_value(json!({"spec": {"containers": [container]}, "status": status})).unwrap();
+            let patience = is_serving(&pod, &server).then_some(POLL);
+            let risk = TrialSave { patience, ..TRIAL }.run(&client, &server).await;
+            assert_eq!(
+                matches!(risk, Some(StopRisk::Unverified(_))),
+                expected,
+                "{ready} {port}"
+            );
+        }
     }
 
     #[test]
