@@ -78,8 +78,8 @@ impl StopRisk {
                 "find the cause in its log, such as a slow volume or a replica that keeps resynchronizing, and try again"
             }
             Self::SlowSave(_) => {
-                "raise server.pod.terminationGracePeriodSeconds in an upgrade, which fails here too. Then give this pod enough time \
-                 with `kubectl delete pod --grace-period=SECONDS`, and repeat that upgrade"
+                "give it enough time with `kubectl delete pod --grace-period=SECONDS`, then repeat the upgrade or run `reconcile`. \
+                 Before a stop, end all writes and wait for a BGSAVE instead, so that no data is left to lose"
             }
             Self::DeletedFile(_) => {
                 "run `rebuild` for it if it has peers, or else consume its messages first"
