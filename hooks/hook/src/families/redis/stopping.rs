@@ -149,6 +149,8 @@ struct StartedSave {
     at: Instant,
     /// The server's `run_id`. After a restart, its status is not that of this save.
     process: Option<String>,
+    /// The time of the previous save, if the command got no reply and so may not have arrived.
+    unconfirmed_since: Option<u64>,
 }
 
 /// Whether the error may come from a slow command, a fork or the network.
@@ -202,7 +204,10 @@ impl TrialSave {
         let info = information(client, server, "default").await?;
         let process = info.text("run_id").map(str::to_owned);
         let is_saving = info.truth("rdb_bgsave_in_progress") == Some(true);
-        started.take_if(|it| it.process != process);
+        let last_save = info.value("rdb_last_save_time").unwrap_or(0);
+        started.take_if(|it| {
+            it.process != process || (!is_saving && it.unconfirmed_since == Some(last_save))
+        });
         if started.is_some() {
             return Ok(!is_saving);
         }
@@ -224,7 +229,14 @@ impl TrialSave {
             // A server that cannot fork records the failure.
             Err(CallError::Refused { .. }) => return Ok(StopRisk::of_redis(&info).is_some()),
             Err(error) if !is_silence(&error) => return Err(error),
-            _ => *started = Some(StartedSave { at, process }),
+            reply => {
+                let unconfirmed_since = reply.is_err().then_some(last_save);
+                *started = Some(StartedSave {
+                    at,
+                    process,
+                    unconfirmed_since,
+                });
+            }
         }
         Ok(false)
     }
@@ -353,6 +365,21 @@ mod tests {
             trial.run(client, server).await
         });
         assert_eq!(risk.await, Some(StopRisk::SlowSave(grace_period)));
+    }
+
+    #[tokio::test]
+    async fn a_command_that_never_arrived_is_sent_again() {
+        let results = with_slow_server(async |client, server, _directory| {
+            let info = information(client, server, "default").await.unwrap();
+            let mut started = Some(StartedSave {
+                at: Instant::now(),
+                process: info.text("run_id").map(str::to_owned),
+                unconfirmed_since: info.value("rdb_last_save_time"),
+            });
+            let has_ended = TRIAL.poll(client, server, &mut started).await.unwrap();
+            (has_ended, started.unwrap().unconfirmed_since)
+        });
+        assert_eq!(results.await, (false, None));
     }
 
     #[tokio::test]
