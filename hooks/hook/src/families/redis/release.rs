@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
-use std::time::Duration;
 
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
@@ -182,21 +181,8 @@ impl Release for Desired {
         let servers = stopping::persistent(self).filter(|_| !self.is_standby());
         let saves = servers.map(async |server| {
             let pod = (pods.iter()).find(|it| it.metadata.name.as_ref() == Some(&server.pod))?;
-            let seconds = pod
-                .spec
-                .as_ref()
-                .and_then(|it| it.termination_grace_period_seconds);
             let has_no_running_peer = is_stop || stopping::is_alone(self, server);
-            let needs_proof = has_no_running_peer && stopping::needs_proof(pod);
-            let trial = stopping::TrialSave {
-                has_no_running_peer,
-                needs_proof,
-                patience: (needs_proof && stopping::is_serving(pod, server))
-                    .then_some(stopping::PATIENCE),
-                // The API server always sets it.
-                grace_period: Duration::from_secs(seconds.unwrap_or_default().unsigned_abs()),
-                limit: stopping::LONGEST_SAVE,
-            };
+            let trial = stopping::TrialSave::of(pod, server, has_no_running_peer);
             Some((server.pod.clone(), trial.run(&client, server).await?))
         });
         let risks = block_on(join_all(saves)).unwrap_or_default();

@@ -17,9 +17,9 @@ use crate::output::log;
 const POLL: Duration = Duration::from_millis(250);
 const REPORT_EVERY: u32 = 40;
 /// How long a Job waits for a save before a stop or a restart.
-pub const LONGEST_SAVE: Duration = Duration::from_mins(30);
+const LONGEST_SAVE: Duration = Duration::from_mins(30);
 /// How long a Job waits for a response of a ready server.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+const PATIENCE: Duration = Duration::from_secs(30);
 /// The share of a pod's grace period that a save may take. The rest allows for slower ones.
 const SAVE_SHARE: f32 = 0.8;
 /// How long a server with too many clients may need to close a connection.
@@ -58,7 +58,7 @@ pub fn needs_proof(pod: &Pod) -> bool {
 }
 
 /// Whether a pod is ready and has the server's port. It lacks that port while TLS is being enabled.
-pub fn is_serving(pod: &Pod, server: &Server) -> bool {
+fn is_serving(pod: &Pod, server: &Server) -> bool {
     let container = pod.spec.as_ref().and_then(main_container);
     let mut ports = container.iter().flat_map(|it| it.ports.iter().flatten());
     has_condition(pod, "Ready")
@@ -133,15 +133,15 @@ pub fn is_alone(desired: &Desired, server: &Server) -> bool {
 #[derive(Clone, Copy)]
 pub struct TrialSave {
     /// Whether no other server keeps the data meanwhile.
-    pub has_no_running_peer: bool,
+    has_no_running_peer: bool,
     /// Whether a server that rejects the Job is a risk.
-    pub needs_proof: bool,
+    needs_proof: bool,
     /// How long the server may stay silent before that is a risk. Without it, it counts as down.
-    pub patience: Option<Duration>,
+    patience: Option<Duration>,
     /// The pod's termination grace period.
-    pub grace_period: Duration,
+    grace_period: Duration,
     /// How long to wait, including the time until the server accepts the command.
-    pub limit: Duration,
+    limit: Duration,
 }
 
 /// A save that a server has begun.
@@ -164,6 +164,20 @@ fn is_silence(error: &CallError) -> bool {
 }
 
 impl TrialSave {
+    /// The save for the server in a pod.
+    pub fn of(pod: &Pod, server: &Server, has_no_running_peer: bool) -> Self {
+        let needs_proof = has_no_running_peer && needs_proof(pod);
+        // The API server always sets it.
+        let seconds = (pod.spec.as_ref()).and_then(|it| it.termination_grace_period_seconds);
+        Self {
+            has_no_running_peer,
+            needs_proof,
+            patience: (needs_proof && is_serving(pod, server)).then_some(PATIENCE),
+            grace_period: Duration::from_secs(seconds.unwrap_or_default().unsigned_abs()),
+            limit: LONGEST_SAVE,
+        }
+    }
+
     /// Saves a snapshot where that is needed, and waits for it. Returns a risk if it cannot begin or
     /// is too slow. [`risk`] reports a save that has failed, and a server that does not respond.
     pub async fn run(self, client: &Client, server: &Server) -> Option<StopRisk> {

@@ -247,7 +247,7 @@ fn helm(seen: &ReleaseSnapshot, found: &mut Diagnosis) {
             let advice = if seen.helm.description.contains("conflict with")
                 || seen.helm.description.contains("conflicts with")
             {
-                "A field was changed by hand. Repeat the upgrade with --force-conflicts, or return to the last revision that worked."
+                "A field was changed by hand. Repeat the Helm command with --force-conflicts, or return to the last revision that worked."
             } else {
                 "Correct the values and upgrade, or return to the last revision that worked."
             };
