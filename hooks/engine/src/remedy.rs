@@ -76,7 +76,7 @@ impl RemedyContext {
             }
             (Remedy::Reapply, DeploymentTool::ArgoCd) => "sync again",
             (Remedy::Reapply, DeploymentTool::Flux) => "run `flux reconcile helmrelease --force`",
-            (Remedy::SkipHooks, DeploymentTool::Helm) => "run the same command with --no-hooks",
+            (Remedy::SkipHooks, DeploymentTool::Helm) => "run the Helm command with --no-hooks",
             (Remedy::SkipHooks, DeploymentTool::ArgoCd) => "sync with `--strategy apply`",
             (Remedy::SkipHooks, DeploymentTool::Flux) => "sync with `upgrade.disableHooks`",
             (Remedy::UndoTransfer, DeploymentTool::Helm) => "helm uninstall",
