@@ -8,10 +8,14 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
+from .authority import Authority
 from .bed import output
 from .chart_release import ChartRelease
+from .habits import own_secret
 from .kubernetes import lives
 from .lanes import in_lanes
 from .member_operations import act, attempt, refuse
@@ -29,7 +33,7 @@ FILL = 'seq "$2" | sed "s/.*/set $1:& value/" | sh /scripts/cli.sh | grep -c OK'
 @scenario("safe-stops-redis", alone=True)
 def redis(trial: Trial) -> None:
     """Unsaved writes, obstacles to the start, and a volume that is emptied during a stop."""
-    in_lanes(trial, "accept-safe", (unsaved, obstacles, counts))
+    in_lanes(trial, "accept-safe", (unsaved, encrypted, obstacles, counts))
 
 
 @scenario("safe-stops-brokers", alone=True)
@@ -76,14 +80,20 @@ def start_with_loss(release: ChartRelease, section: str, image: str, mount: str,
     trial.check("lost-in-stop" not in findings(release), "doctor still reports the accepted loss")
 
 
-def unsaved(trial: Trial, namespace: str) -> None:
-    """No save has failed yet when the volume fills, so the Job has to try one."""
+def with_full_volume(trial: Trial, namespace: str) -> tuple[RedisRelease, str]:
+    """A standalone server with 1,000 unsaved keys, and its pod. No save has failed yet, so a Job has to try one."""
     values = {"persistence": {"mode": "Snapshots", "storage": {"size": "100Mi"}}, "memory": {"percent": 10}}
     release = RedisRelease(trial, namespace, REDIS, values=values)
     release.install()
     pod = release.pod_names()[0]
     trial.equal(release.run(pod, FILL, "new", 1000).strip(), "1000", "acknowledged writes")
     release.run(pod, "for size in 1048576 4096 512; do dd if=/dev/zero of=/data/ballast-$size bs=$size; done 2>/dev/null; sync")
+    return release, pod
+
+
+def unsaved(trial: Trial, namespace: str) -> None:
+    """Neither an upgrade, a stop nor `restart` ends a server that cannot save."""
+    release, pod = with_full_volume(trial, namespace)
     before = lives(release.pods())
     fail(release, {"server": {"pod": {"annotations": {"round": "1"}}}}, LOSS)
     trial.equal(lives(release.pods()), before, "pods after the refusal")
@@ -103,6 +113,23 @@ def unsaved(trial: Trial, namespace: str) -> None:
     release.run(pod, "rm /data/more-*")
     release.succeed("upgrade")
     trial.equal(release.cli(pod, "DBSIZE").strip(), "1010", "keys after the cure")
+
+
+def encrypted(trial: Trial, namespace: str) -> None:
+    """Turning on TLS does not either, with a Secret that the same upgrade creates, or without hooks."""
+    release, pod = with_full_volume(trial, namespace)
+    with TemporaryDirectory() as directory:
+        names = (release.host(release.full_name), f"*.{release.host(f'{release.full_name}-server')}")
+        change = {"tls": {"secretName": "own"}, **own_secret(**Authority(Path(directory, "ca"), names).secret())}
+    release.succeed("upgrade", change, chart=[*release.chart, "--no-hooks"])
+    refuse(release, LOSS, "reconcile")
+    trial.equal(release.helm("rollback", "1", "--no-hooks").returncode, 0, "the rollback's exit code")
+    expect_refusal(release, change, LOSS)
+    release.run(pod, "rm /data/ballast-*")
+    before = lives(release.pods())
+    release.succeed("upgrade", change)
+    trial.check(lives(release.pods()) != before, "the pod has not restarted for TLS")
+    trial.equal(release.cli(pod, "DBSIZE").strip(), "1000", "keys with TLS")
 
 
 def obstacles(trial: Trial, namespace: str) -> None:

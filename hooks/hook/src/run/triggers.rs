@@ -127,6 +127,7 @@ const PRE_UPGRADE_WITHOUT_SECRET: &[Stage] = &[
     Guards(Guard::Protect),
     CheckRendering,
     CheckDeferrable,
+    CheckStopRisks,
     AnnounceReturn,
     Guards(Guard::Prepare),
     Done("the post-upgrade Job runs the checks, with the Secrets as they are applied"),

@@ -67,8 +67,9 @@ impl SlotMigrationProgress {
 pub struct RedisAdapter {
     client: client::Client,
     source: Option<TakeoverConnection>,
-    /// The servers that must have their data on disk before they stop.
-    persistent: Vec<Server>,
+    /// The servers that must have their data on disk before they stop, and whether each has the
+    /// only copy.
+    persistent: Vec<(Server, bool)>,
     progress: Mutex<Option<SlotMigrationProgress>>,
 }
 
@@ -109,7 +110,10 @@ impl RedisAdapter {
     /// Configures the release's own servers. During a takeover, all other addresses use the
     /// credentials of the source.
     pub fn of_release(mut self, desired: &Desired) -> Self {
-        self.persistent = stopping::persistent(desired).cloned().collect();
+        let is_only_copy = |server| !desired.is_standby() && stopping::is_alone(desired, server);
+        self.persistent = stopping::persistent(desired)
+            .map(|server| (server.clone(), is_only_copy(server)))
+            .collect();
         let sentinels = desired
             .watch()
             .into_iter()
@@ -250,11 +254,10 @@ impl Adapter for RedisAdapter {
         let PodRemoval::Evicted(pod) = Self::removed_pods(command) else {
             return None;
         };
-        let server = self.persistent.iter().find(|server| server.pod == pod)?;
+        let (server, is_only_copy) = self.persistent.iter().find(|it| it.0.pod == pod)?;
         let live = adapter::server_pod(kubernetes, &pod).await;
-        let needs_proof = live.is_none_or(|it| stopping::needs_proof(&it));
-        let risk = stopping::restart_risk(&self.client, server, needs_proof).await?;
-        Some(risk.refusal_of_restart(&pod))
+        let risk = stopping::eviction_risk(&self.client, server, live.as_ref(), *is_only_copy);
+        Some(risk.await?.refusal_of_restart(&pod))
     }
 
     fn removed_pods(command: &SiteCommand) -> PodRemoval {

@@ -7,7 +7,6 @@ use std::rc::Rc;
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
 use midships_actions::stop_risk::StopRisk;
-use midships_client_kubernetes::fields::has_condition;
 use midships_client_redis::{CallError, Client, Credentials};
 use midships_engine::runner::PlanningTime;
 use midships_engine::step::Problem;
@@ -182,8 +181,8 @@ impl Release for Desired {
         let saves = servers.map(async |server| {
             let pod = (pods.iter()).find(|it| it.metadata.name.as_ref() == Some(&server.pod))?;
             let has_no_running_peer = is_stop || stopping::is_alone(self, server);
-            let trial = stopping::TrialSave::of(pod, server, has_no_running_peer);
-            Some((server.pod.clone(), trial.run(&client, server).await?))
+            let risk = stopping::save(&client, server, pod, has_no_running_peer).await?;
+            Some((server.pod.clone(), risk))
         });
         let risks = block_on(join_all(saves)).unwrap_or_default();
         risks.into_iter().flatten().collect()
@@ -194,7 +193,7 @@ impl Release for Desired {
         let Some(server) = stopping::persistent(self).find(is_it) else {
             return Ok(None);
         };
-        let needs_proof = stopping::needs_proof(pod) && has_condition(pod, "Ready");
+        let needs_proof = stopping::must_respond(pod);
         block_on(stopping::risk(
             &credentials::client(access)?,
             server,

@@ -118,7 +118,7 @@ const HAZARDS: &[Hazard] = &[
     (&[PreStop], |it, _| it.object_to("stop_risk"), Refusal("a stop would lose data")),
     (&[PreStop], |it, new| { it.object_to("stop_risk"); consent_to_stop(it, new); }, Holds(|it| it.has_recorded("loses data in this stop"))),
     (&[PreStop], |it, new| { it.object_to("stop_risk"); consent_to_stop(it, new); it.apply(new); }, Refusal("to false first")),
-    (&[PreUpgrade], |it, new| { it.object_to("stop_risk"); new.values["tls"] = json!({"secretName": "other"}); }, Refusal("a stop would lose data")),
+    (&[PreUpgrade, WithoutSecret], |it, new| { it.object_to("stop_risk"); new.values["tls"] = json!({"secretName": "other"}); }, Refusal("a stop would lose data")),
     (&[PreUpgrade], |it, _| it.object_to("stop_risk"), Trace("operate")),
     (&[PreStop], stale_consent_to_stop, Refusal("only in the upgrade that turns it on")),
     (&[PostUpgrade], |it, _| outdate(it), Trace("save")),
@@ -420,7 +420,7 @@ fn undone_change(it: &Rc<SimulatedRelease>, new: &mut HelmRevision) {
 /// revision of that Job.
 fn prepare(start: JobScenario) -> (Rc<SimulatedRelease>, HelmRevision) {
     let name = match start {
-        WithoutSecret | Switchover | Schedule | Rebuild => "Sentinel",
+        Switchover | Schedule | Rebuild => "Sentinel",
         _ => "RocketMQ with controllers",
     };
     let family = FAMILIES.iter().find(|it| it.name == name).unwrap();

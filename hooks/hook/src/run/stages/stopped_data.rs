@@ -54,8 +54,8 @@ fn running(
 /// Refuses a stop that would lose data that only a running server has. A server that is down is
 /// skipped, because it may be the reason for the stop.
 ///
-/// This check also precedes a TLS change, after which the Job can no longer query the servers that
-/// it restarts.
+/// This check also precedes a TLS change, after which the Job may be unable to query the servers
+/// that it restarts.
 pub fn check_risks(
     run: &JobRun<'_, impl Environment>,
     it: &InstalledRelease,
