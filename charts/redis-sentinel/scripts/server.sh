@@ -133,14 +133,14 @@ greet() {
     if is_shut_out "$answer" && [ -r "$file" ] && [ "$file" != "$refused_file" ]; then
       REDISCLI_AUTH="$(cat "$file")"
       export REDISCLI_AUTH
-      answer="$(how_it_is)"
+      answer="$(exec 2>&1 && how_it_is)"
     fi
   done
   # While authentication is being turned on, this pod has no Secret yet, but the hook Job has already configured the server.
   if is_shut_out "$answer" && [ ! -e "$password" ] && [ -r "$configuration" ]; then
     REDISCLI_AUTH="$(sed -n 's/^masterauth "\(.*\)"$/\1/p' "$configuration" | sed 's/\\\([\\"]\)/\1/g')"
     export REDISCLI_AUTH
-    answer="$(how_it_is)"
+    answer="$(exec 2>&1 && how_it_is)"
   fi
 }
 
