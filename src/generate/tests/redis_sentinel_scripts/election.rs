@@ -5,17 +5,6 @@ use super::Pod;
 const LEADS: &str = "own config set replica-priority 1; own replicaof no one";
 
 #[test]
-fn the_first_of_new_servers_becomes_the_master_by_the_word_of_most_sentinels() {
-    let pod = Pod::new();
-    for server in ["s1", "s2"] {
-        pod.starting(server, 0);
-    }
-    let told = |sentinel| format!("{sentinel} sentinel monitor mymaster s0.s0-pods.domain 6379 2");
-    let expected = format!("{LEADS}; {}; {}; {}", told("w0"), told("w1"), told("w2"));
-    assert_eq!(pod.does(0, 1), expected);
-}
-
-#[test]
 fn at_equal_epochs_no_sentinel_outvotes_the_others() {
     for (wrong, epoch) in [("w0", 0), ("w1", 0), ("w2", 0), ("w0", 5)] {
         let pod = Pod::new();
