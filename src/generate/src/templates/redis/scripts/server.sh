@@ -142,6 +142,12 @@ greet() {
     export REDISCLI_AUTH
     answer="$(exec 2>&1 && how_it_is)"
   fi
+  # Since 7.0, a replica that serves no stale data responds with MASTERDOWN even while it loads its data.
+  case "$answer" in MASTERDOWN*) ;; *) return 0 ;; esac
+  case "$(exec 2>&1 && ask info persistence)" in
+    *"${newline}loading:0"*) ;;
+    *) answer='LOADING the server has not finished loading its data' ;;
+  esac
 }
 
 # Does what greet does, but asks a healthy server for INFO instead of PING. The arguments are other commands, which the same client
