@@ -78,7 +78,7 @@ case "$question" in
   'client pause '*)
     echo "$place $question" >>"$STATE/done"
     cat "$STATE/$place/unsupported" 2>/dev/null || echo OK
-    cat "$STATE/$place/replication"
+    [ -z "$rest" ] || cat "$STATE/$place/replication"
     ;;
   'config set port '*)
     printf '%s\n' "$question" "$rest" | sed "s/^/$place /" >>"$STATE/done"

@@ -10,10 +10,12 @@ use super::{Pod, shells};
 
 const IN_SYNC: &str =
     "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
-const FAILOVER: &str = "w0 sentinel failover mymaster\nown config set port 0\nown config set tls-port 0\n\
-                        own config set replica-read-only yes\nown config set replica-priority 0\n\
-                        own replicaof 127.0.0.1 1\nown client kill type normal\n\
-                        own client kill type pubsub\nown client kill type slave\n";
+const FAILOVER: &str = "w0 sentinel failover mymaster\nown client pause 3600000 write\n";
+const HOLD: &str = "own config set min-replicas-max-lag 0\n";
+const DEMOTE: &str = "own config set port 0\nown config set tls-port 0\n\
+                      own config set replica-read-only yes\nown config set replica-priority 0\n\
+                      own replicaof 127.0.0.1 1\nown client kill type normal\n\
+                      own client kill type pubsub\nown client kill type slave\n";
 
 /// The master `s0`, whose Sentinels would promote `s2`.
 fn terminating_master() -> Pod {
@@ -43,7 +45,7 @@ fn pre_stop(pod: &Pod, shell: &[&str]) -> String {
 fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one() {
     for shell in shells() {
         let pause = "own config set repl-ping-replica-period 3600\nown client pause 20000 write\n";
-        let expected = format!("{pause}{FAILOVER}w0 has ended the failover\n");
+        let expected = format!("{pause}{FAILOVER}{HOLD}{DEMOTE}w0 has ended the failover\n");
         let done = pre_stop(&terminating_master(), &shell);
         assert_eq!(done, expected, "{shell:?}");
         let replica = terminating_master();
@@ -57,7 +59,7 @@ fn a_master_fails_over_even_if_its_replicas_never_catch_up() {
     let pod = terminating_master();
     pod.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
     let done = pre_stop(&pod, &shells()[0]);
-    let expected = format!("{FAILOVER}w0 has ended the failover\n");
+    let expected = format!("{FAILOVER}{HOLD}{DEMOTE}w0 has ended the failover\n");
     assert!(done.ends_with(&expected), "{done}");
 }
 
@@ -83,7 +85,8 @@ fn a_master_that_cannot_close_its_ports_stops_right_after_the_promotion() {
         let pod = terminating_master();
         pod.has("own/unsupported", "ERR syntax error\n");
         let done = pre_stop(&pod, &shell);
-        assert!(done.ends_with(FAILOVER), "{shell:?}: {done}");
+        let expected = format!("{FAILOVER}{DEMOTE}");
+        assert!(done.ends_with(&expected), "{shell:?}: {done}");
     }
 }
 

@@ -93,6 +93,12 @@ sees_replica_in_step() {
   [ "${highest:-0}" -ge "${written:-0}" ]
 }
 
+# Redis checks min-replicas-to-write before a pause, so writes would fail as the replicas leave. A maximum lag of 0 turns that check off,
+# which is safe only with a pause that outlasts this process.
+hold_writes() {
+  [ "$(ask client pause 3600000 write)" != OK ] || ask config set min-replicas-max-lag 0 >/dev/null || true
+}
+
 # Closes the ports and every connection, so that clients look up the new master. The pause is not lifted, because even a read-only replica
 # acknowledges PUBLISH. This server does not replicate from the new master: after a full sync, Redis ignores SIGTERM until it has written
 # its AOF. Fails if the ports stay open, as before Redis 6.2.
@@ -135,6 +141,7 @@ if [ "$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)"
   [ "$(ask_leader "sentinel failover $master_name")" != OK ]; then
   exit 0
 fi
+hold_writes
 until is_over 15; do
   named="$(ask_leader "sentinel get-master-addr-by-name $master_name" | sed -n 1p)"
   if [ -n "$named" ] && [ "$named" != "$own" ]; then
