@@ -11,15 +11,36 @@ use crate::snapshot::{Snapshot, SnapshotRequest};
 use crate::threads;
 use crate::topology::{ServerEndpoints, Shard};
 
+/// The field that `CLUSTER INFO` has once a replica has asked the master for a failover.
+const FAILOVERS: &str = "cluster_stats_messages_mfstart_received:";
+/// How long Redis pauses writes for a `CLUSTER FAILOVER`.
+const FAILOVER_MILLISECONDS: &str = "10000";
+
 /// Connections to the masters, which are unpaused on drop. The pause also expires by itself.
 struct PausedMasters(Vec<Connection>);
 
 impl Drop for PausedMasters {
     fn drop(&mut self) {
         for master in &mut self.0 {
-            let _ = master.call(&["CLIENT", "UNPAUSE"]);
+            let _ = unpause(|words| master.call(words));
         }
     }
+}
+
+/// Ends the pause through `call`. On Redis 6.2, that would also end the pause of a concurrent
+/// `CLUSTER FAILOVER`, which then loses writes, so a master that has ever begun one stays paused
+/// until the pause expires.
+fn unpause(mut call: impl FnMut(&[&str]) -> Result<String>) -> Result<()> {
+    let shares_pause = call(&["INFO", "server"])?.contains("redis_version:6.");
+    if shares_pause && call(&["CLUSTER", "INFO"])?.contains(FAILOVERS) {
+        return Ok(());
+    }
+    call(&["CLIENT", "UNPAUSE"])?;
+    if shares_pause && call(&["CLUSTER", "INFO"])?.contains(FAILOVERS) {
+        // A failover has begun in between. Its end lifts this pause.
+        call(&["CLIENT", "PAUSE", FAILOVER_MILLISECONDS, "WRITE"])?;
+    }
+    Ok(())
 }
 
 /// Starts one request per shard. Also returns whether all snapshots were taken within the pause.
@@ -72,4 +93,36 @@ pub(crate) fn start_together(
         started.into_iter().map(|(snapshot, _)| snapshot).collect(),
         is_consistent,
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pause_of_a_concurrent_failover_stays() {
+        // The second value is the number of commands after which the failover begins.
+        for (version, begins, expected) in [
+            ("6.2.14", 0, &[][..]),
+            ("6.2.14", 2, &["UNPAUSE", "PAUSE"]),
+            ("6.2.14", 9, &["UNPAUSE"]),
+            ("7.0.15", 0, &["UNPAUSE"]),
+        ] {
+            let (mut count, mut sent) = (0, Vec::new());
+            let server = |words: &[&str]| {
+                count += 1;
+                Ok(match words[0] {
+                    "INFO" => format!("redis_version:{version}"),
+                    "CLUSTER" if count > begins => format!("{FAILOVERS}1"),
+                    "CLUSTER" => String::new(),
+                    _ => {
+                        sent.push(words[1].to_owned());
+                        String::new()
+                    }
+                })
+            };
+            unpause(server).unwrap();
+            assert_eq!(sent, expected, "{version}, {begins}");
+        }
+    }
 }
