@@ -131,6 +131,16 @@ impl ProtectedClients {
         own
     }
 
+    /// Protects only what no operator may end: replication links, and the pause of a switchover.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn essential(self) -> Self {
+        Self {
+            terminating: self.terminating,
+            ..Self::default()
+        }
+    }
+
     fn reason_to_skip(&self, client: &ClientConnection) -> Option<&'static str> {
         if matches!(
             client.kind,
@@ -149,18 +159,18 @@ impl ProtectedClients {
         )
     }
 
-    /// Whether the release itself may have paused the server. A terminating master pauses writes so
-    /// that its switchover loses none, and a backup Job pauses them so that the shards are
-    /// consistent.
-    fn may_have_paused(&self, server: &str, clients: &[ClientConnection]) -> bool {
-        server
-            .split(':')
-            .next()
-            .is_some_and(|pod| self.terminating.contains(pod))
-            || clients
-                .iter()
-                .filter_map(ip)
-                .any(|ip| self.jobs.contains(&ip))
+    /// Why the server's pause may be the release's own. A terminating master pauses writes so that
+    /// its switchover loses none, and a backup Job pauses them so that the shards are consistent.
+    fn reason_for_pause(&self, server: &str, clients: &[ClientConnection]) -> Option<&'static str> {
+        let pod = server.split(':').next().unwrap_or_default();
+        if self.terminating.contains(pod) {
+            return Some(
+                "is terminating, and would lose the writes that it accepted; wait until it has stopped",
+            );
+        }
+        (clients.iter().filter_map(ip))
+            .any(|ip| self.jobs.contains(&ip))
+            .then_some("serves a Job of the release, whose pause ends by itself; wait, or pass --include-own")
     }
 }
 
@@ -300,10 +310,8 @@ impl Intervention {
                 if !is_paused(connect(server).await?).await {
                     return Ok(ServerFindings::default());
                 }
-                if protection.may_have_paused(server, &clients) {
-                    skipped.push(format!(
-                        "{server} is terminating or serves a Job of the release, whose pause ends by itself; wait, or pass --include-own"
-                    ));
+                if let Some(why) = protection.reason_for_pause(server, &clients) {
+                    skipped.push(format!("{server} {why}"));
                 } else {
                     target(
                         format!("writes appear to be paused, and {blocked} clients are blocked"),

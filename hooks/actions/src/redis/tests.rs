@@ -82,8 +82,15 @@ fn every_field_of_a_selector_must_match_exactly() {
 #[test]
 fn the_pause_of_a_handover_or_a_job_is_kept() {
     let (clients, own) = (tabulate("server", CLIENTS, 0), protection());
-    assert!(own.may_have_paused("server:6379", &[]));
-    assert!(own.may_have_paused("other:6379", &clients));
-    assert!(!own.may_have_paused("other:6379", &clients[..10]));
-    assert!(!ProtectedClients::default().may_have_paused("server:6379", &clients));
+    let keeps = |protection: &ProtectedClients| {
+        [
+            ("server:6379", &[][..]),
+            ("other:6379", &clients),
+            ("other:6379", &clients[..10]),
+        ]
+        .map(|(server, clients)| protection.reason_for_pause(server, clients).is_some())
+    };
+    assert_eq!(keeps(&own), [true, true, false]);
+    assert_eq!(keeps(&own.essential()), [true, false, false]);
+    assert_eq!(keeps(&ProtectedClients::default()), [false; 3]);
 }

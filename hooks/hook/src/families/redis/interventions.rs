@@ -52,7 +52,7 @@ pub enum InterventionCommand {
     Unpause {
         #[command(flatten)]
         options: InterventionOptions,
-        /// Also end a pause that a handover or a backup may have started. This can lose writes, or make the backup inconsistent
+        /// Also end a pause that a backup may have started. This can make the backup inconsistent
         #[arg(long)]
         include_own: bool,
     },
@@ -99,7 +99,7 @@ impl InterventionOptions {
         let asked = &self.common.asked;
         let protect = |pods: &[Pod]| {
             if includes_own {
-                ProtectedClients::default()
+                ProtectedClients::of(pods).essential()
             } else {
                 ProtectedClients::of(pods)
             }
