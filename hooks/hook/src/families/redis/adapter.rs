@@ -110,9 +110,8 @@ impl RedisAdapter {
     /// Configures the release's own servers. During a takeover, all other addresses use the
     /// credentials of the source.
     pub fn of_release(mut self, desired: &Desired) -> Self {
-        let is_only_copy = |server| !desired.is_standby() && stopping::is_alone(desired, server);
         self.persistent = stopping::persistent(desired)
-            .map(|server| (server.clone(), is_only_copy(server)))
+            .map(|server| (server.clone(), stopping::is_alone(desired, server)))
             .collect();
         let sentinels = desired
             .watch()

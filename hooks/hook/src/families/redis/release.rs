@@ -176,9 +176,8 @@ impl Release for Desired {
         let Ok(client) = credentials::client(access) else {
             return BTreeMap::new();
         };
-        // A standby needs no save, because its primary has the data.
-        let servers = stopping::persistent(self).filter(|_| !self.is_standby());
-        let saves = servers.map(async |server| {
+        // A standby is saved too, because it has the last copy once its primary is lost.
+        let saves = stopping::persistent(self).map(async |server| {
             let pod = (pods.iter()).find(|it| it.metadata.name.as_ref() == Some(&server.pod))?;
             let has_no_running_peer = is_stop || stopping::is_alone(self, server);
             let risk = stopping::save(&client, server, pod, has_no_running_peer).await?;

@@ -165,9 +165,7 @@ async fn restart_risk(client: &Client, server: &Server, needs_proof: bool) -> Op
 fn needs_save(info: &Information, has_no_running_peer: bool) -> bool {
     let is_only_copy = has_no_running_peer
         || (info.text("role") == Some("master") && info.value("connected_slaves") == Some(0));
-    info.truth("aof_enabled") == Some(false)
-        && info.truth("loading") != Some(true)
-        && (StopRisk::of_redis(info).is_some() || is_only_copy)
+    info.truth("aof_enabled") == Some(false) && (StopRisk::of_redis(info).is_some() || is_only_copy)
 }
 
 /// Whether the server's shard has no other server. Its number of replicas cannot tell, because that
@@ -286,8 +284,9 @@ impl TrialSave {
             return Ok(true);
         }
         // A save that is running already proves nothing, because it may be a snapshot that is
-        // streamed to a replica.
-        if is_saving || info.truth("aof_rewrite_in_progress") == Some(true) {
+        // streamed to a replica. A server that is still loading accepts writes afterwards.
+        let is_on = |field| info.truth(field) == Some(true);
+        if is_saving || is_on("aof_rewrite_in_progress") || is_on("loading") {
             return Ok(false);
         }
         let at = Instant::now();

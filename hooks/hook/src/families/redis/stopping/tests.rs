@@ -33,7 +33,6 @@ fn a_snapshot_is_taken_of_an_only_copy_and_after_a_failure() {
         (format!("{changed} rdb_last_bgsave_status:err"), false, true),
         (changed.replace("enabled:0", "enabled:1"), true, false),
         (changed.replace("save:1", "save:0"), true, true),
-        (format!("{changed} loading:1"), true, false),
     ] {
         let is_needed = needs_save(&info(&fields), has_no_running_peer);
         assert_eq!(is_needed, expected, "{fields}");
@@ -47,7 +46,8 @@ async fn with_slow_server<T>(trial: impl AsyncFnOnce(&Client, &Server, TempDir) 
         .unwrap()
         .local_addr()
         .unwrap();
-    let settings = "--bind 127.0.0.1 --repl-diskless-sync yes --repl-diskless-sync-delay 0 --rdb-key-save-delay 900000";
+    let settings = "--bind 127.0.0.1 --repl-diskless-sync yes --repl-diskless-sync-delay 0 --rdb-key-save-delay 900000 \
+                    --enable-debug-command yes";
     let _process = Command::new("redis-server")
         .args(settings.split(' '))
         .args(["--port", &address.port().to_string()])
@@ -109,6 +109,32 @@ async fn a_save_that_does_not_start_or_end_in_time_is_a_risk() {
         let expected = (Some(StopRisk::UnfinishedSave(limit)), None, Some(0_u64));
         assert_eq!(results.await, expected, "{earlier}");
     }
+}
+
+#[tokio::test]
+async fn a_server_that_is_loading_is_saved_once_it_has_loaded() {
+    let results = with_slow_server(async |client, server, directory| {
+        // A server responds during a load only after each interval of this many bytes.
+        for (name, value) in [
+            ("rdbcompression", "no"),
+            ("rdb-key-save-delay", "0"),
+            ("key-load-delay", "500000"),
+            ("loading-process-events-interval-bytes", "1024"),
+        ] {
+            send(client, server, &["CONFIG", "SET", name, value]).await;
+        }
+        for key in ["a", "b", "c", "d", "e", "f"] {
+            send(client, server, &["SETRANGE", key, "2048", "end"]).await;
+        }
+        let mut reloader = TcpStream::connect(&server.address).unwrap();
+        reloader.write_all(b"DEBUG RELOAD\r\n").unwrap();
+        until(client, server, "loading", "1").await;
+        directory.close().unwrap();
+        let unfinished = TRIAL.run(client, server).await;
+        unfinished.or(restart_risk(client, server, true).await)
+    });
+    let expected = StopRisk::Unsaved("rdb_last_bgsave_status");
+    assert_eq!(results.await, Some(expected));
 }
 
 #[tokio::test]
