@@ -67,8 +67,9 @@ impl ConfigureServers {
                 }
                 match pods.iter().find(|pod| pod.name == server.pod) {
                     // Outside a cluster, a server starts with temporary settings, and must keep
-                    // them until it has joined replication and is ready.
-                    Some(pod) if !self.desired.is_cluster() && !pod.ready => {
+                    // them until it has joined replication and is ready. A terminating master may
+                    // be blocking writes for its switchover.
+                    Some(pod) if !self.desired.is_cluster() && (!pod.ready || pod.terminating) => {
                         return Err(unready(server, &pod.described()));
                     }
                     None if !self.desired.is_cluster() => {

@@ -6,7 +6,7 @@ use midships_client_redis::Information;
 use midships_engine::step::PlanningOutcome;
 use midships_model::redis::replication::Role;
 
-use crate::desired::DesiredRelease;
+use crate::desired::{DesiredRelease, Server};
 use crate::guard::sole_master;
 use crate::planner::{PlanInput, Planner};
 use crate::query::Observation;
@@ -68,6 +68,12 @@ fn has_unready_server(desired: &DesiredRelease, view: ObservationReader<'_>) -> 
     })
 }
 
+/// Whether a server's pod is terminating. Its preStop hook may be blocking writes for a switchover.
+fn is_terminating(desired: &DesiredRelease, server: &Server, view: ObservationReader<'_>) -> bool {
+    let pods = view.pods(&desired.full_name).unwrap_or_default();
+    (pods.iter()).any(|pod| pod.name == server.pod && pod.terminating)
+}
+
 fn observe(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&desired.full_name)];
     if has_unready_server(desired, ObservationReader::new(seen)) {
@@ -87,7 +93,7 @@ fn plan(PlanInput { desired, .. }: &PlanInput, seen: &Observation) -> PlanningOu
     let is_settled = has_unready_server(desired, view) && sole_master(&servers, view).is_ok();
     let steps = servers
         .into_iter()
-        .filter(|_| is_settled)
+        .filter(|server| is_settled && !is_terminating(desired, server, view))
         .filter_map(|server| {
             let live = view.configuration(&server, &names()).ok()?;
             let mut settings = settings(desired, view.replication(&server).ok()?);

@@ -1,5 +1,6 @@
 //! Tests of what must not happen to a cluster whatever an operation is at, on a simulated one: each a look or two.
 
+use midships_client_kubernetes as kubernetes;
 use midships_client_redis::migration::{MigrationPeer, SlotMigrationTask};
 use midships_client_redis::{FailoverMode, Request, Slots};
 use midships_engine::simulation::{BEGINNING, Simulation};
@@ -11,10 +12,12 @@ use midships_model::redis::version::Version;
 use crate::configure_servers::ConfigureServers;
 use crate::desired::DesiredRelease;
 use crate::place_slots::{MigrateSlotsOperation, MigrationPurpose};
-use crate::query::Observation;
+use crate::query::{Answer, Observation};
+use crate::readiness;
 use crate::restart_nodes::RestartNodes;
-use crate::simulation::{SimulatedCluster, desired};
+use crate::simulation::{SimulatedCluster, desired, watched_waiting};
 use crate::steps::RedisStep;
+use crate::survey::OperationTrigger;
 use crate::view::{ObservationReader, ask_nodes};
 use crate::vocabulary::{Command, Query};
 
@@ -68,6 +71,31 @@ fn renewing_a_master(cluster: SimulatedCluster, wanted: &DesiredRelease) -> Verd
     };
     let of_master = |step: &&RedisStep| step.name().ends_with("shard-0-0");
     judged(&mut cluster, steps.iter().find(of_master).unwrap())
+}
+
+#[test]
+fn the_write_block_of_a_terminating_master_is_not_lifted() {
+    fn lifts(operation: &impl Operation<Step = RedisStep>, ready: bool, terminating: bool) -> bool {
+        let mut cluster = SimulatedCluster::standing(&watched_waiting(2, 1))
+            .with_setting("min-replicas-to-write", "1000000");
+        let mut seen = Responses::new(BEGINNING, Memory::new());
+        while let Some(query) = operation.observe(&seen).pop() {
+            let mut answer = cluster.ask(BEGINNING, &query);
+            if let Ok(Answer::Kubernetes(kubernetes::Answer::Pods(pods))) = &mut answer {
+                for pod in pods.iter_mut().filter(|it| it.name.ends_with("server-0")) {
+                    (pod.ready, pod.terminating) = (ready, terminating);
+                }
+            }
+            seen.answers.insert(query, answer);
+        }
+        matches!(operation.plan(&seen), PlanningOutcome::Steps(_))
+    }
+    let configure = ConfigureServers::new(watched_waiting(2, 1), Phase::After);
+    let restore = readiness::PLANNER.bind(watched_waiting(2, 1), OperationTrigger::After);
+    for terminating in [false, true] {
+        assert_eq!(lifts(&configure, true, terminating), !terminating);
+        assert_eq!(lifts(&restore, false, terminating), !terminating);
+    }
 }
 
 #[test]
