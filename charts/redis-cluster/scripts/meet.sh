@@ -85,7 +85,7 @@ confirm() {
 }
 
 trap admit_clients EXIT
-until has_begun; do
+until has_begun && has_loaded; do
   sleep 0.3
 done
 began="$(ask time | sed -n '1p')999"
@@ -95,7 +95,11 @@ own_identity="$(ask cluster myid)"
 
 looks=0
 while [ "$looks" -lt "$most_looks" ]; do
-  list="$(ask cluster nodes)"
+  # An error lists no silent node either, and must not admit clients.
+  until list="$(ask cluster nodes)" && printf '%s\n' "$list" | grep -q myself; do
+    sleep 1
+    greet
+  done
   silent="$(printf '%s\n' "$list" | silent "$began")"
   if [ -z "$silent" ]; then
     exit 0

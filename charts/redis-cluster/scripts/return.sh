@@ -153,7 +153,7 @@ reclaim_slots() {
   [ -n "$ranges" ] || return 0
   polls=0
   while sleep 2; do
-    has_begun || continue
+    { has_begun && has_loaded; } || continue
     ask info replication | grep -q '^master_link_status:down' || break
     ask cluster nodes | grep -q "^$followed [^ ]* slave" || continue
     is_newest_of_replicas || continue

@@ -143,10 +143,15 @@ greet() {
     answer="$(exec 2>&1 && how_it_is)"
   fi
   # Since 7.0, a replica that serves no stale data responds with MASTERDOWN even while it loads its data.
-  case "$answer" in MASTERDOWN*) ;; *) return 0 ;; esac
+  case "$answer" in MASTERDOWN*) has_loaded || answer='LOADING the server has not finished loading its data' ;; esac
+}
+
+# Whether the server has provably loaded its data, after greet. An error such as too many clients takes precedence over LOADING.
+has_loaded() {
+  [ "$answer" != PONG ] || return 0
   case "$(exec 2>&1 && ask info persistence)" in
     *"${newline}loading:0"*) ;;
-    *) answer='LOADING the server has not finished loading its data' ;;
+    *) return 1 ;;
   esac
 }
 

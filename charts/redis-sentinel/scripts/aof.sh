@@ -141,9 +141,10 @@ save_again() {
 # Whether the files have all that the server has written to them. A file that was cut off under load soon has its former size again.
 has_all_writes() {
   written="$(ask info persistence | sed -n 's/^aof_current_size:\([0-9]*\).*$/\1/p')"
+  [ -n "$written" ] || return 1
   # shellcheck disable=SC2086
   for bytes in $(stat -c %s $aof_base ${aof_increments:-$single}); do
-    written=$((${written:-0} - bytes))
+    written=$((written - bytes))
   done
   [ "$written" -le 0 ]
 }

@@ -89,7 +89,7 @@ open() {
 }
 
 stop_waiting
-until has_begun; do
+until has_begun && has_loaded; do
   sleep 0.3
 done
 

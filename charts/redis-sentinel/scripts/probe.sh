@@ -59,8 +59,10 @@ case "$answer" in
     fi
     ;;
   *)
-    # Any other answer, a refusal too, is one of a server that has its data.
-    [ ! -e /data/midships-starting ] || rm -f /data/midships-starting
+    # A server that rejects the probe is alive, but its files are left alone until it has loaded them.
+    if [ -e /data/midships-starting ]; then
+      if has_loaded; then rm -f /data/midships-starting; else duty=ready; fi
+    fi
     if [ -e /data/midships-awaiting-restore ]; then
       (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
     fi

@@ -171,6 +171,19 @@ fn a_server_that_was_known_is_met_where_it_is_now() {
 }
 
 #[test]
+fn an_error_instead_of_the_node_list_admits_no_clients() {
+    let pod = Pod::new();
+    pod.knows("a\nb\n", &list("10.0.0.2", "0"));
+    pod.answers(
+        "own",
+        "cluster nodes",
+        "ERR max number of clients reached\n",
+    );
+    let program = "sleep() { echo waits; kill -9 $$; }; . scripts/meet.sh";
+    assert_eq!(pod.run(&shells()[0], program).stdout, b"waits\n");
+}
+
+#[test]
 fn a_server_that_announces_ports_of_its_node_is_met_there() {
     let pod = Pod::new();
     pod.knows("a\nb\n", &list("10.0.0.2", "999999"));

@@ -310,20 +310,24 @@ fn a_torn_write_is_removed_only_if_no_probe_has_seen_it_whole() {
 
 #[test]
 #[ignore = "needs redis-server"]
-fn a_torn_write_is_removed_although_probes_ran_while_a_sentinel_server_loaded() {
-    let joining = "appendonly yes\nreplicaof 127.0.0.1 1\nreplica-serve-stale-data no";
-    let volume = Volume::new((AOF.0, joining), &filled(AOF, ":", ""));
-    // The server takes seconds to reach the zeros, and responds after every thousand commands.
-    volume.succeed(
+fn a_torn_write_is_removed_although_another_error_hid_the_load_from_the_probes() {
+    for settings in [
+        "appendonly yes\nreplicaof 127.0.0.1 1\nreplica-serve-stale-data no",
+        "appendonly yes\nrequirepass unknown",
+    ] {
+        let volume = Volume::new((AOF.0, settings), &filled(AOF, ":", ""));
+        // The server takes seconds to reach the zeros, and responds after every thousand commands.
+        volume.succeed(
         r#"read_manifest || :
-        printf '*3\r\n$5\r\ndebug\r\n$5\r\nsleep\r\n$6\r\n0.0001\r\n%.0s' $(seq 6000) >>$aof_last
-        head -c 100 /dev/zero >>$aof_last
-        prepare_data
-        "$server" ../config/server/redis.conf >>../log &
-        while kill -0 $!; do sh ../scripts/probe.sh started || :; done"#,
+            printf '*3\r\n$5\r\ndebug\r\n$5\r\nsleep\r\n$6\r\n0.0001\r\n%.0s' $(seq 6000) >>$aof_last
+            head -c 100 /dev/zero >>$aof_last
+            prepare_data
+            "$server" ../config/server/redis.conf >>../log &
+            while kill -0 $!; do sh ../scripts/probe.sh started || :; done"#,
     );
-    let restarted = Volume::new(AOF, &volume.files()).restart();
-    assert_eq!(restarted.as_deref(), Ok(DATA));
+        let restarted = Volume::new(AOF, &volume.files()).restart();
+        assert_eq!(restarted.as_deref(), Ok(DATA), "{settings}");
+    }
 }
 
 #[test]

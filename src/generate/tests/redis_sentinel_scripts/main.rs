@@ -78,7 +78,11 @@ case "$question" in
   'client pause '*)
     echo "$place $question" >>"$STATE/done"
     cat "$STATE/$place/unsupported" 2>/dev/null || echo OK
-    [ -z "$rest" ] || cat "$STATE/$place/replication"
+    cat "$STATE/$place/replication"
+    ;;
+  multi)
+    echo "$rest" | sed -n "s/^client pause/$place &/p" >>"$STATE/done"
+    cat "$STATE/$place/replication"
     ;;
   'config set port '*)
     printf '%s\n' "$question" "$rest" | sed "s/^/$place /" >>"$STATE/done"

@@ -10,7 +10,8 @@ use super::{Pod, shells};
 
 const IN_SYNC: &str =
     "role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:100\r\nslave_priority:100\r\n";
-const FAILOVER: &str = "w0 sentinel failover mymaster\nown client pause 3600000 write\n";
+const FAILOVER: &str = "w0 sentinel failover mymaster\n";
+const PAUSE: &str = "own client pause 3600000 write\n";
 const HOLD: &str = "own config set min-replicas-max-lag 0\n";
 const DEMOTE: &str = "own config set port 0\nown config set tls-port 0\n\
                       own config set replica-read-only yes\nown config set replica-priority 0\n\
@@ -44,8 +45,8 @@ fn pre_stop(pod: &Pod, shell: &[&str]) -> String {
 #[test]
 fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one() {
     for shell in shells() {
-        let pause = "own config set repl-ping-replica-period 3600\nown client pause 20000 write\n";
-        let expected = format!("{pause}{FAILOVER}{HOLD}{DEMOTE}w0 has ended the failover\n");
+        let pings = "own config set repl-ping-replica-period 3600\n";
+        let expected = format!("{pings}{PAUSE}{FAILOVER}{HOLD}{DEMOTE}w0 has ended the failover\n");
         let done = pre_stop(&terminating_master(), &shell);
         assert_eq!(done, expected, "{shell:?}");
         let replica = terminating_master();
@@ -58,8 +59,10 @@ fn a_master_that_stops_holds_writers_up_before_a_sentinel_promotes_another_one()
 fn a_master_fails_over_even_if_its_replicas_never_catch_up() {
     let pod = terminating_master();
     pod.server("own", "role:master\r\nmaster_repl_offset:101\r\n", 0);
+    let rejecting = "min-replicas-to-write\n1000000\n";
+    pod.has("own/config get min-replicas-to-write", rejecting);
     let done = pre_stop(&pod, &shells()[0]);
-    let expected = format!("{FAILOVER}{HOLD}{DEMOTE}w0 has ended the failover\n");
+    let expected = format!("{PAUSE}{FAILOVER}{DEMOTE}w0 has ended the failover\n");
     assert!(done.ends_with(&expected), "{done}");
 }
 
@@ -80,12 +83,12 @@ fn a_master_rejects_writes_until_the_leader_knows_a_replica_with_all_of_them() {
 }
 
 #[test]
-fn a_master_that_cannot_close_its_ports_stops_right_after_the_promotion() {
+fn a_master_without_a_write_pause_pauses_all_clients_and_stops_after_the_promotion() {
     for shell in shells() {
         let pod = terminating_master();
         pod.has("own/unsupported", "ERR syntax error\n");
         let done = pre_stop(&pod, &shell);
-        let expected = format!("{FAILOVER}{DEMOTE}");
+        let expected = format!("own client pause 3600000\n{FAILOVER}");
         assert!(done.ends_with(&expected), "{shell:?}: {done}");
     }
 }

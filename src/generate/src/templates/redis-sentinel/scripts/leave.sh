@@ -61,17 +61,31 @@ until is_moment || is_over 15; do
   sleep 0.1
 done
 
-# Before the pause ends, this server becomes a replica or stops. Before Redis 6.2, a pause would block this script too, so writes are rejected
-# instead. Pings to the replicas stop as well: a replica with a ping that the new master lacks needs a full sync, and until that ends, the
-# new master rejects writes for lack of replicas.
-stop_writes() {
-  ask config set repl-ping-replica-period 3600 >/dev/null
-  printf 'client pause 20000 write\ninfo replication\n' | ask | tr -d '\r' >"$looked/stopped"
-  if [ "$(sed -n 1p "$looked/stopped")" != OK ]; then
-    ask config set min-replicas-to-write "$closed" >/dev/null
-    ask info replication | tr -d '\r' >"$looked/stopped"
-  fi
+# Sends the commands $@, the last reply to which is INFO, and sets $written to the replication offset in it.
+read_offset() {
+  printf '%s\n' "$@" | ask | tr -d '\r' >"$looked/stopped"
   written="$(sed -n 's/^master_repl_offset:\([0-9]*\)$/\1/p' "$looked/stopped")"
+}
+
+# Pauses writes for longer than this server runs. Fails before Redis 6.2.
+pause_writes() {
+  read_offset 'client pause 3600000 write' 'info replication'
+  [ "$(sed -n 1p "$looked/stopped")" = OK ] && is_paused=yes
+}
+
+# Unlike a pause, this does not hold up the Sentinels' own requests, after which they would fail over by themselves.
+reject_writes() {
+  ask config set min-replicas-to-write "$closed" >/dev/null
+  ask client unpause >/dev/null || true
+  is_paused=
+}
+
+# Before Redis 6.2, Lua scripts ignore min-replicas-to-write, and only a pause of all clients stops them. It would block this script too, so
+# later requests to the server are skipped.
+pause_clients() {
+  read_offset multi 'client pause 3600000' 'info replication' exec
+  # shellcheck disable=SC2317,SC2329
+  ask() { :; }
 }
 
 # Whether all that may be promoted have what this server had then.
@@ -93,15 +107,33 @@ sees_replica_in_step() {
   [ "${highest:-0}" -ge "${written:-0}" ]
 }
 
-# Redis checks min-replicas-to-write before a pause, so writes would fail as the replicas leave. A maximum lag of 0 turns that check off,
-# which is safe only with a pause that outlasts this process.
+# Waits until the failover would lose nothing. $1 is the command to run while the replicas lag.
+await_replicas() {
+  until are_in_step; do
+    if ! is_over 2; then
+      sleep 0.1
+    elif sees_replica_in_step; then
+      break
+    elif is_over 30; then
+      # The server is about to stop in any case, and the Sentinels would then fail over.
+      echo 'WARNING: no replica has caught up within 30 s, so this failover loses writes' 2>/dev/null >>/proc/1/fd/1 || true
+      break
+    else
+      "$1"
+      sleep 0.5
+    fi
+  done
+}
+
+# Redis checks min-replicas-to-write before a pause, so writes would fail as the replicas leave. A maximum lag of 0 turns that check off.
+# It stays on if a value of six digits or more blocks writes on purpose.
 hold_writes() {
-  [ "$(ask client pause 3600000 write)" != OK ] || ask config set min-replicas-max-lag 0 >/dev/null || true
+  ask config get min-replicas-to-write | grep -q '^[0-9]\{6\}' || ask config set min-replicas-max-lag 0 >/dev/null || true
 }
 
 # Closes the ports and every connection, so that clients look up the new master. The pause is not lifted, because even a read-only replica
 # acknowledges PUBLISH. This server does not replicate from the new master: after a full sync, Redis ignores SIGTERM until it has written
-# its AOF. Fails if the ports stay open, as before Redis 6.2.
+# its AOF. Fails if the ports stay open.
 demote() {
   replies="$(printf '%s\n' 'config set port 0' 'config set tls-port 0' 'config set replica-read-only yes' 'config set replica-priority 0' \
     "replicaof $nobody" 'client kill type normal' 'client kill type pubsub' 'client kill type slave' | ask)"
@@ -117,23 +149,16 @@ await_failover_end() {
 }
 
 begun="$(date +%s)"
-stop_writes
-until are_in_step; do
-  if ! is_over 2; then
-    sleep 0.1
-  elif sees_replica_in_step; then
-    break
-  elif is_over 30; then
-    # The server is about to stop in any case, and the Sentinels would then fail over.
-    echo 'WARNING: no replica has caught up within 30 s, so this failover loses writes' 2>/dev/null >>/proc/1/fd/1 || true
-    break
-  else
-    # A longer pause would hold up the Sentinels' own requests, and they would fail over by themselves.
-    ask config set min-replicas-to-write "$closed" >/dev/null
-    ask client unpause >/dev/null || true
-    sleep 0.5
-  fi
-done
+# Pings to the replicas stop too: a replica with a ping that the new master lacks needs a full sync, and until that ends, the new master
+# rejects writes for lack of replicas.
+ask config set repl-ping-replica-period 3600 >/dev/null
+pause_writes || reject_writes
+await_replicas reject_writes
+if [ -z "$is_paused" ]; then
+  # Some writes may have passed the rejection.
+  pause_writes || pause_clients
+  await_replicas :
+fi
 begun="$(date +%s)"
 
 # If the Sentinels have failed over meanwhile, a second failover would interrupt the new master.
