@@ -103,7 +103,9 @@ def damaged_and_killed_restore(release: RedisRelease, store: ObjectStore, backup
     store.put(path, intact[:-100] + bytes([intact[-100] ^ 1]) + intact[-99:])
     trial.check("SHA-256" in backup_command(release, "verify", exit_code=1), "verify does not name the checksum")
     newer = contents(release, fill=3_010)
-    values = {"source": store.location, "overwrite": "Everything", "backupFirst": False, "hook": {"outputLogs": "Always"}}
+    # Without space for a local copy of a shard, the restore downloads it again while it writes, so a slow store delays the writes.
+    hook = {"outputLogs": "Always", "resources": {"limits": {"ephemeral-storage": "4Mi"}}}
+    values = {"source": store.location, "overwrite": "Everything", "backupFirst": False, "hook": hook}
     recover = restorer(release, values)
     trial.check("SHA-256" in recover.refused("install", {}), "the refusal does not name the checksum")
     trial.equal(contents(release), newer, "the target after the refusal")
