@@ -1,0 +1,1 @@
+nfs: {server: nfs.example.org, path: /exports}

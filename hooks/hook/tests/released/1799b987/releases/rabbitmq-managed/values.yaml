@@ -1,0 +1,3 @@
+topology: {allowDefaultQueueTypeChange: true}
+minimumVolumeSize: 20Gi
+clusterAutoscaler: Enabled

@@ -1,0 +1,4 @@
+stopped: true
+allowDataLossOnStop: true
+persistence: {storage: {mode: EmptyDir}}
+replicas: 1

@@ -1,0 +1,1 @@
+connectionSecret: {enabled: true}

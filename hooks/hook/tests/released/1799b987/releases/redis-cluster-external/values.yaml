@@ -1,0 +1,2 @@
+outside: {nodePorts: true}
+persistence: {storage: {mode: HostPath, hostPath: /data/redis}}

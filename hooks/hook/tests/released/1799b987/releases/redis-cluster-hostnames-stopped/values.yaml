@@ -1,0 +1,3 @@
+shards: {announceHostnames: true}
+networkPolicy: {enabled: true}
+stopped: true

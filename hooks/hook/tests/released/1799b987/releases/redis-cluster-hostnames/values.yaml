@@ -1,0 +1,2 @@
+shards: {announceHostnames: true}
+connectionSecret: {enabled: true}

@@ -1,0 +1,3 @@
+authentication: {source: Secret, secretName: password}
+replication: {role: Primary}
+outside: {type: LoadBalancer}

@@ -1,0 +1,2 @@
+target: shop-redis
+source: {s3: {bucket: backups, secretName: keys}}

@@ -1,0 +1,2 @@
+authentication: {source: Secret, secretName: password}
+replication: {role: Standby, primaryHost: east.example.org}

@@ -1,0 +1,4 @@
+persistence:
+  storage: {className: fast, replaceVolumes: true, labels: {backup: daily}, annotations: {example.org/owner: shop}}
+sentinels:
+  storage: {className: fast, replaceVolumes: true, labels: {backup: daily}, annotations: {example.org/owner: shop}}

@@ -1,0 +1,6 @@
+backup:
+  enabled: true
+  destination: {s3: {bucket: backups, secretName: keys}}
+  continuous: {enabled: true, writeOnce: true, intervalSeconds: 12}
+minimumVolumeSize: 20Gi
+clusterAutoscaler: Enabled

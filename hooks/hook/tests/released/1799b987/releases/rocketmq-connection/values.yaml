@@ -1,0 +1,2 @@
+connectionSecret: {enabled: true}
+proxy: {enabled: true}

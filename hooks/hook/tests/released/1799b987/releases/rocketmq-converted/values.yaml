@@ -1,0 +1,3 @@
+controllers: {enabled: true}
+brokers: {groups: 2, replicasPerGroup: 1, replication: Synchronous, naming: Roles, discardUnreadMessages: true, discardGroups: [1]}
+clusterAutoscaler: Disabled

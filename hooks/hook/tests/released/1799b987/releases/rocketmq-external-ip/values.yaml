@@ -1,0 +1,1 @@
+outside: {loadBalancers: true, advertise: LoadBalancer}

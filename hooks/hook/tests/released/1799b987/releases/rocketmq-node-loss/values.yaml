@@ -1,0 +1,1 @@
+selfHealing: {enabled: true, rebuildAfterNodeLoss: true}

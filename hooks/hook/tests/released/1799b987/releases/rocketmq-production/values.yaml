@@ -1,0 +1,11 @@
+metrics: {enabled: true}
+alerts: {enabled: true}
+grafanaDashboard: {enabled: true}
+selfHealing: {enabled: true}
+backup: {enabled: true, beforeUpgrade: true, destination: {s3: {bucket: backups, secretName: keys}}}
+restore: {enabled: true, release: team/old, source: {s3: {bucket: backups, secretName: keys}}}
+networkPolicy: {clients: [{pods: {app: shop}}]}
+zones: {enabled: true}
+controllers: {enabled: true}
+brokers: {replicasPerGroup: 1, replication: Synchronous}
+topics: [{name: orders}]

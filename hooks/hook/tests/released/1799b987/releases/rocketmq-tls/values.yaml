@@ -1,0 +1,3 @@
+tls: {secretName: certificates}
+accessControl: {secretName: administrator, enforced: true}
+proxy: {enabled: true}

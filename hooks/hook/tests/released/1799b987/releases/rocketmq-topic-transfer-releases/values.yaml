@@ -1,0 +1,3 @@
+topic: orders
+source: {release: old}
+target: {release: new}
