@@ -1,4 +1,4 @@
-//! Journals, `desired.json` files, backups, recordings and saved logs written by the released versions open without losing anything.
+//! Journals, `desired.json` files, leases, backups, recordings and saved logs written by the released versions open without losing anything.
 //!
 //! The fixtures in `released/` were recorded at commit b7b359a, and those in its subdirectories at the commits that name them. Never regenerate them.
 #![cfg(test)]
@@ -9,6 +9,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use jiff::{SignedDuration, Timestamp};
 use midships_backup::continuous::{Archive, Chain, shown};
 use midships_backup::manifest::Manifest;
 use midships_backup::store::Store;
@@ -31,9 +32,11 @@ use midships_operations_redis::steps::RedisStep;
 use midships_operations_rocketmq::copies::CopyStep;
 use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
+use midships_questions_releases::doctor::{DiagnosisDepth, examine_to};
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
-use midships_questions_releases::{Api, Refusal, ReleaseRef};
+use midships_questions_releases::releases::Health;
+use midships_questions_releases::{Api, Refusal, ReleaseRef, long_stop, releases};
 use ring::digest::{SHA256, digest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -42,7 +45,7 @@ use serde_json::Value;
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
     let entries = [
-        "", "2b5d7e4", "27d6c48", "0820afa", "9d2b816", "3999e7f", "756c42c",
+        "", "2b5d7e4", "27d6c48", "0820afa", "9d2b816", "3999e7f", "756c42c", "1799b987",
     ]
     .iter()
     .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
@@ -141,7 +144,7 @@ fn released_standby_states_open() {
 /// The replication ID in a standby's RDB file names the source, the chain and the shard.
 #[test]
 fn released_standby_volumes_identify_their_chain() {
-    for commit in ["9d2b816", "3999e7f", "756c42c"] {
+    for commit in ["9d2b816", "3999e7f", "756c42c", "1799b987"] {
         let release = Path::new("tests/released").join(commit);
         let file = fs::read(release.join("standby/volume/dump.rdb")).unwrap();
         let file = String::from_utf8_lossy(&file);
@@ -470,6 +473,175 @@ async fn released_saved_logs_open() {
             let mut decoder = flate2::read::GzDecoder::new(files[&log.id].0.as_slice());
             decoder.read_to_string(&mut stored).unwrap();
             assert_eq!(saved.text(&log.id, &Redactor::default()).unwrap(), stored);
+        }
+    }
+}
+
+/// The leases in one state, which ends their file names.
+fn leases(state: &str) -> Vec<PathBuf> {
+    let mut paths = fixtures("leases");
+    paths.retain(|path| path.to_str().unwrap().ends_with(&format!("-{state}.json")));
+    assert!(!paths.is_empty(), "no lease in the state {state}");
+    paths
+}
+
+/// An API server with a release's lease and applied values, one ready server, and Jobs.
+struct Leased {
+    lease: Value,
+    applied: Value,
+    jobs: Vec<Value>,
+}
+
+impl Leased {
+    /// The values are the chart's defaults in the lease's version.
+    fn read(path: &Path) -> Self {
+        let lease: Value = read(path);
+        let labels = &lease["metadata"]["labels"];
+        let [chart, full_name] =
+            ["app.kubernetes.io/name", "midships/cluster"].map(|it| labels[it].as_str().unwrap());
+        let defaults = path.with_file_name(format!("../releases/{chart}-defaults"));
+        let mut data: Value = read(&defaults.join("input.json"));
+        data["desired.json"] = fs::read_to_string(defaults.join("desired.json"))
+            .unwrap()
+            .into();
+        let metadata = serde_json::json!({
+            "name": format!("{full_name}-after"),
+            "namespace": lease["metadata"]["namespace"],
+            "labels": labels,
+        });
+        Self {
+            applied: serde_json::json!({"metadata": metadata, "data": data}),
+            lease,
+            jobs: Vec::new(),
+        }
+    }
+
+    fn place(&self) -> ReleaseRef {
+        let (metadata, text) = (&self.lease["metadata"], |it: &Value| {
+            it.as_str().unwrap().to_owned()
+        });
+        ReleaseRef {
+            namespace: text(&metadata["namespace"]),
+            full_name: text(&metadata["labels"]["midships/cluster"]),
+        }
+    }
+
+    fn respond(&self, uri: &http::Uri) -> Result<Value, Refusal> {
+        let items = match uri.path().rsplit('/').next().unwrap() {
+            name if self.lease["metadata"]["name"] == name => return Ok(self.lease.clone()),
+            // The lease has no component label.
+            "configmaps" if uri.to_string().contains("component") => vec![&self.applied],
+            "configmaps" => vec![&self.applied, &self.lease],
+            "jobs" => self.jobs.iter().collect(),
+            "pods" | "statefulsets" | "deployments" => Vec::new(),
+            name => {
+                return Err(Refusal {
+                    status: 404,
+                    detail: name.to_owned(),
+                });
+            }
+        };
+        Ok(serde_json::json!({
+            "metadata": {},
+            "items": items,
+            "columnDefinitions": [{"name": "Ready"}],
+            "rows": [{"cells": ["1/1"], "object": self.applied}],
+        }))
+    }
+}
+
+impl Api for Leased {
+    fn ask<T: DeserializeOwned + Send>(
+        &self,
+        _: &str,
+        request: http::Request<Vec<u8>>,
+    ) -> impl Future<Output = Result<T, Refusal>> + Send {
+        let response = self.respond(request.uri());
+        std::future::ready(response.map(|it| T::deserialize(it).unwrap()))
+    }
+}
+
+/// A start skips a count whose key or name has changed. Only running servers produce the names, so this test finds them in the sources.
+#[test]
+fn released_stop_counts_keep_their_key_and_names() {
+    const KEY: &str = "countsAtStop";
+    let sources = [
+        "src/run/stages/stopped_data.rs",
+        "src/families/rabbitmq/counts.rs",
+        "src/families/redis/counts.rs",
+        "../questions/releases/src/replicas/totals.rs",
+    ];
+    let sources = sources.map(|it| fs::read_to_string(it).expect(it)).concat();
+    assert!(sources.contains(&format!("\"{KEY}\"")));
+    for path in leases("stopped") {
+        let lease: Value = read(&path);
+        let counts: Value = serde_json::from_str(lease["data"][KEY].as_str().unwrap()).unwrap();
+        let floors = counts["floors"].as_object().unwrap();
+        assert!(!floors.is_empty(), "{}", path.display());
+        for name in floors.keys() {
+            // A name may end with its StatefulSet or broker group.
+            let what = name.rsplit_once(" in ").map_or(&**name, |(what, _)| what);
+            let literals = [format!("\"{what}\""), format!("\"{what} in {{")];
+            assert!(literals.iter().any(|it| sources.contains(it)), "{name}");
+        }
+    }
+}
+
+#[test]
+fn released_stops_keep_their_time() {
+    for path in leases("stopped") {
+        let Leased { lease, applied, .. } = Leased::read(&path);
+        let [since, last] = [long_stop::STOPPED_AT, long_stop::LAST_STOP]
+            .map(|key| lease["data"][key].as_str().expect(key));
+        let later = last.parse::<Timestamp>().unwrap() + SignedDuration::from_hours(100);
+        let desired: Desired<Value> =
+            serde_json::from_str(applied["data"]["desired.json"].as_str().unwrap()).unwrap();
+        let losses = long_stop::losses(&desired, since, later).concat();
+        assert_eq!(
+            losses.contains("stopped for 100 h"),
+            desired.chart == "rocketmq",
+            "{}: {losses}",
+            path.display()
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_released_loss_in_a_stop_is_reported() {
+    for path in leases("lost") {
+        let api = Leased::read(&path);
+        let found = examine_to(&api, &api.place(), DiagnosisDepth::Objects)
+            .await
+            .unwrap();
+        let finding = found.findings.iter().find(|it| it.id == "lost-in-stop");
+        let stored = api.lease["data"]["lostInStop"].as_str().unwrap();
+        assert!(
+            finding.is_some_and(|it| it.evidence.concat().ends_with(stored)),
+            "{found:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_released_upgrade_outdates_only_earlier_failures() {
+    for path in fixtures("leases") {
+        let mut api = Leased::read(&path);
+        let finished = &api.lease["metadata"]["annotations"]["midships/upgrade-finished"];
+        let finished = finished.as_str().unwrap().parse::<i64>().unwrap() / 1000;
+        for (failed, health) in [
+            (finished - 1, Health::Serving),
+            (finished + 1, Health::Failed),
+        ] {
+            let time = Timestamp::from_second(failed).unwrap().to_string();
+            let mut metadata = api.applied["metadata"].clone();
+            metadata["name"] = format!("{}-after-manual", api.place().full_name).into();
+            api.jobs = vec![serde_json::json!({
+                "metadata": metadata,
+                "spec": {"template": {"spec": {"containers": [{"name": "hook", "args": ["--action=restart"]}]}}},
+                "status": {"conditions": [{"type": "Failed", "status": "True", "lastTransitionTime": time}]},
+            })];
+            let listed = releases(&api, None).await.unwrap().releases;
+            assert_eq!(listed[0].health, health, "{}", path.display());
         }
     }
 }
