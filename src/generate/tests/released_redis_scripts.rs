@@ -16,7 +16,9 @@ use std::process::{Child, Command};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-const RELEASES: [&str; 1] = ["756c42c"];
+const RELEASES: [&str; 2] = ["756c42c", "1799b987"];
+/// The releases that record a takeover, a Cluster server's history, and when a Sentinel last saw the master.
+const SINCE_0_7: &[&str] = RELEASES.split_at(1).1;
 const CHARTS: [&str; 3] = ["redis", "redis-sentinel", "redis-cluster"];
 const KEYS: [&str; 3] = ["{orders}:hash", "{orders}:list", "{orders}:string"];
 const DOMAIN: &str = "team.svc.cluster.local";
@@ -65,7 +67,11 @@ struct Pod {
 
 /// A pod on the volume of each release in one state.
 fn pods(chart: &str, state: &str, mode: &Mode) -> impl Iterator<Item = Pod> {
-    RELEASES.into_iter().map(move |release| {
+    pods_of(&RELEASES, chart, state, mode)
+}
+
+fn pods_of(releases: &[&str], chart: &str, state: &str, mode: &Mode) -> impl Iterator<Item = Pod> {
+    releases.iter().map(move |release| {
         let pod = Pod {
             root: tempfile::tempdir().unwrap(),
             fixture: format!("{release}/redis-volumes/{chart}-{state}.tar.gz"),
@@ -198,6 +204,18 @@ impl Pod {
             self.query("config set replica-serve-stale-data yes") == "OK"
                 && self.query("ping") == "PONG"
         });
+    }
+
+    /// Runs a Sentinel's start script, with a new address for each pod. It starts no Sentinel, which would resolve the names.
+    fn configure_sentinel(&mut self) {
+        self.append("config/server/quorum", "2");
+        for name in ["sentinel.conf", "watching"] {
+            self.append(&format!("config/server/{name}"), "");
+        }
+        self.append("scripts/server.sh", "server=true\n");
+        self.append("scripts/sentinels.sh", "announced() { echo \"new-$1\"; }\n");
+        let status = self.spawn("sentinel.sh").wait().unwrap();
+        assert!(status.success(), "{}", self.report());
     }
 
     fn query(&self, command: &str) -> String {
@@ -346,15 +364,7 @@ fn a_sentinel_server_reports_the_recorded_age_of_its_data() {
 #[ignore = "needs redis-server"]
 fn a_sentinel_follows_its_master_to_a_new_address() {
     for mut pod in pods("redis-sentinel", "sentinel", &NONE) {
-        pod.append("config/server/quorum", "2");
-        for name in ["sentinel.conf", "watching"] {
-            pod.append(&format!("config/server/{name}"), "");
-        }
-        // Only the configuration is written, because a Sentinel would resolve the names.
-        pod.append("scripts/server.sh", "server=true\n");
-        pod.append("scripts/sentinels.sh", "announced() { echo \"new-$1\"; }\n");
-        let status = pod.spawn("sentinel.sh").wait().unwrap();
-        assert!(status.success(), "{}", pod.report());
+        pod.configure_sentinel();
         let configuration = pod.read("data/sentinel.conf");
         assert!(
             configuration.contains("sentinel monitor mymaster new-shop-redis-sentinel-server-"),
@@ -406,5 +416,62 @@ fn a_cluster_standby_stays_a_standby_and_keeps_its_data() {
         pod.start();
         assert!(pod.query("role").starts_with("slave"), "{}", pod.report());
         assert_ne!(pod.query("dbsize"), "0", "{}", pod.report());
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn only_the_source_of_a_takeover_starts_without_writes() {
+    for (state, response) in [("taken-over", "NOREPLICAS"), ("append-only", "OK")] {
+        for mut pod in pods_of(SINCE_0_7, "redis", state, &APPEND_ONLY) {
+            pod.start();
+            pod.assert_has_every_key();
+            let found = pod.query("set later 1");
+            assert!(found.starts_with(response), "{state}: {found}");
+        }
+    }
+}
+
+/// `sentinel-restarted` has started while all servers were down, so its `midships-places` is newer than its record.
+#[test]
+#[ignore = "needs redis-server"]
+fn a_sentinel_remembers_when_it_saw_the_master_unless_an_older_chart_has_started_it() {
+    for state in ["sentinel", "sentinel-restarted"] {
+        for has_older_start in [false, true] {
+            for mut pod in pods_of(SINCE_0_7, "redis-sentinel", state, &NONE) {
+                let [record, places] =
+                    ["data/midships-master-seen", "data/midships-places"].map(|it| pod.path(it));
+                let seen = || fs::metadata(&record).and_then(|it| it.modified()).ok();
+                let recorded = seen().unwrap();
+                if has_older_start {
+                    let later = recorded + Duration::from_hours(1);
+                    File::open(places).unwrap().set_modified(later).unwrap();
+                }
+                pod.configure_sentinel();
+                let expected = (!has_older_start).then_some(recorded);
+                assert_eq!(seen(), expected, "{}", pod.report());
+            }
+        }
+    }
+}
+
+/// No server starts, because the replica would connect to its master's port.
+#[test]
+fn a_cluster_server_knows_its_last_role_and_the_age_of_its_data() {
+    for (state, role) in [("append-only", "master"), ("replica", "replica")] {
+        for mut pod in pods_of(SINCE_0_7, "redis-cluster", state, &APPEND_ONLY) {
+            let history = pod.read("data/midships-history");
+            let (time, _) = history.split_once(' ').unwrap();
+            pod.append(
+                "scripts/history.sh",
+                "run=/run/redis; . /scripts/cluster.sh; . /scripts/return.sh\n\
+                read_history; echo \"$last_role $data_time\"; history_lines",
+            );
+            let status = pod.spawn("history.sh").wait().unwrap();
+            assert!(status.success(), "{}", pod.report());
+            let mut expected = vec![format!("{role} {time}")];
+            expected.extend((role == "replica").then(|| format!("replica-priority {time}")));
+            assert_eq!(pod.read("log").lines().collect::<Vec<_>>(), expected);
+        }
     }
 }

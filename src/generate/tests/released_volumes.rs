@@ -3,17 +3,22 @@
 //! Each fixture is a volume of RocketMQ 5.4.0 in one state. Its whole commit log has two files. Never regenerate the fixtures.
 #![cfg(test)]
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-const RELEASES: [&str; 2] = ["3999e7f", "756c42c"];
+const RELEASES: [&str; 3] = ["3999e7f", "756c42c", "1799b987"];
 /// The releases that convert a broker for controllers, and record its stops.
 const SINCE_0_6: &[&str] = RELEASES.split_at(1).1;
+/// The releases that keep copies of a replica's tables, and record when a broker last ran.
+const SINCE_0_7: &[&str] = RELEASES.split_at(2).1;
 const WHOLE_LOG: &str = "00000000000000000000\n00000000000008388608\n";
 /// The calls of `broker.sh` that act on markers, in its order.
 const START: &str = "load_replacement; await_registration; discard_marked_store; mark_new_replica; merge_seed; \
     prune_queues; index_everything";
+/// The calls of `broker.sh` that act on the copies of the tables, in its order.
+const START_TABLES: &str = "mark_partial_tables; restore_tables 5.4.0";
 /// The exit code of a script that would wait.
 const WAITS: i32 = 75;
 
@@ -103,6 +108,8 @@ impl Volume {
             "orders.sh",
             "continuity.sh",
             "mode.sh",
+            "tables.sh",
+            "outdated.sh",
         ]
         .map(chart_script)
         .concat();
@@ -165,6 +172,10 @@ impl Volume {
 
     fn has(&self, path: &str) -> bool {
         self.0.path().join(path).exists()
+    }
+
+    fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.0.path().join(path)).unwrap()
     }
 
     fn log_files(&self) -> String {
@@ -472,6 +483,82 @@ fn the_evidence_of_an_intact_log_outlives_a_clean_restart() {
             )));
             let found = fs::read_to_string(volume.0.path().join("intact-since")).ok();
             assert_eq!(found.as_ref(), is_intact.then_some(&evidence));
+        }
+    }
+}
+
+/// After a fetch, `TABLE.bak` is the empty table that the replica stored before it added the entries again.
+#[test]
+fn an_emptied_table_is_restored_only_from_a_current_copy() {
+    for (table, entry) in [
+        ("store/config/topics.json", r#""topicName":"orders""#),
+        (
+            "store/config/subscriptionGroup.json",
+            r#""groupName":"billing""#,
+        ),
+    ] {
+        // A newer lock means that a broker of an older chart has run since, without updating the copy.
+        for (change, is_restored) in [(":", true), ("touch -t 203701010000 store/lock", false)] {
+            for volume in volumes_of(SINCE_0_7, "replica") {
+                printed(volume.shell(&format!("cp {table}.bak {table}; {change}"), &[]));
+                assert!(!volume.read(table).contains(entry), "{table}");
+                printed(volume.chart(START_TABLES));
+                assert_eq!(
+                    volume.read(table).contains(entry),
+                    is_restored,
+                    "{table} {change}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_shortened_table_gets_the_entries_of_its_copy_and_keeps_its_own() {
+    let table = "store/config/topics.json";
+    for volume in volumes_of(SINCE_0_7, "replica") {
+        let topics = || {
+            let text = volume.read(table);
+            let names = text.lines().filter(|line| line.contains("\"topicName\":"));
+            names.map(|line| line.trim().to_owned()).collect()
+        };
+        let mut expected: BTreeSet<String> = topics();
+        expected.insert(r#""topicName":"newer""#.to_owned());
+        let shortened = "{\n\t\"topicConfigTable\":{\n\t\t\"newer\":{\n\t\t\t\"topicName\":\"newer\"\n\t\t}\n\t}\n}";
+        fs::write(volume.0.path().join(table), shortened).unwrap();
+        printed(volume.chart(START_TABLES));
+        assert_eq!(topics(), expected);
+        let merged: serde_json::Value = serde_json::from_str(&volume.read(table)).unwrap();
+        assert_eq!(merged["topicConfigTable"]["orders"]["writeQueueNums"], 2);
+    }
+}
+
+/// `partial-table` is a replica that had no copies, and was stopped during a fetch.
+#[test]
+fn an_incomplete_table_stays_marked_after_a_restart() {
+    for (state, is_partial) in [("partial-table", true), ("replica", false)] {
+        for volume in volumes_of(SINCE_0_7, state) {
+            let found = volume.chart(&format!(
+                "{START_TABLES}; if has_partial_table; then printf true; else printf false; fi"
+            ));
+            assert_eq!(printed(found), is_partial.to_string(), "{state}");
+        }
+    }
+}
+
+/// `waiting` is a master whose start has not reached the broker. On `running`, a broker has locked the store since the record.
+#[test]
+fn a_repeated_start_keeps_the_time_of_the_last_run() {
+    const TOUCHED: &str = "2100000000\n";
+    for (state, is_valid) in [("waiting", true), ("running", false)] {
+        for volume in volumes_of(SINCE_0_7, state) {
+            let recorded = volume.read("last-run");
+            let found = volume.chart(&format!(
+                "touch -d @{} store/checkpoint; note_last_run; echo \"$alive_at\"",
+                TOUCHED.trim()
+            ));
+            let expected = if is_valid { &recorded } else { TOUCHED };
+            assert_eq!(printed(found), expected, "{state}");
         }
     }
 }
