@@ -2,8 +2,8 @@
 apiVersion: v2
 name: midships-console
 type: application
-version: 0.7.0
-appVersion: "0.7.0"
+version: 0.8.0
+appVersion: "0.8.0"
 kubeVersion: ">=1.29.0-0"
 description: "Web console and HTTP API for midships releases and their operations, using each caller's RBAC permissions."
 keywords:
@@ -24,14 +24,14 @@ annotations:
       description: Web console and HTTP API for releases, operations, logs and forms, using the caller's RBAC permissions
   artifacthub.io/images: |
     - name: console
-      image: docker.io/midships/console:0.7.0
+      image: docker.io/midships/console:0.8.0
       platforms:
         - linux/amd64
         - linux/arm64
   catalog.cattle.io/display-name: "midships console"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "0.7.0"
+  catalog.cattle.io/upstream-version: "0.8.0"
   # Resource requests of all pods with the default values.
   catalog.cattle.io/requests-cpu: "40m"
   catalog.cattle.io/requests-memory: "128Mi"

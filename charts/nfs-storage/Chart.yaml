@@ -2,7 +2,7 @@
 apiVersion: v2
 name: nfs-storage
 type: application
-version: 0.7.0
+version: 0.8.0
 appVersion: "v4.0.2"
 kubeVersion: ">=1.29.0-0"
 description: "A StorageClass that provisions volumes on an existing NFS export and retains their data by default."

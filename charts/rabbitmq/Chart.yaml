@@ -2,7 +2,7 @@
 apiVersion: v2
 name: rabbitmq
 type: application
-version: 0.7.0
+version: 0.8.0
 appVersion: "4.3"
 kubeVersion: ">=1.29.0-0"
 description: "RabbitMQ cluster with safe scale-in, checked version upgrades and declared topology."
@@ -29,7 +29,7 @@ annotations:
         - linux/amd64
         - linux/arm64
     - name: midships-hook
-      image: midships/hook:0.7.0
+      image: midships/hook:0.8.0
   artifacthub.io/links: |
     - name: RabbitMQ
       url: https://www.rabbitmq.com

@@ -2,8 +2,8 @@
 apiVersion: v2
 name: redis-restore
 type: application
-version: 0.7.0
-appVersion: "0.7.0"
+version: 0.8.0
+appVersion: "0.8.0"
 kubeVersion: ">=1.29.0-0"
 description: "Restores a backup or RDB files into a running Redis or Valkey release of any mode."
 keywords:
@@ -24,14 +24,14 @@ annotations:
       description: Restore of a backup or of plain RDB files into any Redis mode and shard count
   artifacthub.io/images: |
     - name: midships-hook
-      image: midships/hook:0.7.0
+      image: midships/hook:0.8.0
   artifacthub.io/links: |
     - name: Redis
       url: https://redis.io
   catalog.cattle.io/display-name: "Redis restore"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "0.7.0"
+  catalog.cattle.io/upstream-version: "0.8.0"
   # Resource requests of the Job with the default values.
   catalog.cattle.io/requests-cpu: "20m"
   catalog.cattle.io/requests-memory: "32Mi"

@@ -2,7 +2,7 @@
 apiVersion: v2
 name: redis-sentinel
 type: application
-version: 0.7.0
+version: 0.8.0
 appVersion: "7.0"
 kubeVersion: ">=1.29.0-0"
 description: "Replicated Redis or Valkey with Sentinel failover and optional HAProxy, without an operator."
@@ -34,7 +34,7 @@ annotations:
         - linux/arm64
     # For the platform that the hook program was built for.
     - name: midships-hook
-      image: midships/hook:0.7.0
+      image: midships/hook:0.8.0
   artifacthub.io/links: |
     - name: Redis
       url: https://redis.io

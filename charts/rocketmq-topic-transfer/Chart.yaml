@@ -2,8 +2,8 @@
 apiVersion: v2
 name: rocketmq-topic-transfer
 type: application
-version: 0.7.0
-appVersion: "0.7.0"
+version: 0.8.0
+appVersion: "0.8.0"
 kubeVersion: ">=1.29.0-0"
 description: "Transfers a RocketMQ topic to other brokers without stopping producers or consumers."
 keywords:
@@ -29,14 +29,14 @@ annotations:
   artifacthub.io/images: |
     # For the platform that the hook program was built for.
     - name: midships-hook
-      image: midships/hook:0.7.0
+      image: midships/hook:0.8.0
   artifacthub.io/links: |
     - name: RocketMQ
       url: https://rocketmq.apache.org
   catalog.cattle.io/display-name: "RocketMQ topic transfer"
   catalog.cattle.io/kube-version: ">=1.29.0-0"
   catalog.cattle.io/os: linux
-  catalog.cattle.io/upstream-version: "0.7.0"
+  catalog.cattle.io/upstream-version: "0.8.0"
   # Resource requests of the Job with the default values.
   catalog.cattle.io/requests-cpu: "20m"
   catalog.cattle.io/requests-memory: "32Mi"

@@ -2,7 +2,7 @@
 apiVersion: v2
 name: rocketmq
 type: application
-version: 0.7.0
+version: 0.8.0
 appVersion: "5.4.0"
 kubeVersion: ">=1.29.0-0"
 description: "Apache RocketMQ name servers and brokers, with scaling and rolling upgrades run by Helm hooks instead of an operator."
@@ -35,7 +35,7 @@ annotations:
         - linux/amd64
     # For the platform that the hook program was built for.
     - name: midships-hook
-      image: midships/hook:0.7.0
+      image: midships/hook:0.8.0
   artifacthub.io/links: |
     - name: RocketMQ
       url: https://rocketmq.apache.org

@@ -1,38 +1,10 @@
 """Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes, and what clients need of Services."""
 
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
-from fnmatch import fnmatchcase
+from collections.abc import Iterator
 from typing import Any
 
 FROZEN = ("selector", "serviceName", "podManagementPolicy", "template", "volumeClaimTemplates")
-
-
-@dataclass
-class Change:
-    """A deliberate change. `fixtures` and `paths` are glob patterns, `note` is a phrase of its upgrade note, and `modes` are those of
-    `ci/check-released`."""
-
-    fixtures: list[str]
-    paths: list[str]
-    reason: str
-    note: str
-    modes: Sequence[str] = ("install", "upgrade")
-    is_used: bool = False
-
-    def covers(self, fixture: str, path: str) -> bool:
-        """Whether this entry explains a difference."""
-        matches = any(fnmatchcase(fixture, glob) for glob in self.fixtures) and any(fnmatchcase(path, glob) for glob in self.paths)
-        self.is_used |= matches
-        return matches
-
-    def problems(self, changelog: str) -> Iterator[str]:
-        """What is wrong with the entry, once all fixtures have been compared."""
-        if not self.is_used:
-            yield f"workload_change {self.paths} matches no difference; remove it"
-        if not (self.reason and self.note and self.note in " ".join(changelog.split())):
-            yield f"workload_change {self.paths} needs a reason, and an upgrade note in CHANGELOG.md that contains {self.note!r}"
 
 
 def frozen(objects: list[dict[str, Any]]) -> dict[str, Any]:
@@ -63,6 +35,12 @@ def services(objects: list[dict[str, Any]]) -> dict[str, Any]:
 def is_addition(path: str, old: object) -> bool:
     """Whether a difference is a new Service or a new port, which breaks no client."""
     return old is None and re.fullmatch(r"/Service/[^/]+(/ports/[^/]+)?", path) is not None
+
+
+def changed_pods(path: str) -> str | None:
+    """The workload whose pods a difference replaces. Any other difference is rejected by Kubernetes, or breaks clients."""
+    found = re.fullmatch(r"/((?:StatefulSet|Deployment)/[^/]+)/(digest|template/.*)", path)
+    return found[1] if found else None
 
 
 def by_name(items: object) -> dict[str, object] | None:

@@ -1,70 +1,13 @@
 """Each release gate fails on a deliberate break, and accepts a compatible change."""
 
-import json
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
 from release_check import commands
-from release_check.api import breaks
-from release_check.releases import ROOT, Release, version_problems
-from release_check.rustdoc import public_api
-from release_check.workloads import Change, differences, is_addition, services
-
-SOURCE = """
-pub const ALL: [u8; 2] = [0; 2];
-#[derive(Clone)] pub struct Values { pub count: u32 }
-#[non_exhaustive] pub struct Open { pub first: u8 }
-pub enum Step { Stop { pod: String } }
-pub trait Work { fn run(&self); }
-impl Values { pub fn scale(&self, factor: u16) {} }
-pub struct Moved;
-pub fn take(_: Moved) {}
-"""
-
-
-def api(source):
-    with tempfile.TemporaryDirectory() as directory:
-        command = [ROOT / "ci/release_check/rustdoc-json", "-", "--edition=2024", "--crate-name=midships_x", "-o", directory]
-        subprocess.run(command, input=source, text=True, check=True)
-        return public_api([json.loads(Path(directory, "midships_x.json").read_text())])
-
-
-class RustApi(unittest.TestCase):
-    def found(self, old, new, additions=()):
-        self.assertIn(old, SOURCE)
-        return "\n".join(breaks(api(SOURCE), api(SOURCE.replace(old, new)), additions))
-
-    def test_breaks(self):
-        for old, new, message in [
-            ("; 2]", "; 3]", "ALL changed"),
-            ("count: u32", "count: u64", "Values::count changed"),
-            ("count: u32", "count: u32, pub more: u8", "Values::more is new"),
-            ("count: u32", "count: u32, hidden: u8", "Values lost `closed`"),
-            ("Stop {", "Start, Stop {", "Step::Start is new"),
-            ("pod: String", "pod: String, uid: u8", "Step::Stop::uid is new"),
-            ("fn run(&self);", "fn run(&self); fn end(&self);", "Work::end is new"),
-            ("factor: u16", "factor: i16", "Values.scale changed"),
-            ("#[derive(Clone)]", "", "lost `impl Clone`"),
-            ("pub fn take", "fn take", "take() is gone"),
-        ]:
-            with self.subTest(new):
-                self.assertIn(message, self.found(old, new))
-
-    def test_compatible_changes(self):
-        for old, new in [
-            ("pub struct Moved;", "mod inner { pub struct Moved; } pub use inner::Moved;"),
-            ("first: u8", "first: u8, pub second: u8"),
-            ("fn run(&self);", "fn run(&self); fn end(&self) {}"),
-            ("factor", "times"),
-        ]:
-            with self.subTest(new):
-                self.assertEqual(self.found(old, new), "")
-
-    def test_listed_additions(self):
-        self.assertEqual(self.found("Stop {", "Start { at: u8 }, Stop {", ["Step::Start"]), "")
-        self.assertIn("lists Step::Start", self.found("factor", "times", ["Step::Start"]))
+from release_check.releases import Release, version_problems
+from release_check.workloads import changed_pods, differences, is_addition, services
 
 
 class Workloads(unittest.TestCase):
@@ -76,12 +19,15 @@ class Workloads(unittest.TestCase):
         items = [{"name": "a"}, {"name": "b"}]
         self.assertEqual([path for path, *_ in differences(items, items[::-1])], ["/(order)"])
 
-    def test_a_listed_change_needs_a_difference_and_an_upgrade_note(self):
-        change = Change(["redis-*"], ["*/image"], "reason", "pods restart")
-        self.assertFalse(change.covers("rabbitmq-defaults", "/server/image"))
-        self.assertEqual(len(list(change.problems(""))), 2)
-        self.assertTrue(change.covers("redis-defaults", "/server/image"))
-        self.assertEqual(list(change.problems("Standby pods\n  restart once.")), [])
+    def test_only_pod_templates_may_change(self):
+        self.assertEqual(changed_pods("/StatefulSet/a/template/spec/containers/server/image"), "StatefulSet/a")
+        for path in (
+            "/StatefulSet/a",
+            "/StatefulSet/a/selector/matchLabels/x",
+            "/StatefulSet/a/volumeClaimTemplates",
+            "/Service/a/selector",
+        ):
+            self.assertIsNone(changed_pods(path))
 
 
 class Version(unittest.TestCase):

@@ -3,7 +3,7 @@
 apiVersion: v1
 type: postrenderer/v1
 name: midships
-version: 0.7.0
+version: 0.8.0
 runtime: subprocess
 runtimeConfig:
   platformCommand:

@@ -135,7 +135,7 @@ const IMAGE: &str = "How the hook image reaches the nodes";
 Examples:
   midships upgrade orders --set shards.count=4
   midships upgrade orders -f change.yaml --dry-run -o json
-  midships upgrade orders --version 0.7.0 --registry oci://registry.example.org/midships
+  midships upgrade orders --version 0.8.0 --registry oci://registry.example.org/midships
 
 Exit codes: 0 upgraded or accepted by --dry-run, 1 refused or failed, 2 usage error, 3 only previewed, because Argo CD, Flux or a parent \
 chart has the values, 130 interrupted"
