@@ -231,7 +231,7 @@ pub struct ClusterOptions {
 }
 
 /// Helm's flags that set values.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct SetFlags {
     /// Set a value after the files, as in Helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE")]

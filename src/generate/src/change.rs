@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu};
 
+use crate::redact::mask_findings;
 use crate::validate::{self, ValidateError, ValidationTarget};
 
 /// An error that prevented a change from being previewed.
@@ -87,8 +88,9 @@ pub(crate) fn between(
 ) -> Result<ChangePreview, ChangeError> {
     let mut sides = Vec::new();
     for (side, text) in [(UpgradeSide::Old, old), (UpgradeSide::New, new)] {
-        let findings = validate::check(target, text, None).context(ValidateSnafu)?;
+        let mut findings = validate::check(target, text, None).context(ValidateSnafu)?;
         if !findings.is_empty() {
+            mask_findings(&mut findings, text);
             return Ok(ChangePreview::Refused(side, findings));
         }
         sides.push(validate::merged_with_defaults(target.described(), text));

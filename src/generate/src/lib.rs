@@ -118,6 +118,7 @@ pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, MidshipsImage};
 /// The former name of [`InstallPortal`].
 pub use portal::InstallPortal as Portal;
 pub use portal::{InstallPortal, PortalForm};
+pub use redact::{Masker, has_secret, mask_findings};
 pub use registry::models;
 pub use rendered::Chart;
 /// The former name of [`CheckReport`].

@@ -1,39 +1,90 @@
-//! Masks credentials in quoted source text, because error reports end up in CI logs.
+//! Masks secrets in values, source text and findings, because previews and error reports end up in CI logs.
 //!
-//! Matching is textual, so that it also works on invalid YAML.
+//! A secret is the value of a key that is named like a credential, the data of a Secret, a literal environment variable, or a password
+//! in a URL, a command line or an ACL rule. Matching is textual, so that it also works on invalid YAML and on templates.
 
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use midships_model::rules::Finding;
 use regex::Regex;
+use serde_json::Value;
 
 /// The endings of keys and variable names whose value is a credential.
-const NAMES: &str =
-    r"(?:pass(?:words?|wd|phrase)?|masterauth|token|cookie|(?:secret_?(?:access_?)?|private_?)key)";
+const NAMES: &str = r"(?:pass(?:words?|wd|phrase)?|masterauth|primaryauth|token|cookie|authorization|[_.-]secret|(?:secret_?(?:access_?)?|private_?|api[_-]?)key)";
+/// The shortest secret that is also masked where it is only quoted. A shorter one occurs in any message.
+const SHORTEST: usize = 4;
 
-/// Matches the text before a credential: a key, an `env` entry or a Redis directive.
-static PREFIX: LazyLock<Option<Regex>> = LazyLock::new(|| {
+type Pattern = LazyLock<Option<Regex>>;
+
+static NAME: Pattern = LazyLock::new(|| Regex::new(&format!("(?i){NAMES}$")).ok());
+/// Matches the text before a credential: a key, an `env` entry, a flag or a Redis directive.
+static PREFIX: Pattern = LazyLock::new(|| {
     let key = format!(r#"{NAMES}["']?(?:[ \t]*[:=]|,?\s*["']?value["']?:)"#);
-    Regex::new(&format!(r"(?i)(?:{key}|(?:requirepass|masterauth) )[ \t]*")).ok()
+    let flag = format!(r#"--[\w.-]*{NAMES}["']?(?:,|\s+- | )"#);
+    Regex::new(&format!(
+        r"(?i)(?:{key}|{flag}|(?:requirepass|masterauth) )[ \t]*"
+    ))
+    .ok()
+});
+static COLLECTION: Pattern =
+    LazyLock::new(|| Regex::new(r#"\b(stringData|data|env|httpHeaders)["']?:[ \t]*"#).ok());
+static VALUE: Pattern = LazyLock::new(|| Regex::new(r#"\bvalue["']?:[ \t]*"#).ok());
+static SECRET_KIND: Pattern = LazyLock::new(|| Regex::new(r#"\bkind["']?:\s*["']?Secret\b"#).ok());
+static QUOTED: Pattern =
+    LazyLock::new(|| Regex::new(r#"^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"#).ok());
+/// Captures a password in a URL or an ACL rule, or the path of a chat webhook.
+static EMBEDDED: Pattern = LazyLock::new(|| {
+    Regex::new(concat!(
+        r"://[^\s:/@]*:([^\s/]+)@",
+        r#"|://[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/([^\s"']+)"#,
+        r#"|(?:\bon|\brules["']?:|\buser)[^\n>]*[ "']>([^\s"'>+-][^\s"']*)"#
+    ))
+    .ok()
 });
 
-static QUOTED: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')"#).ok());
-
-static URL_PASSWORD: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"://[^\s:/@]*:([^\s/]+)@").ok());
-
-/// Masks the values of credential keys and the passwords in URLs. Byte offsets and line numbers stay valid.
-pub(crate) fn source(text: &str) -> String {
-    let prefixes = PREFIX.iter().flat_map(|prefix| prefix.find_iter(text));
-    let values = prefixes.map(|prefix| value_at(text, prefix.end()));
-    urls(&mask(text, values))
+fn matches(pattern: &Pattern, text: &str) -> bool {
+    pattern
+        .as_ref()
+        .is_none_or(|pattern| pattern.is_match(text))
 }
 
-/// Masks only the passwords in URLs.
-pub(crate) fn urls(text: &str) -> String {
-    let urls = URL_PASSWORD.iter().flat_map(|url| url.captures_iter(text));
-    mask(text, urls.filter_map(|url| Some(url.get(1)?.range())))
+/// The byte ranges of the secrets in a text, in order and without overlaps.
+fn secrets(text: &str) -> Vec<Range<usize>> {
+    let values_after = |pattern: &Pattern, within: Range<usize>| -> Vec<_> {
+        let prefixes = pattern
+            .iter()
+            .flat_map(|it| it.find_iter(&text[within.clone()]));
+        prefixes
+            .map(|prefix| value_at(text, within.start + prefix.end()))
+            .collect()
+    };
+    let mut found = values_after(&PREFIX, 0..text.len());
+    let has_secret = matches(&SECRET_KIND, text);
+    for key in COLLECTION.iter().flat_map(|it| it.captures_iter(text)) {
+        let content = || collection_at(text, key.get_match().end());
+        match &key[1] {
+            "data" if !has_secret => {}
+            "data" | "stringData" => found.push(content()),
+            _ => found.extend(values_after(&VALUE, content())),
+        }
+    }
+    found.extend(embedded(text));
+    found.retain(|range| !["", "\"\"", "''", "{}"].contains(&text[range.clone()].trim()));
+    found.sort_by_key(|range| range.start);
+    found.dedup_by(|later, earlier| {
+        let overlaps = later.start < earlier.end;
+        if overlaps {
+            earlier.end = earlier.end.max(later.end);
+        }
+        overlaps
+    });
+    found
+}
+
+fn embedded(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let matches = EMBEDDED.iter().flat_map(|it| it.captures_iter(text));
+    matches.filter_map(|it| Some(it.iter().skip(1).flatten().next()?.range()))
 }
 
 /// The extent of the scalar that begins at `start`.
@@ -61,14 +112,183 @@ fn value_at(text: &str, start: usize) -> Range<usize> {
     start..start + if is_switch { 0 } else { length }
 }
 
-fn mask(text: &str, ranges: impl Iterator<Item = Range<usize>>) -> String {
+/// The extent of the mapping or list that begins at `start`, after its key. One that is never closed ends with the text.
+fn collection_at(text: &str, start: usize) -> Range<usize> {
+    let (before, after) = text.split_at(start);
+    if after.starts_with(['{', '[']) {
+        let (mut depth, mut rest) = (0, after);
+        while let Some(next) = rest.chars().next() {
+            depth += i32::from("{[".contains(next)) - i32::from("}]".contains(next));
+            let quoted = QUOTED.as_ref().and_then(|quoted| quoted.find(rest));
+            rest = &rest[quoted.map_or(next.len_utf8(), |quoted| quoted.len())..];
+            if depth == 0 {
+                break;
+            }
+        }
+        return start..text.len() - rest.len();
+    }
+    let before = before.rsplit('\n').next().unwrap_or_default();
+    let depth = before.len() - before.trim_start_matches([' ', '-']).len();
+    let is_inside = |line: &&str| {
+        let content = line.trim_start();
+        let indent = line.len() - content.len();
+        content.is_empty()
+            || content.starts_with(['#', '{'])
+            || indent > depth
+            || (indent == depth && content.starts_with("- "))
+    };
+    let mut lines = after.split_inclusive('\n');
+    let length =
+        lines.next().map_or(0, str::len) + lines.take_while(is_inside).map(str::len).sum::<usize>();
+    start..start + after[..length].trim_end().len()
+}
+
+/// Masks the secrets in source text. Byte offsets and line numbers stay valid.
+pub(crate) fn source(text: &str) -> String {
     let mut bytes = text.as_bytes().to_vec();
-    for index in ranges.flatten() {
+    for index in secrets(text).into_iter().flatten() {
         if !bytes[index].is_ascii_whitespace() {
             bytes[index] = b'*';
         }
     }
     String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// Replaces each secret with a mask such as `[secret 1]`. Equal secrets get equal masks, so that a comparison still shows a change.
+#[derive(Debug, Default)]
+pub struct Masker(Vec<String>);
+
+impl Masker {
+    fn mask(&mut self, secret: &str) -> String {
+        let index = self
+            .0
+            .iter()
+            .position(|known| known == secret)
+            .unwrap_or_else(|| {
+                self.0.push(secret.to_owned());
+                self.0.len() - 1
+            });
+        format!("[secret {}]", index + 1)
+    }
+
+    fn replace(&mut self, text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> String {
+        let (mut masked, mut end) = (String::new(), 0);
+        for range in ranges {
+            masked += &text[end..range.start];
+            end = range.start + text[range.clone()].trim_end().len();
+            masked += &self.mask(text[range].trim().trim_matches(['"', '\'']));
+        }
+        masked + &text[end..]
+    }
+
+    /// Returns the value at a dotted path without its secrets.
+    #[must_use]
+    pub fn value(&mut self, path: &str, value: &Value) -> Value {
+        let key = path.rsplit('.').next().unwrap_or(path);
+        // These fields name a key of a Secret.
+        let is_reference = key == "secretKey"
+            && ["authentication.", "accessControl."]
+                .iter()
+                .any(|group| path.contains(group));
+        let is_secret = (matches(&NAME, key) && !is_reference)
+            || [".stringData.", ".secretData."]
+                .iter()
+                .any(|part| path.contains(part))
+            || [".env.value", ".httpHeaders.value"]
+                .iter()
+                .any(|end| path.ends_with(end));
+        match value {
+            Value::Object(members) => {
+                let has_secrets = members.get("kind").is_none_or(|kind| kind == "Secret")
+                    && path.ends_with("extraManifests");
+                let members = members.iter().map(|(key, member)| {
+                    let step = if has_secrets && key == "data" {
+                        "secretData"
+                    } else {
+                        key
+                    };
+                    (key.clone(), self.value(&format!("{path}.{step}"), member))
+                });
+                members.collect()
+            }
+            Value::Array(items) => {
+                // The argument after a flag such as `--password` is that flag's value.
+                let flags = [None].into_iter().chain(
+                    items
+                        .iter()
+                        .map(|item| item.as_str().filter(|it| it.starts_with("--"))),
+                );
+                let items = items.iter().zip(flags);
+                items
+                    .map(|(item, flag)| {
+                        self.value(flag.filter(|it| matches(&NAME, it)).unwrap_or(path), item)
+                    })
+                    .collect()
+            }
+            Value::String(text) if is_secret && !text.is_empty() => self.mask(text).into(),
+            Value::Number(number) if is_secret => self.mask(&number.to_string()).into(),
+            // The key tells an ACL rule from other text.
+            Value::String(text) if ["rules", "user"].contains(&key) => {
+                let line = format!("user {text}");
+                self.replace(&line, secrets(&line))["user ".len()..].into()
+            }
+            Value::String(text) => self.replace(text, secrets(text)).into(),
+            other => other.clone(),
+        }
+    }
+
+    /// Masks a message, which may quote the secrets of the values that this masker has seen.
+    #[must_use]
+    pub fn message(&mut self, text: &str) -> String {
+        let mut lines: Vec<_> = (self.0.iter().enumerate())
+            .flat_map(|(index, secret)| secret.lines().map(move |line| (line.trim(), index + 1)))
+            .filter(|(line, _)| line.len() >= SHORTEST)
+            .collect();
+        lines.sort_by_key(|(line, _)| usize::MAX - line.len());
+        let text = (lines.into_iter()).fold(text.to_owned(), |text, (line, number)| {
+            text.replace(line, &format!("[secret {number}]"))
+        });
+        self.replace(&text, embedded(&text).collect::<Vec<_>>())
+    }
+}
+
+/// Whether the value at a dotted path holds a secret.
+#[must_use]
+pub fn has_secret(path: &str, value: &Value) -> bool {
+    Masker::default().value(path, value) != *value
+}
+
+/// Removes the secrets that findings quote from `text`, their source. A suggestion is dropped instead, because tools apply it.
+pub fn mask_findings(findings: &mut [Finding], text: &str) {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let all = if findings.is_empty() {
+        Vec::new()
+    } else {
+        secrets(text)
+    };
+    for finding in findings {
+        let place = finding.place.map_or(0..0, |place| place.start..place.end);
+        let mut masker = Masker::default();
+        let quoted: Vec<_> = all
+            .iter()
+            .filter(|it| it.start < place.end && place.start < it.end)
+            .cloned()
+            .collect();
+        if quoted
+            .iter()
+            .any(|it| it.start <= place.start && place.end <= it.end)
+        {
+            // What Helm reads from the secret, or its length, would reveal it too.
+            "a secret that is not valid here".clone_into(&mut finding.found);
+        }
+        if !quoted.is_empty() {
+            finding.suggestion = None;
+        }
+        masker.replace(text, quoted);
+        for message in [&mut finding.found, &mut finding.allowed, &mut finding.hint] {
+            *message = masker.message(message);
+        }
+    }
 }
 
 #[cfg(test)]

@@ -18,6 +18,8 @@ const LONGEST_LABEL: usize = 60;
 /// is the validated text, and `file` is its display name. Credentials in quoted lines are masked.
 #[must_use]
 pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -> String {
+    let mut findings = findings.to_vec();
+    redact::mask_findings(&mut findings, text);
     let text = &redact::source(text.strip_prefix('\u{feff}').unwrap_or(text));
     let renderer = if is_coloured {
         Renderer::styled()
@@ -28,7 +30,7 @@ pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -
         .iter()
         .map(|finding| renderer.render(&groups(finding, text, file)))
         .collect();
-    redact::urls(&shown.join("\n\n"))
+    shown.join("\n\n")
 }
 
 fn groups<'a>(finding: &'a Finding, text: &'a str, file: &'a str) -> Vec<Group<'a>> {

@@ -8,7 +8,7 @@ use std::net::{IpAddr, ToSocketAddrs};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 /// Limits the delay that an unreachable DNS server adds before the connection's own timeout.
@@ -49,14 +49,28 @@ pub fn address_from_modules(host: &str) -> Option<IpAddr> {
     {
         return None;
     }
-    let (sender, receiver) = mpsc::channel();
-    let host = host.trim_matches(['[', ']']).to_owned();
-    let lookup = move || {
-        let is_unknown = (host.as_str(), 0).to_socket_addrs().is_err();
-        let _ = sender.send(is_unknown.then(|| ask_getent(&host)).flatten());
-    };
-    thread::Builder::new().spawn(lookup).ok()?;
-    receiver.recv_timeout(LOOKUP_TIMEOUT).ok()?
+    let host = host.trim_matches(['[', ']']);
+    let deadline = Instant::now() + LOOKUP_TIMEOUT;
+    // Both run at once, because a silent DNS server uses up the whole time.
+    let is_known = in_background(host, |host| (host, 0).to_socket_addrs().is_ok())?;
+    let address = in_background(host, ask_getent)?;
+    if is_known.recv_timeout(LOOKUP_TIMEOUT) == Ok(true) {
+        return None;
+    }
+    address
+        .recv_timeout(deadline.saturating_duration_since(Instant::now()))
+        .ok()?
+}
+
+fn in_background<T: Send + 'static>(
+    host: &str,
+    lookup: fn(&str) -> T,
+) -> Option<mpsc::Receiver<T>> {
+    let ((sender, receiver), host) = (mpsc::channel(), host.to_owned());
+    thread::Builder::new()
+        .spawn(move || drop(sender.send(lookup(&host))))
+        .ok()?;
+    Some(receiver)
 }
 
 /// Prefers IPv4, because the caller tries only one address.

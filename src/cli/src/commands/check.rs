@@ -1,9 +1,10 @@
 //! `midships check`: validates values as Helm and the chart would, without running Helm.
 
 use std::path::Path;
+use std::slice;
 
 use midships_generate::{
-    Finding, Release, Report, Severity, ValuesFiles, decode, read_yaml, render,
+    Finding, Release, Report, Severity, ValuesFiles, decode, mask_findings, read_yaml, render,
 };
 use serde_json::Value;
 use snafu::{ResultExt, ensure};
@@ -79,10 +80,14 @@ pub fn run(
         Some(before) => Some(read_valid_values(&target, before, subchart, printer)?),
         None => None,
     };
-    for (index, finding) in validate_files(&files, subchart, |text| {
+    for (index, mut finding) in validate_files(&files, subchart, |text| {
         collect_findings(&target, text, before.as_deref(), release.as_ref())
     })? {
         let file = &mut files[index];
+        mask_findings(
+            slice::from_mut(&mut finding),
+            &String::from_utf8_lossy(&file.bytes),
+        );
         file.findings.push(if file.name == FLAGS {
             with_flag_hint(finding)
         } else {

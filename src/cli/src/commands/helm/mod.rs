@@ -4,4 +4,5 @@ pub mod history;
 pub mod interrupt;
 pub mod progress;
 pub mod revision;
+pub mod secrets;
 pub mod tools;

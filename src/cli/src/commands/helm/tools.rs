@@ -14,6 +14,13 @@ use crate::commands::output::shell_word;
 
 /// The first Helm with `--reset-then-reuse-values`.
 const OLDEST_HELM: [u64; 3] = [3, 14, 0];
+/// The variables that select Helm's cluster or identity.
+const ONLY_FOR_HELM: [&str; 4] = [
+    "HELM_KUBEAPISERVER",
+    "HELM_KUBETOKEN",
+    "HELM_KUBEASUSER",
+    "HELM_KUBEASGROUPS",
+];
 const K3S_KUBECONFIG: &str = "/etc/rancher/k3s/k3s.yaml";
 
 /// Builds Helm and kubectl commands for the cluster and namespace of a release.
@@ -28,6 +35,12 @@ impl ClusterCommandBuilder {
     /// Checks Helm and kubectl, and resolves the kubeconfig context once, so that a concurrent
     /// `kubectl config use-context` cannot redirect later commands to another cluster.
     pub fn select(options: &ClusterOptions) -> Result<Self, Error> {
+        let is_set = |name: &&&str| env::var_os(name).is_some_and(|value| !value.is_empty());
+        if let Some(name) = ONLY_FOR_HELM.iter().find(is_set) {
+            return Err(problem(format!(
+                "{name} is set, but kubectl ignores it and could use another cluster or identity than Helm; unset it, and use a kubeconfig"
+            )));
+        }
         let version = output(Command::new("helm").args(["version", "--short"]))?;
         if version_numbers(&version) < OLDEST_HELM {
             return Err(problem(format!(

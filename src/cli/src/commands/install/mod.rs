@@ -21,6 +21,7 @@ use snafu::ResultExt;
 use self::delivery::ChartDelivery;
 use self::release::ReleaseState;
 use super::helm::revision::Revision;
+use super::helm::secrets;
 use super::helm::tools::{
     ClusterCommandBuilder, add_values, output, parse_json_output, problem, shell_command_line,
     try_output,
@@ -58,10 +59,13 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Comman
         storage::check(&tools, &planned)?;
     }
     let is_needed = plan.is_needed(&planned, printer)?;
+    let mut shown = plan.without_values(&delivery.chart(options));
+    shown.args(&delivery.flags);
+    let shown = secrets::command_line(shown, &options.values, &options.flags);
     let mut helm = plan.helm(&delivery.chart(options));
     helm.args(&delivery.flags);
     if options.dry_run {
-        let run = is_needed.then(|| format!("run {}", shell_command_line(&helm)));
+        let run = is_needed.then(|| format!("run {shown}"));
         for step in delivery.summary().into_iter().chain(run) {
             printer
                 .data(format_args!("Would {step}"))
@@ -73,7 +77,7 @@ pub fn run(options: &InstallOptions, printer: &mut Printer<'_>) -> Result<Comman
     // Delete the temporary directory now, because an interrupt during the long wait for Helm would leak it.
     drop(scratch);
     if is_needed {
-        printer.note(format_args!("Running {}", shell_command_line(&helm)));
+        printer.note(format_args!("Running {shown}"));
         interrupt::catch()?;
         let jobs = Revision::new(planned)?.hook_jobs();
         if !progress::HelmRun::follow(&mut helm, &tools, (name, &jobs), &|| Ok(()), printer)?
@@ -146,6 +150,12 @@ struct InstallPlan<'a> {
 
 impl InstallPlan<'_> {
     fn helm(&self, chart: &str) -> Command {
+        let mut helm = self.without_values(chart);
+        add_values(&mut helm, &self.options.values, &self.options.flags);
+        helm
+    }
+
+    fn without_values(&self, chart: &str) -> Command {
         let options = self.options;
         let mut helm = match self.existing {
             ReleaseState::None { has_history } => {
@@ -156,7 +166,6 @@ impl InstallPlan<'_> {
             }
             ReleaseState::FailedInstall | ReleaseState::Deployed(_) => self.upgrade(chart),
         };
-        add_values(&mut helm, &options.values, &options.flags);
         helm.args(["--timeout", &options.timeout]);
         helm
     }
@@ -184,6 +193,7 @@ impl InstallPlan<'_> {
         }
         let release = try_output(helm.args(["--dry-run=server", "--output=json"]))?;
         parse_json_output(&release.map_err(|why| {
+            let why = secrets::masker(&options.values, &options.flags).message(&why);
             problem(format!(
                 "nothing was changed, because Helm's dry run failed:\n{why}"
             ))

@@ -45,14 +45,14 @@ pub fn write_stored(revision: &Revision, directory: &Path) -> Result<(), Error> 
         let name = "values.schema.json";
         write(&directory.join(name), &decode(name, &chart["schema"])?)?;
     }
-    write(
-        &directory.join("Chart.yaml"),
-        chart["metadata"].to_string().as_bytes(),
-    )?;
-    write(
-        &directory.join("values.yaml"),
-        chart["values"].to_string().as_bytes(),
-    )
+    write_json(&directory.join("Chart.yaml"), &chart["metadata"])?;
+    write_json(&directory.join("values.yaml"), &chart["values"])
+}
+
+/// Writes a file for Helm. Helm 4.0 to 4.2 read a file as empty if it ends without a newline after a multiple of 4,096 bytes
+/// (helm/helm#32506).
+pub fn write_json(path: &Path, value: &Value) -> Result<(), Error> {
+    write(path, format!("{value}\n").as_bytes())
 }
 
 /// The chart that `--chart` or `--registry` selects, given the name of the release's chart.

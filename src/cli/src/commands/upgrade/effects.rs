@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use midships_generate::{shown, write_yaml};
+use midships_generate::{Masker, shown, write_yaml};
 use midships_model::charts;
 use midships_model::input::Input;
 use midships_model::view::ReleaseValues;
@@ -52,9 +52,9 @@ pub fn of_values(old: &Revision, new: &Revision) -> Result<UpgradePreview, Error
                 .iter()
                 .all(|(changed, _)| *changed != path);
             was.filter(|_| is_kept && is.is_none_or(Value::is_null))
-                .map(|was| (path, shown(was)))
+                .map(|was| (shown(&Masker::default().value(&path, was)), path))
         });
-    preview.notes.extend(unchanged.map(|(path, value)| {
+    preview.notes.extend(unchanged.map(|(value, path)| {
         format!(
             "{path} stays {value}, the default of this copy of the chart. After `--reuse-values`, the stored copy has your values as \
              its defaults; set the value that you want, or pass --registry and --version."

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::thread;
 
+use midships_generate::has_secret;
 use serde_json::{Value, json};
 use snafu::ResultExt;
 
@@ -15,11 +16,12 @@ use crate::arguments::UpgradeOptions;
 use crate::commands::helm::history::{self, History};
 use crate::commands::helm::progress::{HelmRun, without_time};
 use crate::commands::helm::revision::Revision;
+use crate::commands::helm::secrets;
 use crate::commands::helm::tools::{
-    ClusterCommandBuilder, add_values, parse_json_output, problem, registry_flags,
-    shell_command_line, try_output, version_numbers,
+    ClusterCommandBuilder, add_values, parse_json_output, problem, registry_flags, try_output,
+    version_numbers,
 };
-use crate::commands::{Error, WriteSnafu, write};
+use crate::commands::{Error, WriteSnafu};
 use crate::printer::Printer;
 use crate::set_values::{self, SetFlagAssignment};
 
@@ -112,7 +114,7 @@ impl<'a> HelmUpgrade<'a> {
         add_values(&mut helm, &options.values, &options.flags);
         let (planned, edits) = thread::scope(|scope| {
             let edits = scope.spawn(|| self.compare_rendering());
-            (dry_run(&mut helm), edits.join())
+            (self.dry_run(&mut helm), edits.join())
         });
         let planned = planned?;
         self.require_same_chart(&planned)?;
@@ -206,11 +208,9 @@ impl<'a> HelmUpgrade<'a> {
     /// The start of a `helm upgrade` command that has exactly the values of a revision.
     fn helm_with(&self, chart: &Path, revision: &Revision, file: &str) -> Result<Command, Error> {
         let (file, values) = (self.scratch.join(file), revision.supplied());
-        write(
+        chart::write_json(
             &file,
-            json!(values.as_object().cloned().unwrap_or_default())
-                .to_string()
-                .as_bytes(),
+            &json!(values.as_object().cloned().unwrap_or_default()),
         )?;
         let mut helm = self.helm(chart, "--reset-values");
         helm.arg("--values").arg(file);
@@ -227,7 +227,7 @@ impl<'a> HelmUpgrade<'a> {
         } else {
             "a"
         };
-        let evidence = match dry_run(&mut helm) {
+        let evidence = match self.dry_run(&mut helm) {
             Ok(rendered) => {
                 match manifests::edits(&self.applied.objects, &rendered.objects).as_slice() {
                     [] => return Ok(None),
@@ -353,7 +353,8 @@ impl<'a> HelmUpgrade<'a> {
     fn equivalent_command(&self, planned: &Revision) -> String {
         const CHART: &str = "CHART_PLACEHOLDER";
         let (options, name) = (self.options, planned.chart());
-        let reference = chart::reference(options, name);
+        let reference =
+            chart::reference(options, name).filter(|it| !has_secret("", &it.as_str().into()));
         let mut helm = self.helm(
             reference.as_deref().unwrap_or(CHART),
             "--reset-then-reuse-values",
@@ -363,9 +364,43 @@ impl<'a> HelmUpgrade<'a> {
             options.plain_http,
             options.ca_file.as_deref(),
         ));
-        add_values(&mut helm, &options.values, &options.flags);
         helm.args(["--timeout", &self.timeout(planned)]);
-        shell_command_line(&helm).replacen(CHART, &format!("\"$CHARTS/{name}\""), 1)
+        secrets::command_line(helm, &options.values, &options.flags).replacen(
+            CHART,
+            &format!("\"$CHARTS/{name}\""),
+            1,
+        )
+    }
+
+    /// Fails unless Helm has stored the values of the preview.
+    fn require_applied(&self, planned: &Revision) -> Result<(), Error> {
+        let (name, number) = (&self.options.release, &planned.record["version"]);
+        let applied = Revision::stored(self.tools, name, number)?;
+        let paths = history::differing_paths(planned.supplied(), applied.supplied());
+        if paths.is_empty() {
+            return Ok(());
+        }
+        Err(problem(format!(
+            "revision {number} differs from the preview in {}. Check it with `helm get values`, and go back with `helm rollback {name} {} -n {}`",
+            paths.join(", "),
+            self.applied.record["version"],
+            self.tools.namespace
+        )))
+    }
+
+    /// Masks the secrets that an error of Helm quotes from the stored or the new values.
+    fn masked(&self, error: &str) -> String {
+        let mut masker = secrets::masker(&self.options.values, &self.options.flags);
+        drop(masker.value("", self.applied.supplied()));
+        masker.message(helm_error(error))
+    }
+
+    /// Renders an upgrade against the cluster. The chart's schema and rules refuse invalid values.
+    fn dry_run(&self, helm: &mut Command) -> Result<Revision, Error> {
+        let record = try_output(helm.args(["--dry-run=server", "--output=json"]))?;
+        Revision::new(parse_json_output(
+            &record.map_err(|why| problem(self.masked(&why)))?,
+        )?)
     }
 
     /// Runs Helm with the values of the preview, whatever has happened to the user's files since.
@@ -396,7 +431,7 @@ impl<'a> HelmUpgrade<'a> {
         if !run.has_succeeded {
             let mut lines = run.job_failure;
             if lines.is_empty() {
-                lines.push(helm_error(&errors).to_owned());
+                lines.push(self.masked(&errors));
             }
             return Err(problem(format!(
                 "the upgrade has failed:\n  {}\nFor the state of the release, run `{}`",
@@ -404,6 +439,7 @@ impl<'a> HelmUpgrade<'a> {
                 tools.plugin_command("doctor", name)
             )));
         }
+        self.require_applied(planned)?;
         // A short Job can end before its log is followed. Helm 4 prints such a log as one quoted line.
         let errors = errors.replace("\\n", "\n").replace("\\\"", "\"");
         let warnings = errors
@@ -419,14 +455,6 @@ impl<'a> HelmUpgrade<'a> {
         ));
         Ok(())
     }
-}
-
-/// Renders an upgrade against the cluster. The chart's schema and rules refuse invalid values.
-fn dry_run(helm: &mut Command) -> Result<Revision, Error> {
-    let record = try_output(helm.args(["--dry-run=server", "--output=json"]))?;
-    Revision::new(parse_json_output(
-        &record.map_err(|why| problem(helm_error(&why)))?,
-    )?)
 }
 
 /// Helm's error, without its prefixes and the position in the chart's templates.

@@ -2,7 +2,7 @@
 //!
 //! Helm has no usable copy of such a chart, so the current values come from the hook's ConfigMap in the cluster.
 
-use midships_generate::{ValuesFiles, read_yaml, write_yaml};
+use midships_generate::{ValuesFiles, has_secret, read_yaml, write_yaml};
 use midships_model::input::Input;
 use serde_json::{Value, json};
 
@@ -148,8 +148,23 @@ pub fn preview(
         preview.add_other_changes(old, new);
     }
     preview.is_assessed &= is_complete;
+    take_secrets("", &mut change, &mut preview.secret_values);
     preview.values_to_commit = Some(change);
     Ok(preview)
+}
+
+/// Removes the fields that hold a secret, and adds their paths to `taken`. A list goes as a whole, because Helm replaces it as one.
+fn take_secrets(path: &str, values: &mut Value, taken: &mut Vec<String>) {
+    let Value::Object(members) = values else {
+        return;
+    };
+    members.retain(|key, value| {
+        let path = format!("{path}{key}");
+        take_secrets(&format!("{path}."), value, taken);
+        let is_secret = has_secret(&path, value);
+        taken.extend(is_secret.then_some(path));
+        !is_secret
+    });
 }
 
 /// Merges values files as Helm does.

@@ -1,7 +1,7 @@
 //! The preview of an upgrade, as text and as JSON.
 
 use midships_generate::{
-    Change, ChangePreview, Effect, Risk, RiskKind, UpgradeSide, change, shown, write_yaml,
+    Change, ChangePreview, Effect, Masker, Risk, RiskKind, UpgradeSide, change, shown, write_yaml,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -42,6 +42,8 @@ pub struct UpgradePreview {
     /// The tool or chart that has the release's values, if this command may not change them.
     pub managed_by: Option<&'static str>,
     pub values_to_commit: Option<Value>,
+    /// The fields that `values_to_commit` omits because they hold secrets. The user copies them from their own files.
+    pub secret_values: Vec<String>,
     /// The refusals that the pre-upgrade Job is expected to make. `conclude` moves them to `refusals` or `notes`.
     #[serde(skip)]
     pub predicted: Vec<String>,
@@ -163,7 +165,9 @@ impl UpgradePreview {
             let covers =
                 |change: &Change| format!("{path}.").starts_with(&format!("{}.", change.path));
             if !self.changes.iter().any(covers) {
-                let [old, new] = sides.map(|side| side.cloned().unwrap_or_default());
+                let mut masker = Masker::default();
+                let [old, new] =
+                    sides.map(|side| masker.value(&path, side.unwrap_or(&Value::Null)));
                 self.other_changes.push(ChangedValue { path, old, new });
             }
         }
@@ -286,6 +290,9 @@ impl UpgradePreview {
                     "The values of this release belong to {owner}. Commit these there:\n\n{}",
                     write_yaml(values).trim_end()
                 ));
+                lines.extend(self.secret_values.iter().map(|path| {
+                    format!("# Also commit {path} as in your values file or flags. It holds a secret, so it is not shown.")
+                }));
             }
         }
         lines
