@@ -79,6 +79,11 @@ questions:
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: allowUnsafeStreams
+    label: "存在 Stream 时仍升级"
+    description: "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: shards.count
     label: "分片数"
     description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片，或迁出将被移除的分片。"
@@ -119,6 +124,11 @@ questions:
   - variable: shards.discardLostSlots
     label: "放弃丢失的槽数据"
     description: "分片的所有 Pod 都丢失卷时，以空数据恢复该分片的槽。关闭时升级会失败，以便先恢复卷。更改随升级生效，不重启任何 Pod。"
+    group: "分片 – 专家"
+    type: "boolean"
+  - variable: shards.allowSearchIndexes
+    label: "存在搜索索引时仍迁移槽"
+    description: "即使存在搜索索引也迁移槽。新分片在重新创建索引之前没有索引；Redis 8.4 之前，迁移后的搜索结果会重复。关闭时，此类变更会被拒绝。更改随升级生效，不重启任何 Pod。"
     group: "分片 – 专家"
     type: "boolean"
   - variable: server.resources.requests.cpu

@@ -86,6 +86,11 @@ questions:
     group: "常规 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: allowUnsafeStreams
+    label: "存在 Stream 时仍升级"
+    description: "即使存在 Stream 也升级到 Redis 8.8 或 8.10。执行 XDEL 和 XTRIM 之后，这些版本可能写出自己无法再加载的文件（redis/redis#15808）。关闭时，此类升级会被拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: servers.replicas
     label: "副本数"
     description: "主节点之外的副本数量。只有一个副本时，除非 minReplicas 为 0，否则它重启期间拒绝写入。更改会增加或移除副本；被移除的 Pod 若为主节点，会先进行主从切换。"

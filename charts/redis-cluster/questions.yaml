@@ -79,6 +79,11 @@ questions:
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: allowUnsafeStreams
+    label: "Upgrade despite streams"
+    description: "Upgrade to Redis 8.8 or 8.10 although streams exist. After XDEL and XTRIM, those versions can write files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: shards.count
     label: "Shards"
     description: "Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them. Changing this migrates slots online: to new shards, or off the shards being removed."
@@ -119,6 +124,11 @@ questions:
   - variable: shards.discardLostSlots
     label: "Discard lost slots"
     description: "If every pod of a shard has lost its volume, serve that shard's slots again, empty. When false, the upgrade fails instead, so that you can restore a volume. Changes apply without a restart."
+    group: "Shards – Expert"
+    type: "boolean"
+  - variable: shards.allowSearchIndexes
+    label: "Move slots despite search indexes"
+    description: "Move slots although search indexes exist. New shards lack the indexes until you create them again, and before Redis 8.4, searches return duplicates afterwards. When false, such a change is refused. Changes apply without a restart."
     group: "Shards – Expert"
     type: "boolean"
   - variable: server.resources.requests.cpu

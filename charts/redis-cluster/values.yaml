@@ -47,6 +47,10 @@ shards:
   # Recommended if all clients resolve cluster DNS names. It has no effect before version 7.0, or with TLS,
   # load balancers or `NodePort` Services. Allowed: true, false.
   announceHostnames: false
+  # Move slots although search indexes exist. New shards lack the indexes until you create them again, and
+  # before Redis 8.4, searches return duplicates afterwards. When false, such a change is refused. Allowed:
+  # true, false.
+  allowSearchIndexes: false
 
 # Image, resources and pod settings of each Redis server.
 server:
@@ -681,7 +685,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.7.0"
+    tag: "0.8.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.
@@ -887,6 +891,11 @@ logFiles:
   # Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is
   # used up. Unit: MB. Allowed: 4 to 256.
   sizeMegabytes: 32
+
+# Upgrade to Redis 8.8 or 8.10 although streams exist. After `XDEL` and `XTRIM`, those versions can write
+# files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Allowed:
+# true, false.
+allowUnsafeStreams: false
 
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

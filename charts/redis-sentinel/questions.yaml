@@ -86,6 +86,11 @@ questions:
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: allowUnsafeStreams
+    label: "Upgrade despite streams"
+    description: "Upgrade to Redis 8.8 or 8.10 although streams exist. After XDEL and XTRIM, those versions can write files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: servers.replicas
     label: "Replicas"
     description: "Number of replicas of the master. With 1, writes are rejected while it restarts, unless minReplicas is 0. Changing this adds or removes replicas, with a switchover if a removed pod is a master."

@@ -909,7 +909,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.7.0"
+    tag: "0.8.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.
@@ -1047,6 +1047,11 @@ logFiles:
   # Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is
   # used up. Unit: MB. Allowed: 4 to 256.
   sizeMegabytes: 32
+
+# Upgrade to Redis 8.8 or 8.10 although streams exist. After `XDEL` and `XTRIM`, those versions can write
+# files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Allowed:
+# true, false.
+allowUnsafeStreams: false
 
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

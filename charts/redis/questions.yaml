@@ -73,6 +73,11 @@ questions:
     group: "General – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: allowUnsafeStreams
+    label: "Upgrade despite streams"
+    description: "Upgrade to Redis 8.8 or 8.10 although streams exist. After XDEL and XTRIM, those versions can write files that they cannot load again (redis/redis#15808). When false, such an upgrade is refused. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: server.resources.requests.cpu
     label: "Resources: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."

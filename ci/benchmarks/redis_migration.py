@@ -25,7 +25,7 @@ OURS = "midships"
 PIPELINED = "--cluster-pipeline 1000"
 ATOMIC = "--cluster-use-atomic-slot-migration"
 # The options and `appendfsync` of each rebalance. Without replicas, the hook uses `always` while slots move; `no` favors the peer.
-PEERS = {"Redis 7.4": [("", "no"), (PIPELINED, "no")], "Redis 8.8": [(PIPELINED, "no")], "Valkey 9.1": [(ATOMIC, "no"), (ATOMIC, "always")]}
+PEERS = {"Redis 7.4": [("", "no"), (PIPELINED, "no")], "Valkey 9.1": [(ATOMIC, "no"), (ATOMIC, "always")]}
 VALUES = {"shards": {"replicasPerShard": 0}, "authentication": {"source": "None"}, "server": {"resources": {"limits": {"memory": "512Mi"}}}}
 # Timed inside the pod, so that `kubectl exec` does not count against the peer.
 REBALANCE = 'set -e; cut -d" " -f1 /proc/uptime; redis-cli --cluster rebalance "$@" >/dev/null; cut -d" " -f1 /proc/uptime'

@@ -1,4 +1,4 @@
-"""Redis 8.8: atomic slot migration, ACL users from Secrets and disabled commands."""
+"""Redis 8.8: slot migration, ACL users from Secrets and disabled commands."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ def as_user(release: RedisRelease, pod: str, password: str, *words: str) -> str:
     return release.run(pod, 'redis-cli --no-auth-warning --user shop --pass "$@" 2>&1', password, *words).strip()
 
 
-def check_atomic(release: RedisRelease) -> None:
-    """Checks that slots were imported, and that no key moved with MIGRATE."""
+def check_no_import(release: RedisRelease) -> None:
+    """Checks that keys moved with MIGRATE, because an atomic import can lose them."""
     commands = {command for pod in release.pod_names() for command in release.information(pod, "commandstats")}
-    release.trial.check("cmdstat_cluster|syncslots" in commands, "no server took part in an atomic slot migration")
-    release.trial.equal(commands & {"cmdstat_migrate", "cmdstat_restore-asking"}, set(), "commands of key-by-key migration")
+    release.trial.check("cmdstat_restore-asking" in commands, "no key moved with MIGRATE")
+    release.trial.check("cmdstat_cluster|syncslots" not in commands, "a server took part in an atomic slot migration")
 
 
 @scenario("redis-cluster-scale", {"8-8": ()})
 def scale(trial: Trial) -> None:
-    """8.8: three shards become five and three again by atomic slot migration, under load; new shards have the ACL users."""
+    """8.8: three shards become five and three again, under load; new shards have the ACL users."""
     with trial.bed.namespace("accept-redis-scale-8-8") as namespace:
         values = {"authentication": {"users": [USER]}, "tuning": {"disabledCommands": ["FLUSHALL"]}}
         release = RedisRelease(trial, namespace, "Redis 8.8", chart_name=CLUSTER, values=values)
@@ -41,7 +41,7 @@ def scale(trial: Trial) -> None:
         load = RedisLoad(trial, release.target(), rate=RATE, keys=10_000)
         for shards in (5, 3):
             to_shards(release, shards)
-            check_atomic(release)
+            check_no_import(release)
             trial.equal(as_user(release, release.pod_names()[-1], "first", "PING"), "PONG", "the user's login on the last shard")
             load.go_on(RATE)
         summary = load.stop()
@@ -58,6 +58,9 @@ def access(trial: Trial) -> None:
         release.install()
         trial.bed.images("redis:8.8")
         (pod,) = release.pod_names()
+        release.run(pod, "sh /scripts/cli.sh -n 3 XADD events 1 kind paid")
+        trial.check("has streams" in release.refused("upgrade", {"version": "Redis 8.8"}), "an upgrade to 8.8 with a stream is refused")
+        release.run(pod, "sh /scripts/cli.sh -n 3 DEL events")
         for command in ("SET flushed 1", "FLUSHDB", "SET shop:kept 1"):
             release.cli(pod, *command.split())
 

@@ -18,6 +18,20 @@ has_append_only_file() {
   [ -s "$manifest" ] || [ -s "$single" ]
 }
 
+# Prints when the server last wrote data, in Unix seconds, or nothing without data. It stands in for a history that is missing or empty.
+last_write() {
+  if [ -s "/data/$manifest" ]; then
+    set -- "/data/$manifest" /data/appendonlydir/appendonly.aof.*.incr.aof
+  elif [ -s "/data/$single" ]; then
+    set -- "/data/$single"
+  else
+    set -- "/data/$snapshot"
+  fi
+  for data_file; do
+    [ ! -s "$data_file" ] || stat -c %Y "$data_file"
+  done | sort -n | tail -n 1
+}
+
 # Sets $aof_base, $aof_increments, $aof_sequence (that of the last increment) and $aof_last (the file that the server appends to).
 # Fails if the manifest is missing or cut off.
 read_manifest() {
@@ -122,10 +136,10 @@ recorded_size() {
 # Records which kind of file has the data. A full volume must not keep the server from starting.
 mark_files() {
   if has_append_only_file; then
-    [ -e "$had_aof" ] || true >"$had_aof" || true
+    [ -e "$had_aof" ] || { true >"$had_aof" && flush .; } || true
     [ ! -e "$had_rdb" ] || rm -f "$had_rdb"
   elif [ -s "$snapshot" ] && [ ! -e "$had_rdb" ]; then
-    true >"$had_rdb" || true
+    { true >"$had_rdb" && flush .; } || true
   fi
 }
 
@@ -156,7 +170,7 @@ rewrite_deleted_files() {
     mark_files
     [ "$size" != "$(recorded_size "$aof_last")" ] || return 0
     if has_all_writes; then
-      echo "$aof_last $size $boot_id" >"$had_aof"
+      write_record "$had_aof" "$aof_last $size $boot_id"
       return 0
     fi
   fi
@@ -166,7 +180,7 @@ rewrite_deleted_files() {
 # The same for a server without an AOF. It also saves the first keys early, so that the loss of that file can be noticed.
 rewrite_deleted_snapshot() {
   if [ -s "$snapshot" ]; then
-    [ -e "$had_rdb" ] || true >"$had_rdb"
+    [ -e "$had_rdb" ] || { true >"$had_rdb" && flush .; }
     # An older chart does not remove this marker when it converts the AOF.
     has_append_only_file || [ ! -e "$had_aof" ] || rm -f "$had_aof"
   elif ask info keyspace | grep -q '^db'; then

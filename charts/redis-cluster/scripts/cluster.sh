@@ -80,9 +80,23 @@ announce() {
     return
   fi
   echo "cluster-announce-ip $MIDSHIPS_POD_ADDRESS"
-  if grep -q '^cluster-preferred-endpoint-type ' /config/server/redis.conf; then
+  grep -q '^cluster-preferred-endpoint-type ' /config/server/redis.conf || return 0
+  if may_have_old_peers; then
+    echo 'cluster-preferred-endpoint-type ip'
+  else
     echo "cluster-announce-hostname $MIDSHIPS_POD_NAME$(cat /config/server/name)"
   fi
+}
+
+# Whether the cluster has several servers, and none announces a host name. Servers before 7.0 drop every message that has one, so the hook
+# Job sets the first after the last restart. A server with an empty volume asks its peers.
+may_have_old_peers() {
+  members="$(cat "$nodes" 2>/dev/null || true)"
+  for peer in $(grep -v -x -F "$MIDSHIPS_POD_NAME" "$pods" | head -n 3); do
+    [ -z "$(echo "$members" | others)" ] || break
+    members="$(ask_at "$peer.$MIDSHIPS_SERVERS" cluster nodes)"
+  done
+  [ -n "$(echo "$members" | others)" ] && ! echo "$members" | grep -q '@[0-9]*,[^, ]'
 }
 
 # The identities of the other servers that stand in a list of servers.
@@ -102,8 +116,8 @@ copy_nodes_file() {
   elif ! is_complete_nodes_file "$nodes"; then
     ask cluster saveconfig >/dev/null
   elif [ "$(cat "$nodes")" != "$(cat "$nodes_copy" 2>/dev/null)" ]; then
-    { cp "$nodes" "$nodes_copy.$$" && is_complete_nodes_file "$nodes_copy.$$" && mv "$nodes_copy.$$" "$nodes_copy"; } 2>/dev/null ||
-      rm -f "$nodes_copy.$$"
+    { cp "$nodes" "$nodes_copy.$$" && is_complete_nodes_file "$nodes_copy.$$" && flush "$nodes_copy.$$" &&
+      mv "$nodes_copy.$$" "$nodes_copy"; } 2>/dev/null || rm -f "$nodes_copy.$$"
   fi
 }
 
@@ -141,7 +155,7 @@ forget_foreign_addresses() {
       cat "$run/nodes.conf" >"$nodes"
     fi
   fi
-  echo "$MIDSHIPS_SERVERS" >/data/midships-domain || true
+  write_record /data/midships-domain "$MIDSHIPS_SERVERS" || true
 }
 
 # Before Redis 8.10, the time series module learns of other shards only by this command. Without it, queries across keys silently
@@ -183,7 +197,7 @@ record_history() {
     *) return 0 ;;
   esac
   read_time
-  echo "$now $role" 2>/dev/null >"$history.part" && mv "$history.part" "$history"
+  write_record "$history" "$now $role"
 }
 
 # Whether this server was one of a cluster. If not, it is for the hook program to make it one.

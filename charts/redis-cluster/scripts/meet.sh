@@ -58,14 +58,17 @@ slot_owners() {
   sed -n 's/^\([0-9a-f]\{40\}\) [^ ]* [^ ]*master[^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [0-9].*$/\1/p'
 }
 
+# A server at its client limit rejects any command, so the marker stays until the setting has been read back.
 admit_clients() {
-  [ -e "$unconfirmed" ] || return 0
-  greet
-  # A hook Job may have set a fence of its own since.
-  if ask config get min-replicas-to-write | grep -q -x "$unconfirmed_replicas"; then
-    ask config set min-replicas-to-write 0 >/dev/null
-  fi
-  rm -f "$unconfirmed"
+  while [ -e "$unconfirmed" ]; do
+    greet
+    case "$(ask config get min-replicas-to-write)" in
+      "min-replicas-to-write$newline$unconfirmed_replicas") [ "$(ask config set min-replicas-to-write 0)" = OK ] || sleep 0.2 ;;
+      # A hook Job may have set a fence of its own since.
+      "min-replicas-to-write$newline"[0-9]*) rm -f "$unconfirmed" ;;
+      *) sleep 0.2 ;;
+    esac
+  done
 }
 
 # Admits clients once a majority of the masters list this one or have gossiped with it, or once Redis rejects their commands itself.
@@ -88,10 +91,12 @@ trap admit_clients EXIT
 until has_begun && has_loaded; do
   sleep 0.3
 done
-began="$(ask time | sed -n '1p')999"
+until began="$(ask time | sed -n '1s/^[0-9][0-9]*$/&999/p')" && [ -n "$began" ]; do
+  sleep 0.2
+  greet
+done
 met=
 confirming=
-own_identity="$(ask cluster myid)"
 
 looks=0
 while [ "$looks" -lt "$most_looks" ]; do
@@ -100,6 +105,7 @@ while [ "$looks" -lt "$most_looks" ]; do
     sleep 1
     greet
   done
+  own_identity="$(printf '%s\n' "$list" | itself | cut -d ' ' -f 1)"
   silent="$(printf '%s\n' "$list" | silent "$began")"
   if [ -z "$silent" ]; then
     exit 0

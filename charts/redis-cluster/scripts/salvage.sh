@@ -67,7 +67,7 @@ salvage_data() {
     stop "nothing was changed. Add the argument rdb for the data of the last save, or aof for only the writes since the last rewrite"
   fi
   # Among servers that all restart, any other copy is preferred.
-  [ ! -e midships-history ] || echo 1 >midships-history
+  [ ! -e midships-history ] || write_record midships-history 1
   if ! is_truncated "$snapshot" && is_snapshot_better; then
     echo "starting from /data/$snapshot"
     set_aside appendonlydir

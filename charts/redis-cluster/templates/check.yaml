@@ -1,13 +1,13 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
 {{- if not .midships.hasFirstTag }}
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "redis-cluster@0.7.0.fullName" . }}-check
+  name: {{ include "redis-cluster@0.8.0.fullName" . }}-check
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- include "redis-cluster@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "redis-cluster@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
@@ -16,12 +16,12 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with include "redis-cluster@0.7.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
-    {{- with include "redis-cluster@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+    {{- with include "redis-cluster@0.8.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "redis-cluster@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
     {{- . | nindent 4 }}
     {{- end }}
 spec:
   activeDeadlineSeconds: 600
-  {{- include "redis-cluster@0.7.0.hookPod" (merge (dict "account" (include "redis-cluster@0.7.0.fullName" .)
+  {{- include "redis-cluster@0.8.0.hookPod" (merge (dict "account" (include "redis-cluster@0.8.0.fullName" .)
           "args" "redis-check, --desired, /etc/midships/desired.json" "phase" "after") $) | nindent 2 }}
 {{- end }}

@@ -1,7 +1,7 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
-{{- define "redis-cluster@0.7.0.namedSettings" }}
+{{- define "redis-cluster@0.8.0.namedSettings" }}
 {{- $left := ternary list ((print
         "active-defrag-ignore-bytes active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper "
         "activerehashing aof-rewrite-incremental-fsync client-output-buffer-limit client-query-buffer-limit "
@@ -16,11 +16,11 @@
 {{- end }}
 {{- end }}
 {{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
-{{- define "redis-cluster@0.7.0.configuration" }}
-{{- $implied := include "redis-cluster@0.7.0.implied" . | fromYaml }}
-{{- include "redis-cluster@0.7.0.namedSettings" . }}
-{{- include "redis-cluster@0.7.0.moduleSettings" . }}
-{{- include "redis-cluster@0.7.0.accessSettings" . }}
+{{- define "redis-cluster@0.8.0.configuration" }}
+{{- $implied := include "redis-cluster@0.8.0.implied" . | fromYaml }}
+{{- include "redis-cluster@0.8.0.namedSettings" . }}
+{{- include "redis-cluster@0.8.0.moduleSettings" . }}
+{{- include "redis-cluster@0.8.0.accessSettings" . }}
 port {{ ternary 0 6379 .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port 6380
@@ -42,7 +42,7 @@ cluster-config-file nodes.conf
 cluster-allow-replica-migration no
 {{- else }}
 cluster-migration-barrier 1000
-{{- with include "redis-cluster@0.7.0.nodePorts" . }}
+{{- with include "redis-cluster@0.8.0.nodePorts" . }}
 # What they announce, such servers read only when they start: {{ . }}
 {{- end }}
 {{- end }}
@@ -55,7 +55,7 @@ databases {{ int .Values.tuning.databases }}
 {{- if $implied.hasThreads }}
 io-threads {{ int .Values.tuning.threads }}
 {{- end }}
-appendonly {{ ternary "yes" "no" (eq (include "redis-cluster@0.7.0.hasAppendOnlyFile" .) "yes") }}
+appendonly {{ ternary "yes" "no" (eq (include "redis-cluster@0.8.0.hasAppendOnlyFile" .) "yes") }}
 # A file whose end is damaged is repaired by the start script, which keeps it.
 aof-load-truncated no
 {{- if .online }}
@@ -63,14 +63,14 @@ aof-load-truncated no
 # The default of 5 seconds delays every new replica. No hook updates this setting, so it must not depend on a value.
 repl-diskless-sync-delay 0
 {{- end }}
-{{- if include "redis-cluster@0.7.0.hasSnapshots" . }}
+{{- if include "redis-cluster@0.8.0.hasSnapshots" . }}
 {{- range .Values.persistence.savePoints }}
 save {{ int .seconds }} {{ int .changes }}
 {{- end }}
 {{- else }}
 save ""
 {{- end }}
-{{- if include "redis-cluster@0.7.0.hasAppendOnlyFile" . }}
+{{- if include "redis-cluster@0.8.0.hasAppendOnlyFile" . }}
 appendfsync {{ get (dict "Always" "always" "EverySecond" "everysec" "Never" "no") .Values.persistence.flush }}
 auto-aof-rewrite-percentage {{ int .Values.persistence.rewritePercent }}
 auto-aof-rewrite-min-size {{ int .Values.persistence.rewriteLeastMegabytes }}mb
@@ -79,11 +79,11 @@ cluster-node-timeout {{ int .Values.shards.nodeTimeoutMilliseconds }}
 cluster-require-full-coverage {{ ternary "yes" "no" .Values.shards.requireFullCoverage }}
 {{- if $implied.hasHostnames }}
 # Certificates are of names, and so is what leads to load balancers. Those of pods are not known where nodes are.
-cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or (not (empty (include "redis-cluster@0.7.0.announcesServices" .)))
+cluster-preferred-endpoint-type {{ ternary "hostname" "ip" (or (not (empty (include "redis-cluster@0.8.0.announcesServices" .)))
       (not (or (empty .Values.tls.secretName) .Values.outside.nodePorts))) }}
 {{- end }}
-# memory-limit {{ include "redis-cluster@0.7.0.mebibytes" .Values.server.resources.limits.memory }}
-maxmemory {{ include "redis-cluster@0.7.0.dataMegabytes" . }}mb
+# memory-limit {{ include "redis-cluster@0.8.0.mebibytes" .Values.server.resources.limits.memory }}
+maxmemory {{ include "redis-cluster@0.8.0.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}
 tcp-keepalive {{ int .Values.tuning.tcpKeepaliveSeconds }}
@@ -114,7 +114,7 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.7.0.fullName" $) "-scripts")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
   programs.sh: |
@@ -171,26 +171,26 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.7.0.fullName" $) "-configuration")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-configuration")) $) | nindent 2 }}
 data:
   redis.conf: |
-    {{- include "redis-cluster@0.7.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+    {{- include "redis-cluster@0.8.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
   {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
   {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "redis-cluster@0.7.0.implied" . | fromYaml).hasUsers (ne (include "redis-cluster@0.7.0.siteRole" .) "Standby") }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "redis-cluster@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis-cluster@0.8.0.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
-  {{- if eq (include "redis-cluster@0.7.0.siteRole" .) "Standby" }}
+  {{- if eq (include "redis-cluster@0.8.0.siteRole" .) "Standby" }}
   standby: "true"
   {{- end }}
   # Whom a server looks for that has got a new address.
   servers: |
     {{- range $shard := until (int .Values.shards.count) }}
     {{- range $server := until (add (int $.Values.shards.replicasPerShard) 1 | int) }}
-    {{ include "redis-cluster@0.7.0.fullName" $ }}-shard-{{ $shard }}-{{ $server }}
+    {{ include "redis-cluster@0.8.0.fullName" $ }}-shard-{{ $shard }}-{{ $server }}
     {{- end }}
     {{- end }}
   # What a server that starts announces: ports of nodes, as settings with those of the first server, or else a name, which is this behind
   # that of its pod.
-  node-ports: {{ include "redis-cluster@0.7.0.nodePorts" . | quote }}
-  name: {{ include "redis-cluster@0.7.0.announcedName" . | quote }}
+  node-ports: {{ include "redis-cluster@0.8.0.nodePorts" . | quote }}
+  name: {{ include "redis-cluster@0.8.0.announcedName" . | quote }}

@@ -1,8 +1,8 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The feeder of a standby, which reads the primary's recording and plays the master for every server. */}}
-{{- $fullName := include "redis-cluster@0.7.0.fullName" . }}
+{{- $fullName := include "redis-cluster@0.8.0.fullName" . }}
 {{- $name := print $fullName "-standby" }}
-{{- if include "redis-cluster@0.7.0.siteRole" . }}
+{{- if include "redis-cluster@0.8.0.siteRole" . }}
 {{- if or .midships.hasOlderHook (eq .midships.hookVersion "0.3") }}
 {{- fail "replication.role: the hook image is too old for a standby. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
@@ -10,13 +10,13 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 {{- end }}
 {{- if eq .Values.replication.role "Standby" }}
 {{- $replication := .Values.replication }}
 {{- $feed := dict "root" $ "command" "feed" "flags" (list "--port" "9121") "account" $name "desired" (print $fullName "-after")
     "location" $replication.source "identity" $replication.identitySecretName "minutes" 0 }}
-{{- $pod := set (include "redis-cluster@0.7.0.storeJob" $feed | fromYaml).template.spec "restartPolicy" "Always" }}
+{{- $pod := set (include "redis-cluster@0.8.0.storeJob" $feed | fromYaml).template.spec "restartPolicy" "Always" }}
 {{- $hook := set (first $pod.containers) "ports" (list (dict "name" "metrics" "containerPort" 9121) (dict "name" "replication" "containerPort" 6390)) }}
 {{- $_ := set $hook "readinessProbe" (dict "tcpSocket" (dict "port" "metrics")) }}
 {{- /* The servers connect to it with TLS, so it needs the private key. */}}
@@ -29,14 +29,14 @@ metadata:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" $name
-          "userAnnotations" (include "redis-cluster@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" $name
+          "userAnnotations" (include "redis-cluster@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -49,13 +49,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
-{{ include "redis-cluster@0.7.0.bindOwnRole" (merge (dict "role" $name) $) }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+{{ include "redis-cluster@0.8.0.bindOwnRole" (merge (dict "role" $name) $) }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $fullName "-feeder")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $fullName "-feeder")) $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -68,7 +68,7 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   # Two feeders would stop the shards at different times.
@@ -80,7 +80,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "redis-cluster@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.podLabels" . | nindent 8 }}
         midships/component: hook
         midships/metrics: {{ $name }}
         {{- with .Values.hook.labels }}
@@ -96,13 +96,13 @@ spec:
         {{- merge (dict "midships/configuration" (toJson $settings | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
       {{- toYaml $pod | nindent 6 }}
-{{- include "redis-cluster@0.7.0.exporterPolicy" (merge (dict "name" $name) $) }}
+{{- include "redis-cluster@0.8.0.exporterPolicy" (merge (dict "name" $name) $) }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print $fullName "-feeder")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print $fullName "-feeder")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -119,6 +119,6 @@ spec:
         - port: 6390
 {{- end }}
 ---
-{{- $name := printf "%s-standby" (include "redis-cluster@0.7.0.fullName" .) }}
-{{ include "redis-cluster@0.7.0.metricsService" (merge (dict "target" (print (include "redis-cluster@0.7.0.fullName" $) "-standby") "name" $name) $) }}
+{{- $name := printf "%s-standby" (include "redis-cluster@0.8.0.fullName" .) }}
+{{ include "redis-cluster@0.8.0.metricsService" (merge (dict "target" (print (include "redis-cluster@0.8.0.fullName" $) "-standby") "name" $name) $) }}
 {{- end }}

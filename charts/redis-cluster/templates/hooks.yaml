@@ -1,13 +1,13 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis-cluster@0.7.0.fullName" . }}
+{{- $name := include "redis-cluster@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis-cluster@0.7.0.serverTemplate" (merge (dict "shard" 0) .))) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-cluster@0.8.0.serverTemplate" (merge (dict "shard" 0) .))) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "redis-cluster@0.7.0.beforeJob" -}}
+{{- define "redis-cluster@0.8.0.beforeJob" -}}
 spec:
-  {{- include "redis-cluster@0.7.0.hookJob" (merge (dict "account" (print (include "redis-cluster@0.7.0.fullName" .) "-before")
+  {{- include "redis-cluster@0.8.0.hookJob" (merge (dict "account" (print (include "redis-cluster@0.8.0.fullName" .) "-before")
           "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
@@ -15,19 +15,19 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -37,22 +37,22 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "redis-cluster@0.7.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
-  {{- if include "redis-cluster@0.7.0.siteRole" $ }}
+  {{- include "redis-cluster@0.8.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- if include "redis-cluster@0.8.0.siteRole" $ }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -66,12 +66,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
@@ -84,7 +84,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -105,7 +105,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $replaces := false }}
@@ -131,7 +131,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -150,7 +150,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -225,7 +225,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "redis-cluster@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-cluster@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -268,26 +268,26 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "redis-cluster@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "redis-cluster@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-cluster@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-cluster@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-cluster@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-cluster@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 {{- if $.midships.mergesPreflight }}
-{{ include "redis-cluster@0.7.0.beforeJobWithPreflight" . }}
+{{ include "redis-cluster@0.8.0.beforeJobWithPreflight" . }}
 {{- else }}
-{{ include "redis-cluster@0.7.0.beforeJob" . }}
+{{ include "redis-cluster@0.8.0.beforeJob" . }}
 {{- end }}

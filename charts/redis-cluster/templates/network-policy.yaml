@@ -1,14 +1,14 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* Who may connect: clients and the release's own pods to servers, and nobody to the pods of the hook program. */}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (include "redis-cluster@0.7.0.fullName" $)) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (include "redis-cluster@0.8.0.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "redis-cluster@0.7.0.fullName" . }}
+      midships/cluster: {{ include "redis-cluster@0.8.0.fullName" . }}
       midships/component: server
   policyTypes:
     - Ingress
@@ -16,16 +16,16 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              midships/cluster: {{ include "redis-cluster@0.7.0.fullName" . }}
+              midships/cluster: {{ include "redis-cluster@0.8.0.fullName" . }}
       ports:
         - port: 6379
         - port: 6380
-    {{- include "redis-cluster@0.7.0.allowedClients" $ | nindent 4 }}
+    {{- include "redis-cluster@0.8.0.allowedClients" $ | nindent 4 }}
         {{- if .Values.networkPolicy.clients }}
         - podSelector:
             matchLabels:
               app.kubernetes.io/name: midships-console
-          {{- if include "redis-cluster@0.7.0.passwordSecret" . }}
+          {{- if include "redis-cluster@0.8.0.passwordSecret" . }}
           namespaceSelector: {}
           {{- end }}
         {{- end }}
@@ -36,7 +36,7 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              midships/cluster: {{ include "redis-cluster@0.7.0.fullName" . }}
+              midships/cluster: {{ include "redis-cluster@0.8.0.fullName" . }}
               midships/component: server
       ports:
         - port: 16379
@@ -47,11 +47,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.7.0.fullName" $) "-outside")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-outside")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "redis-cluster@0.7.0.fullName" . }}
+      midships/cluster: {{ include "redis-cluster@0.8.0.fullName" . }}
       midships/component: server
   policyTypes:
     - Ingress
@@ -71,11 +71,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.7.0.fullName" $) "-metrics")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-metrics")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/metrics: {{ include "redis-cluster@0.7.0.fullName" . }}
+      midships/metrics: {{ include "redis-cluster@0.8.0.fullName" . }}
   policyTypes:
     - Ingress
   ingress:
@@ -89,11 +89,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.7.0.fullName" $) "-hook")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "name" (print (include "redis-cluster@0.8.0.fullName" $) "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "redis-cluster@0.7.0.fullName" . }}
+      midships/cluster: {{ include "redis-cluster@0.8.0.fullName" . }}
       midships/component: hook
   policyTypes:
     - Ingress

@@ -1,29 +1,29 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis-cluster@0.7.0.fullName" . }}
+{{- $name := include "redis-cluster@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis-cluster@0.7.0.serverTemplate" (merge (dict "shard" 0) .))) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-cluster@0.8.0.serverTemplate" (merge (dict "shard" 0) .))) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "redis-cluster@0.7.0.afterJob" -}}
+{{- define "redis-cluster@0.8.0.afterJob" -}}
 spec:
-  {{- include "redis-cluster@0.7.0.hookJob" (merge (dict "account" (print (include "redis-cluster@0.7.0.fullName" .) "-after")
+  {{- include "redis-cluster@0.8.0.hookJob" (merge (dict "account" (print (include "redis-cluster@0.8.0.fullName" .) "-after")
           "args" "run, --phase, after, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  {{- include "redis-cluster@0.7.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
-  {{- if include "redis-cluster@0.7.0.siteRole" $ }}
+  {{- include "redis-cluster@0.8.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
+  {{- if include "redis-cluster@0.8.0.siteRole" $ }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -37,12 +37,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [get]
   # Helm does not delete a StatefulSet that only a failed revision created.
   - apiGroups: [apps]
@@ -64,7 +64,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" 64 "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
@@ -72,7 +72,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [delete, patch]
   {{- if $.Values.checkReplacements }}
   # To check with a dry run that a new PVC would be admitted.
@@ -86,7 +86,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: [delete]
   {{- end }}
   {{- $replaces := false }}
@@ -100,7 +100,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" (print "data-" $name)) $) }}
     verbs: {{ toJson . }}
   {{- end }}
   {{- if and $replaces $.Values.checkReplacements }}
@@ -115,7 +115,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -128,7 +128,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/resize]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
@@ -142,7 +142,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-cluster@0.7.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
+      {{- include "redis-cluster@0.8.0.podNames" (merge (dict "shardCount" (int $.Values.shards.count) "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -184,7 +184,7 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
-  {{- include "redis-cluster@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-cluster@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -235,21 +235,21 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "redis-cluster@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "redis-cluster@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-cluster@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-cluster@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-cluster@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-cluster@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
           "hookName" (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "redis-cluster@0.7.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
+{{ include "redis-cluster@0.8.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}

@@ -1,27 +1,27 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. It is empty if there is nothing to check. */}}
-{{- define "redis-cluster@0.7.0.preflightJob" -}}
+{{- define "redis-cluster@0.8.0.preflightJob" -}}
 {{- $secret := and (eq .Values.authentication.source "Secret") .Values.authentication.secretName }}
 {{- $users := .Values.authentication.users }}
 {{- $needsBundled := eq (toString .Values.tuning.bundledModules) "Enabled" }}
 {{- if or $secret $users $needsBundled .Values.tuning.modules .Values.tuning.configuration }}
-{{- $name := include "redis-cluster@0.7.0.fullName" . }}
+{{- $name := include "redis-cluster@0.8.0.fullName" . }}
 spec:
   backoffLimit: 0
-  activeDeadlineSeconds: {{ ternary (include "redis-cluster@0.7.0.deadlineSeconds" .) 240 .midships.isLive }}
+  activeDeadlineSeconds: {{ ternary (include "redis-cluster@0.8.0.deadlineSeconds" .) 240 .midships.isLive }}
   ttlSecondsAfterFinished: 86400
   template:
-    {{- include "redis-cluster@0.7.0.hookPodMetadata" $ | nindent 4 }}
+    {{- include "redis-cluster@0.8.0.hookPodMetadata" $ | nindent 4 }}
     spec:
-      {{- include "redis-cluster@0.7.0.hookPodStart" (merge (dict "account" (print $name "-preflight")) $) | nindent 6 }}
+      {{- include "redis-cluster@0.8.0.hookPodStart" (merge (dict "account" (print $name "-preflight")) $) | nindent 6 }}
       {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-      {{- include "redis-cluster@0.7.0.resolveSecurity" $security }}
+      {{- include "redis-cluster@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis-cluster@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.podSecurityContext" $security | nindent 8 }}
       containers:
         - name: hook
-          image: {{ include "redis-cluster@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis-cluster@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command:
             - sh
@@ -33,9 +33,9 @@ spec:
             - name: MIDSHIPS_VERSION
               value: {{ .Values.version | quote }}
             - name: MIDSHIPS_SETTINGS
-              value: {{ include "redis-cluster@0.7.0.namedSettings" (merge (dict "online" true) .) | trim | quote }}
+              value: {{ include "redis-cluster@0.8.0.namedSettings" (merge (dict "online" true) .) | trim | quote }}
             - name: MIDSHIPS_MODULES
-              value: {{ include "redis-cluster@0.7.0.moduleSettings" . | trim | quote }}
+              value: {{ include "redis-cluster@0.8.0.moduleSettings" . | trim | quote }}
             {{- $lines := list }}
             {{- range $index, $user := $users }}
             {{- $lines = append $lines (printf "%d %s %s %s" $index .secretName (.secretKey | default "password") .rules) }}
@@ -53,9 +53,9 @@ spec:
               value: {{ printf "%s/%s" $secret .Values.authentication.secretKey | quote }}
             {{- end }}
           resources:
-            {{- include "redis-cluster@0.7.0.resources" .Values.hook.resources | nindent 12 }}
+            {{- include "redis-cluster@0.8.0.resources" .Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- include "redis-cluster@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis-cluster@0.8.0.containerSecurityContext" $security | nindent 12 }}
       {{- $secrets := dict }}
       {{- if $secret }}
       {{- $_ := set $secrets "secret" $secret }}
@@ -84,28 +84,28 @@ spec:
 {{- end }}
 
 {{/* Helm does not print the log of an init container, so this is an ordinary one. It gets no token, and a rollback skips its check. */}}
-{{- define "redis-cluster@0.7.0.beforeJobWithPreflight" -}}
-{{- $job := include "redis-cluster@0.7.0.beforeJob" . | fromYaml }}
+{{- define "redis-cluster@0.8.0.beforeJobWithPreflight" -}}
+{{- $job := include "redis-cluster@0.8.0.beforeJob" . | fromYaml }}
 {{- $pod := $job.spec.template.spec }}
-{{- $own := (include "redis-cluster@0.7.0.preflightJob" . | fromYaml).spec.template.spec }}
+{{- $own := (include "redis-cluster@0.8.0.preflightJob" . | fromYaml).spec.template.spec }}
 {{- $check := set (first $own.containers) "name" "preflight" }}
 {{- $_ := set $check "command" (append (initial $check.command) (print "[ ! -e /config/applied/revision ] || exit 0\n" (last $check.command))) }}
 {{- $mounts := list (dict "name" "applied" "mountPath" "/config/applied" "readOnly" true)
     (dict "name" "no-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true) }}
 {{- $volumes := list
-    (dict "name" "applied" "configMap" (dict "name" (print (include "redis-cluster@0.7.0.fullName" .) "-after") "optional" true))
+    (dict "name" "applied" "configMap" (dict "name" (print (include "redis-cluster@0.8.0.fullName" .) "-after") "optional" true))
     (dict "name" "no-token" "emptyDir" (dict)) }}
 {{- $_ := set $pod "containers" (append $pod.containers (set $check "volumeMounts" (concat $check.volumeMounts $mounts))) }}
 {{- $_ := set $pod "volumes" (concat $pod.volumes $own.volumes $volumes) }}
 {{- $_ := unset (first $job.spec.podFailurePolicy.rules).onExitCodes "containerName" }}
 {{- toYaml $job }}
 {{- end }}
-{{- with include "redis-cluster@0.7.0.preflightJob" . }}
-{{- $name := include "redis-cluster@0.7.0.fullName" $ }}
+{{- with include "redis-cluster@0.8.0.preflightJob" . }}
+{{- $name := include "redis-cluster@0.8.0.fullName" $ }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict
           "events" (ternary "pre-install,pre-upgrade" "pre-upgrade" (not $.midships.mergesPreflight))
           "hookName" (print $name "-preflight") "isTemporary" true "weight" -7) $) | nindent 2 }}
 automountServiceAccountToken: false
@@ -113,7 +113,7 @@ automountServiceAccountToken: false
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-cluster@0.7.0.hookMetadata" (merge (dict
+  {{- include "redis-cluster@0.8.0.hookMetadata" (merge (dict
           "events" (ternary "pre-install,pre-upgrade" "pre-upgrade" (not $.midships.mergesPreflight))
           "hookName" (print $name "-preflight") "isJob" true "isTemporary" true "weight" -6) $) | nindent 2 }}
 {{- . }}

@@ -1,45 +1,45 @@
-{{- include "redis-cluster@0.7.0.prepare" . -}}
+{{- include "redis-cluster@0.8.0.prepare" . -}}
 {{/* The servers: a Service for clients, a headless one of all pods, a PodDisruptionBudget, and a StatefulSet for each shard. Which of a
      shard's servers is its master is for the cluster to say. */}}
 {{/* The pod of a server, as its StatefulSet has it: takes the root with the shard in it. */}}
-{{- define "redis-cluster@0.7.0.serverTemplate" }}
+{{- define "redis-cluster@0.8.0.serverTemplate" }}
     metadata:
       labels:
-        {{- include "redis-cluster@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.podLabels" . | nindent 8 }}
         midships/component: server
         midships/shard: {{ .shard | quote }}
         {{- if .Values.metrics.enabled }}
-        midships/metrics: {{ include "redis-cluster@0.7.0.fullName" . }}
+        midships/metrics: {{ include "redis-cluster@0.8.0.fullName" . }}
         {{- end }}
         {{- with .Values.server.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What the server reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ include "redis-cluster@0.7.0.configuration" (merge (dict "online" false) .) | sha256sum }}
-        {{- with merge (dict) .Values.server.pod.annotations (include "redis-cluster@0.7.0.scraped" . | fromYaml) }}
+        midships/configuration: {{ include "redis-cluster@0.8.0.configuration" (merge (dict "online" false) .) | sha256sum }}
+        {{- with merge (dict) .Values.server.pod.annotations (include "redis-cluster@0.8.0.scraped" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis-cluster@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- include "redis-cluster@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
       {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
-      {{- include "redis-cluster@0.7.0.resolveSecurity" $security }}
+      {{- include "redis-cluster@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis-cluster@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
-      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-cluster@0.7.0.passwordSecret" .) }}
+      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-cluster@0.8.0.passwordSecret" .) }}
       {{- $isRare := and $.midships.rareProbes (not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe
               $exporterSignsIn $.Values.authentication.users $.Values.authentication.usersSecretName)) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        {{- include "redis-cluster@0.7.0.ownerContainer" (merge (dict "ownerImage" (include "redis-cluster@0.7.0.serverImage" $)
+        {{- include "redis-cluster@0.8.0.ownerContainer" (merge (dict "ownerImage" (include "redis-cluster@0.8.0.serverImage" $)
                 "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999
                 "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        {{- include "redis-cluster@0.7.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
@@ -47,7 +47,7 @@
         {{- range $.Values.server.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- include "redis-cluster@0.7.0.topologySpread" (merge (dict "constraints" $.Values.shards.topologySpread
+      {{- include "redis-cluster@0.8.0.topologySpread" (merge (dict "constraints" $.Values.shards.topologySpread
               "copiesLabel" (print "midships/shard: " ($.shard | quote))
               "peers" (list "midships/component: server" (print "midships/shard: " ($.shard | quote)))
               "spreadLabel" "midships/component: server") $) }}
@@ -63,7 +63,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "redis-cluster@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
                   midships/component: server
                   midships/shard: {{ $.shard | quote }}
 
@@ -75,7 +75,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-cluster@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
                     midships/component: server
                     midships/shard: {{ $.shard | quote }}
 
@@ -86,7 +86,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-cluster@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
                     midships/component: server
 
             - weight: 100
@@ -94,15 +94,15 @@
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-cluster@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-cluster@0.8.0.fullName" $ }}
                     midships/component: server
                     midships/shard: {{ $.shard | quote }}
 
       {{- end }}
-      terminationGracePeriodSeconds: {{ default (include "redis-cluster@0.7.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
+      terminationGracePeriodSeconds: {{ default (include "redis-cluster@0.8.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: server
-          image: {{ include "redis-cluster@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis-cluster@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: ["sh", "/scripts/start.sh"]
           env:
@@ -111,13 +111,13 @@
                 fieldRef:
                   fieldPath: metadata.name
             - name: MIDSHIPS_KEEPS
-              value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis-cluster@0.7.0.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
+              value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis-cluster@0.8.0.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
             - name: MIDSHIPS_POD_ADDRESS
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
             - name: MIDSHIPS_SERVERS
-              value: {{ include "redis-cluster@0.7.0.servers" . }}
+              value: {{ include "redis-cluster@0.8.0.servers" . }}
             - name: MIDSHIPS_NODE_ADDRESS
               valueFrom:
                 fieldRef:
@@ -149,7 +149,7 @@
               containerPort: 6380
             {{- end }}
             - name: bus
-              containerPort: {{ include "redis-cluster@0.7.0.busPort" . }}
+              containerPort: {{ include "redis-cluster@0.8.0.busPort" . }}
           lifecycle:
             preStop:
               exec:
@@ -189,9 +189,9 @@
             {{- end }}
             {{- end }}
           resources:
-            {{- include "redis-cluster@0.7.0.resources" .Values.server.resources | nindent 12 }}
+            {{- include "redis-cluster@0.8.0.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- include "redis-cluster@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis-cluster@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -208,7 +208,7 @@
             - name: configuration
               mountPath: /config/server
               readOnly: true
-            {{- if include "redis-cluster@0.7.0.passwordSecret" . }}
+            {{- if include "redis-cluster@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -227,7 +227,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        {{- include "redis-cluster@0.7.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
+        {{- include "redis-cluster@0.8.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
@@ -243,12 +243,12 @@
             sizeLimit: 64Mi
         - name: scripts
           configMap:
-            name: {{ include "redis-cluster@0.7.0.fullName" . }}-scripts
+            name: {{ include "redis-cluster@0.8.0.fullName" . }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "redis-cluster@0.7.0.fullName" . }}-configuration
-        {{- include "redis-cluster@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- include "redis-cluster@0.7.0.usersVolume" (merge (dict "security" $security) $) }}
+            name: {{ include "redis-cluster@0.8.0.fullName" . }}-configuration
+        {{- include "redis-cluster@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- include "redis-cluster@0.8.0.usersVolume" (merge (dict "security" $security) $) }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:
@@ -263,7 +263,7 @@
                 path: tls.key
 
         {{- end }}
-        {{- include "redis-cluster@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
+        {{- include "redis-cluster@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
                 "mode" $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
@@ -271,14 +271,14 @@
 {{- end }}
 
 {{/* A digest of it, by which the hook program knows whether an upgrade changes it. */}}
-{{- define "redis-cluster@0.7.0.serverTemplateDigest" -}}
-{{- include "redis-cluster@0.7.0.serverTemplate" (merge (dict "shard" 0) .) | sha256sum }}
+{{- define "redis-cluster@0.8.0.serverTemplateDigest" -}}
+{{- include "redis-cluster@0.8.0.serverTemplate" (merge (dict "shard" 0) .) | sha256sum }}
 {{- end }}
-{{- $name := include "redis-cluster@0.7.0.fullName" . }}
+{{- $name := include "redis-cluster@0.8.0.fullName" . }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $name }}
@@ -299,7 +299,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-servers")) $) | nindent 2 }}
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-servers")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Also before they are ready: that is when they look for each other.
@@ -321,12 +321,12 @@ spec:
 {{- /* A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may
        always go: the Jobs renew servers that cannot start. */}}
 {{- if not .Values.shards.replicasPerShard }}
-{{- include "redis-cluster@0.7.0.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" $.Values.shards.replicasPerShard) $) }}
+{{- include "redis-cluster@0.8.0.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" $.Values.shards.replicasPerShard) $) }}
 {{- end }}
-{{- $digest := include "redis-cluster@0.7.0.serverTemplateDigest" . }}
+{{- $digest := include "redis-cluster@0.8.0.serverTemplateDigest" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- if $.Values.shards.replicasPerShard }}
-{{- include "redis-cluster@0.7.0.disruptionBudget" (merge (dict "component" "server"
+{{- include "redis-cluster@0.8.0.disruptionBudget" (merge (dict "component" "server"
         "labels" (list (print "midships/shard: " ($shard | quote))) "name" (print $name "-shard-" $shard)
         "spare" $.Values.shards.replicasPerShard) $) }}
 {{- end }}
@@ -334,9 +334,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "redis-cluster@0.7.0.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest))
+  {{- include "redis-cluster@0.8.0.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest))
           "component" "server" "labels" (list (print "midships/shard: " ($shard | quote))) "name" (print $name "-shard-" $shard)
-          "userAnnotations" (include "redis-cluster@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+          "userAnnotations" (include "redis-cluster@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-servers
   replicas: {{ ternary 0 (add (int $.Values.shards.replicasPerShard) 1) $.Values.stopped }}
@@ -357,9 +357,9 @@ spec:
       midships/component: server
       midships/shard: {{ $shard | quote }}
   template:
-{{- include "redis-cluster@0.7.0.serverTemplate" (merge (dict "shard" $shard) $) }}
+{{- include "redis-cluster@0.8.0.serverTemplate" (merge (dict "shard" $shard) $) }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- include "redis-cluster@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
+  {{- include "redis-cluster@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
           "className" $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}

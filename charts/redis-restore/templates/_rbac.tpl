@@ -1,5 +1,5 @@
 {{/* Binds the Role $.role to the ServiceAccount of the same name. */}}
-{{- define "redis-restore@0.7.0.bindOwnRole" -}}
+{{- define "redis-restore@0.8.0.bindOwnRole" -}}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -11,7 +11,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules of a Job that holds the lease of the release $.target. */}}
-{{- define "redis-restore@0.7.0.leaseRules" -}}
+{{- define "redis-restore@0.8.0.leaseRules" -}}
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: ["{{ $.target }}-journal", "{{ $.target }}-operations"{{ with $.ownJournal }}, "{{ . }}"{{ end }}]
@@ -31,7 +31,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules of a Job that restores the release $.target. */}}
-{{- define "redis-restore@0.7.0.restoreRules" -}}
+{{- define "redis-restore@0.8.0.restoreRules" -}}
 # The record of a finished restore, which lives as long as the PVCs.
 - apiGroups: [""]
   resources: [configmaps]

@@ -3,25 +3,25 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "redis-restore@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "redis-restore@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.hook.resources }}
-{{- if gt (include "redis-restore@0.7.0.mebibytes" $resources.requests.memory | int) (include "redis-restore@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "redis-restore@0.8.0.mebibytes" $resources.requests.memory | int) (include "redis-restore@0.8.0.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "redis-restore@0.7.0.quantity" $request | float64) (include "redis-restore@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "redis-restore@0.8.0.quantity" $request | float64) (include "redis-restore@0.8.0.quantity" $limit | float64)) }}
 hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "redis-restore@0.7.0.thousandths" $resources.requests.cpu | int) (include "redis-restore@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "redis-restore@0.8.0.thousandths" $resources.requests.cpu | int) (include "redis-restore@0.8.0.thousandths" $resources.limits.cpu | int) }}
 hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "redis-restore@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -29,7 +29,7 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "redis-restore@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -37,18 +37,18 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore@0.7.0.rule.names-fit" -}}
-{{- if gt (len (include "redis-restore@0.7.0.fullName" $)) 59 }}
-Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.7.0.fullName" $) (len (include "redis-restore@0.7.0.fullName" $)) }}
+{{- define "redis-restore@0.8.0.rule.names-fit" -}}
+{{- if gt (len (include "redis-restore@0.8.0.fullName" $)) 59 }}
+Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.8.0.fullName" $) (len (include "redis-restore@0.8.0.fullName" $)) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore@0.7.0.rule.text-is-printable" -}}
-{{- include "redis-restore@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "redis-restore@0.8.0.rule.text-is-printable" -}}
+{{- include "redis-restore@0.8.0.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "redis-restore@0.7.0.violations" -}}
+{{- define "redis-restore@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -56,7 +56,7 @@ Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.7.0.ful
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "redis-restore@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "redis-restore@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -74,21 +74,21 @@ Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.7.0.ful
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "redis-restore@0.7.0.valueAt" -}}
+{{- define "redis-restore@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "redis-restore@0.7.0.unmet" -}}
+{{- define "redis-restore@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "redis-restore@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "redis-restore@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "redis-restore@0.7.0.unprintable" -}}
+{{- define "redis-restore@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -99,27 +99,27 @@ Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.7.0.ful
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "redis-restore@0.7.0.unprintable" (list $path $key) }}
-{{- include "redis-restore@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "redis-restore@0.8.0.unprintable" (list $path $key) }}
+{{- include "redis-restore@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "redis-restore@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "redis-restore@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "redis-restore@0.7.0.refuse" -}}
+{{- define "redis-restore@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "redis-restore@0.7.0.unmet" (list $ .when))) (has (include "redis-restore@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "redis-restore@0.8.0.unmet" (list $ .when))) (has (include "redis-restore@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "redis-restore@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "redis-restore@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "redis-restore@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "redis-restore@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -133,7 +133,7 @@ Release.Name|{{ printf "%v with %v characters" (include "redis-restore@0.7.0.ful
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "redis-restore@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "redis-restore@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}

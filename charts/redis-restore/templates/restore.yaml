@@ -1,12 +1,12 @@
-{{- include "redis-restore@0.7.0.prepare" . -}}
+{{- include "redis-restore@0.8.0.prepare" . -}}
 {{/* The Job that restores the backup. It holds the target's lease, so that no upgrade runs at the same time. */}}
-{{- define "redis-restore@0.7.0.plainJob" -}}
+{{- define "redis-restore@0.8.0.plainJob" -}}
 spec:
-  {{- include "redis-restore@0.7.0.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 
 {{/* Secrets are optional, so that the Job starts and reports a missing one. */}}
-{{- define "redis-restore@0.7.0.storeVolumes" -}}
+{{- define "redis-restore@0.8.0.storeVolumes" -}}
 {{- if eq .location.type "PVC" }}
 volume:
   persistentVolumeClaim:
@@ -46,8 +46,8 @@ age:
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore@0.7.0.storeJob" -}}
-{{- $job := (include "redis-restore@0.7.0.plainJob" .root | fromYaml).spec }}
+{{- define "redis-restore@0.8.0.storeJob" -}}
+{{- $job := (include "redis-restore@0.8.0.plainJob" .root | fromYaml).spec }}
 {{- $pod := $job.template.spec }}
 {{- $hook := first $pod.containers }}
 {{- with int .minutes }}
@@ -60,7 +60,7 @@ age:
 {{- /* Kubernetes expands $(NAME) in a value. */}}
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
 {{- end }}
-{{- range $name, $source := ternary (include "redis-restore@0.7.0.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
+{{- range $name, $source := ternary (include "redis-restore@0.8.0.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
 {{- $isWritten := and (eq $name "volume") (or (has $.command (list "create" "record")) (hasKey $source "emptyDir")) }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
@@ -83,29 +83,29 @@ age:
 {{- end }}
 {{- toYaml $job }}
 {{- end }}
-{{- $name := include "redis-restore@0.7.0.fullName" . }}
+{{- $name := include "redis-restore@0.8.0.fullName" . }}
 {{- $load := dict "root" $ "command" "restore" "account" (print $name "-run") "desired" (print $name "-desired") "location" .Values.source "identity" .Values.identitySecretName }}
 {{- if .Values.liveSource.enabled }}
 {{- $load = set (omit $load "identity") "location" (dict "type" "EmptyDir") }}
 {{- end }}
-{{- $job := include "redis-restore@0.7.0.storeJob" $load | fromYaml }}
+{{- $job := include "redis-restore@0.8.0.storeJob" $load | fromYaml }}
 {{- /* The target's network policy admits pods with its own label. */}}
 {{- $_ := set $job.template.metadata.labels "midships/cluster" .Values.target }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-restore@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")
-          "userAnnotations" (include "redis-restore@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")
+          "userAnnotations" (include "redis-restore@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-restore@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")) $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")) $) | nindent 2 }}
 rules:
-  {{- include "redis-restore@0.7.0.leaseRules" (merge (dict "ownJournal" (print $name "-journal") "restores" true "target" .Values.target) $) | nindent 2 }}
-  {{- include "redis-restore@0.7.0.restoreRules" (merge (dict "target" .Values.target) $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.leaseRules" (merge (dict "ownJournal" (print $name "-journal") "restores" true "target" .Values.target) $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.restoreRules" (merge (dict "target" .Values.target) $) | nindent 2 }}
   {{- if and $.Values.backupFirst (ne $.Values.overwrite "Never") }}
   # To run the target's backup Job before the overwrite.
   - apiGroups: [batch]
@@ -126,13 +126,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-restore@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")) $) | nindent 2 }}
-{{ include "redis-restore@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-run")) $) }}
+  {{- include "redis-restore@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-run")) $) | nindent 2 }}
+{{ include "redis-restore@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-run")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-restore@0.7.0.hookMetadata" (merge
+  {{- include "redis-restore@0.8.0.hookMetadata" (merge
         (dict "events" "post-install,post-upgrade" "hookName" (print $name "-run") "isJob" true "isTemporary" true "weight" 1) $)
       | nindent 2 }}
 spec:
@@ -141,7 +141,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "redis-restore@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "redis-restore@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

@@ -194,7 +194,7 @@ record_master() {
     key="$line"
   done <"$looked/$me"
   [ "$signs" = ' known master master' ] || return 1
-  true 2>/dev/null >"$master_seen" || rm -f "$master_seen" 2>/dev/null || true
+  { true 2>/dev/null >"$master_seen" && flush "$master_seen"; } || rm -f "$master_seen" 2>/dev/null || true
 }
 
 # Looks at all Sentinels. The newest choice counts, also if most have not heard of it yet: its leader has asked them for it.

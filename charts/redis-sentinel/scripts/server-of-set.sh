@@ -4,17 +4,11 @@ history=/data/midships-history
 
 # Until when this server has had the newest data, in seconds, as far as its volume tells: 0 where it has none.
 known_until() {
-  newest_file=
-  for data in appendonlydir/appendonly.aof.manifest appendonly.aof dump.rdb; do
-    if [ -z "$newest_file" ] && [ -s "/data/$data" ]; then
-      newest_file="/data/$data"
-    fi
-  done
-  if [ "$MIDSHIPS_KEEPS" = nothing ] || [ -z "$newest_file" ]; then
+  written="$(last_write)"
+  if [ "$MIDSHIPS_KEEPS" = nothing ] || [ -z "$written" ]; then
     echo 0
     return
   fi
-  written="$(stat -c %Y "$newest_file")"
   recorded="$(sed -n '1s/^\([0-9][0-9]*\)$/\1/p' "$history" 2>/dev/null || true)"
   # What a snapshot does not have, a server that was killed has lost.
   if [ -z "$recorded" ] || { [ "$MIDSHIPS_KEEPS" = snapshots ] && [ "$written" -lt "$recorded" ]; }; then
@@ -43,9 +37,7 @@ record() {
     *) return ;;
   esac
   read_time
-  if echo "$now" 2>/dev/null >"$history.part"; then
-    mv "$history.part" "$history"
-  fi
+  write_record "$history" "$now" || true
 }
 
 # Prints why the server is not ready, given its replication state. It starts with both settings below, until join.sh resets them.

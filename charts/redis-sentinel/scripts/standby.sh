@@ -58,7 +58,7 @@ probe_standby() {
   fi
   standby_of="$(standby_upstream)"
   if [ "$(cat "$standby_marker" 2>/dev/null)" != "$standby_of" ]; then
-    echo "$standby_of" >"$standby_marker" || true
+    write_record "$standby_marker" "$standby_of" || true
   fi
   standby_info="$(ask info)" || return 1
   # An agent that was killed may have left this server unlocked. One that runs unlocks it again within a second.

@@ -101,8 +101,8 @@ module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configurat
 
 # Before the data are touched, since their age counts where nothing was recorded.
 known="$(known_until)"
-# An empty server creates files at once. After another restart, their age would make it the server with the newest data.
-[ "$known" != 0 ] || echo 0 >"$history" || true
+# A server that waits still writes files, such as a snapshot when it stops. At the next start, their time would make old data look new.
+write_record "$history" "$known" || true
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.

@@ -1,5 +1,5 @@
 {{/* The data of the ConfigMap that a hook Job reads. $.digests has the digest of each pod template. */}}
-{{- define "redis-sentinel@0.7.0.hookInput" -}}
+{{- define "redis-sentinel@0.8.0.hookInput" -}}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
@@ -13,21 +13,21 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "redis-sentinel" "chartVersion" "0.7.0" "release" .Release.Name
+  desired.json: {{ dict "format" 1 "chart" "redis-sentinel" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" "rareProbes" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.7.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
+  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.8.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
 {{- end }}
 
 {{/* The spec of a Job that runs the hook program. It takes the arguments of hookPod. */}}
-{{- define "redis-sentinel@0.7.0.hookJob" -}}
+{{- define "redis-sentinel@0.8.0.hookJob" -}}
 backoffLimit: 3
 {{- if $.placement }}
-activeDeadlineSeconds: {{ ternary (include "redis-sentinel@0.7.0.deadlineSeconds" .) 360 .midships.isLive }}
+activeDeadlineSeconds: {{ ternary (include "redis-sentinel@0.8.0.deadlineSeconds" .) 360 .midships.isLive }}
 {{- else }}
-activeDeadlineSeconds: {{ include "redis-sentinel@0.7.0.deadlineSeconds" . }}
+activeDeadlineSeconds: {{ include "redis-sentinel@0.8.0.deadlineSeconds" . }}
 {{- end }}
 {{- if not $.isOnDemand }}
 # Helm deletes a successful Job. A failed one is kept for a day.
@@ -46,26 +46,26 @@ podFailurePolicy:
         - type: DisruptionTarget
           status: "True"
 template:
-  {{- include "redis-sentinel@0.7.0.hookPodMetadata" $ | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookPodMetadata" $ | nindent 2 }}
   spec:
-    {{- include "redis-sentinel@0.7.0.hookPod" $ | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.hookPod" $ | nindent 4 }}
 {{- end }}
 
 {{/* The spec of a pod that runs the hook program with $.args. With $.phase, it reads the values of that ConfigMap. */}}
-{{- define "redis-sentinel@0.7.0.hookPod" -}}
-{{ include "redis-sentinel@0.7.0.hookPodStart" $ }}
+{{- define "redis-sentinel@0.8.0.hookPod" -}}
+{{ include "redis-sentinel@0.8.0.hookPodStart" $ }}
 {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-{{- include "redis-sentinel@0.7.0.resolveSecurity" $security }}
+{{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
 securityContext:
-  {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 2 }}
-{{- $sources := and (regexMatch "^(run,|redis-agent)" $.args) $.phase (include "redis-sentinel@0.7.0.sourceSecrets" $ | fromYaml) | default (dict) }}
-{{- $login := and (hasPrefix "run," $.args) (include "redis-sentinel@0.7.0.connectionLogin" $) }}
+  {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 2 }}
+{{- $sources := and (regexMatch "^(run,|redis-agent)" $.args) $.phase (include "redis-sentinel@0.8.0.sourceSecrets" $ | fromYaml) | default (dict) }}
+{{- $login := and (hasPrefix "run," $.args) (include "redis-sentinel@0.8.0.connectionLogin" $) }}
 containers:
   - name: hook
-    image: {{ include "redis-sentinel@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+    image: {{ include "redis-sentinel@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
     imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
     args: [{{ $.args }}
-      {{- if and $.phase (include "redis-sentinel@0.7.0.passwordSecret" $) }}, --credentials, /etc/midships-credentials{{ end }}
+      {{- if and $.phase (include "redis-sentinel@0.8.0.passwordSecret" $) }}, --credentials, /etc/midships-credentials{{ end }}
       {{- if and $.phase $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
     env:
       - name: MIDSHIPS_IDENTITY
@@ -88,15 +88,15 @@ containers:
       {{- end }}
     terminationMessagePolicy: FallbackToLogsOnError
     resources:
-      {{- include "redis-sentinel@0.7.0.resources" $.Values.hook.resources | nindent 6 }}
+      {{- include "redis-sentinel@0.8.0.resources" $.Values.hook.resources | nindent 6 }}
     securityContext:
-      {{- include "redis-sentinel@0.7.0.containerSecurityContext" $security | nindent 6 }}
+      {{- include "redis-sentinel@0.8.0.containerSecurityContext" $security | nindent 6 }}
 {{- if $.phase }}
     volumeMounts:
       - name: desired
         mountPath: /etc/midships
         readOnly: true
-      {{- if include "redis-sentinel@0.7.0.passwordSecret" $ }}
+      {{- if include "redis-sentinel@0.8.0.passwordSecret" $ }}
       - name: credentials
         mountPath: /etc/midships-credentials
         readOnly: true
@@ -119,7 +119,7 @@ containers:
 volumes:
   - name: desired
     configMap:
-      name: {{ include "redis-sentinel@0.7.0.fullName" $ }}-{{ $.phase }}
+      name: {{ include "redis-sentinel@0.8.0.fullName" $ }}-{{ $.phase }}
   {{- with $login }}
   - name: connection
     secret:
@@ -130,7 +130,7 @@ volumes:
     secret:
       {{- set $secret "optional" true | toYaml | nindent 6 }}
   {{- end }}
-  {{- with include "redis-sentinel@0.7.0.passwordSecret" $ }}
+  {{- with include "redis-sentinel@0.8.0.passwordSecret" $ }}
   # Optional, so that the hook starts and reports a missing Secret.
   - name: credentials
     secret:
@@ -138,9 +138,9 @@ volumes:
       {{- if not $.awaitsPassword }}
       optional: true
       items:
-        - key: {{ include "redis-sentinel@0.7.0.passwordKey" $ | quote }}
+        - key: {{ include "redis-sentinel@0.8.0.passwordKey" $ | quote }}
           path: password
-        - key: {{ printf "previous-%s" (include "redis-sentinel@0.7.0.passwordKey" $) | quote }}
+        - key: {{ printf "previous-%s" (include "redis-sentinel@0.8.0.passwordKey" $) | quote }}
           path: previous-password
       {{- end }}
   {{- end }}
@@ -164,22 +164,22 @@ volumes:
 {{- end }}
 
 {{/* The labels and annotations of a hook Job's pod. */}}
-{{- define "redis-sentinel@0.7.0.hookPodMetadata" -}}
+{{- define "redis-sentinel@0.8.0.hookPodMetadata" -}}
 metadata:
   labels:
-    {{- include "redis-sentinel@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with include "redis-sentinel@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+  {{- with include "redis-sentinel@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
   annotations:
     {{- . | nindent 4 }}
   {{- end }}
 {{- end }}
 
 {{/* The account and nodes of a pod that runs the hook program. */}}
-{{- define "redis-sentinel@0.7.0.hookPodStart" -}}
+{{- define "redis-sentinel@0.8.0.hookPodStart" -}}
 restartPolicy: {{ ternary "Never" "Always" (not $.restarts) }}
 {{- with $.Values.imagePullSecrets }}
 imagePullSecrets:

@@ -1,5 +1,5 @@
 {{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
-{{- define "redis-sentinel@0.7.0.affinity" }}
+{{- define "redis-sentinel@0.8.0.affinity" }}
       {{- $strict := $.pod.antiAffinity }}
       {{- if $.pod.affinity }}
       affinity:
@@ -12,7 +12,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
                   {{ $.peers }}
 
           {{- else }}
@@ -22,7 +22,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
                     {{ $.peers }}
 
           {{- end }}
@@ -30,14 +30,14 @@
 {{- end }}
 
 {{/* The volumeClaimTemplates of a StatefulSet. */}}
-{{- define "redis-sentinel@0.7.0.claimTemplates" -}}
+{{- define "redis-sentinel@0.8.0.claimTemplates" -}}
 volumeClaimTemplates:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
       name: data
       labels:
-        midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+        midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
     spec:
       accessModes:
         - {{ $.accessMode }}
@@ -50,7 +50,7 @@ volumeClaimTemplates:
 {{- end }}
 
 {{/* The data volume of a pod without a PVC. */}}
-{{- define "redis-sentinel@0.7.0.dataVolume" }}
+{{- define "redis-sentinel@0.8.0.dataVolume" }}
         {{- if eq $.mode "EmptyDir" }}
         - name: data
           emptyDir:
@@ -64,19 +64,19 @@ volumeClaimTemplates:
 {{- end }}
 
 {{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
-{{- define "redis-sentinel@0.7.0.disruptionBudget" }}
+{{- define "redis-sentinel@0.8.0.disruptionBudget" }}
 {{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" $ | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" $ | nindent 2 }}
 spec:
   maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+      midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
       midships/component: {{ $.component }}
       {{- range $.labels }}
       {{ . }}
@@ -85,10 +85,10 @@ spec:
 {{- end }}
 
 {{/* The exporter sidecar of a server or Sentinel. */}}
-{{- define "redis-sentinel@0.7.0.exporterContainer" -}}
+{{- define "redis-sentinel@0.8.0.exporterContainer" -}}
 # By the socket, which needs no TLS and which nobody else reaches.
 - name: metrics
-  image: {{ include "redis-sentinel@0.7.0.image" (dict "root" . "image" .Values.metrics.image) | quote }}
+  image: {{ include "redis-sentinel@0.8.0.image" (dict "root" . "image" .Values.metrics.image) | quote }}
   imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
   env:
     - name: REDIS_ADDR
@@ -118,9 +118,9 @@ spec:
     periodSeconds: 10
     failureThreshold: 6
   resources:
-    {{- include "redis-sentinel@0.7.0.resources" .Values.metrics.resources | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.resources" .Values.metrics.resources | nindent 4 }}
   securityContext:
-    {{- include "redis-sentinel@0.7.0.containerSecurityContext" $.security | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.containerSecurityContext" $.security | nindent 4 }}
   volumeMounts:
     - name: run
       mountPath: /run/redis
@@ -128,16 +128,16 @@ spec:
 {{- end }}
 
 {{/* The init container that writes the exporter's password file. */}}
-{{- define "redis-sentinel@0.7.0.exporterPasswordContainer" -}}
+{{- define "redis-sentinel@0.8.0.exporterPasswordContainer" -}}
 # The exporter does not start without its file.
 - name: metrics-password
-  image: {{ include "redis-sentinel@0.7.0.serverImage" . | quote }}
+  image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
   imagePullPolicy: {{ .Values.server.image.pullPolicy }}
   command: ["sh", "/scripts/exporter.sh"]
   resources:
-    {{- include "redis-sentinel@0.7.0.resources" .Values.metrics.resources | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.resources" .Values.metrics.resources | nindent 4 }}
   securityContext:
-    {{- include "redis-sentinel@0.7.0.containerSecurityContext" $.security | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.containerSecurityContext" $.security | nindent 4 }}
   volumeMounts:
     - name: run
       mountPath: /run/redis
@@ -150,7 +150,7 @@ spec:
 {{- end }}
 
 {{/* The init container that gives a HostPath directory to the user of the server. */}}
-{{- define "redis-sentinel@0.7.0.ownerContainer" -}}
+{{- define "redis-sentinel@0.8.0.ownerContainer" -}}
 # The kubelet makes the directory for root; only root may hand it over to the user of the server.
 - name: owner
   image: {{ $.ownerImage | quote }}
@@ -163,7 +163,7 @@ spec:
         fieldRef:
           fieldPath: metadata.name
   resources:
-    {{- include "redis-sentinel@0.7.0.resources" $.resources | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.resources" $.resources | nindent 4 }}
   securityContext:
     runAsNonRoot: false
     runAsUser: 0
@@ -181,8 +181,8 @@ spec:
 {{- end }}
 
 {{/* The volume with the password, if there is one. */}}
-{{- define "redis-sentinel@0.7.0.passwordVolume" }}
-        {{- with include "redis-sentinel@0.7.0.passwordSecret" . }}
+{{- define "redis-sentinel@0.8.0.passwordVolume" }}
+        {{- with include "redis-sentinel@0.8.0.passwordSecret" . }}
         # The previous password is there while clients may still show it.
         - name: password
           projected:
@@ -191,26 +191,26 @@ spec:
               - secret:
                   name: {{ . | quote }}
                   items:
-                    - key: {{ include "redis-sentinel@0.7.0.passwordKey" $ | quote }}
+                    - key: {{ include "redis-sentinel@0.8.0.passwordKey" $ | quote }}
                       path: password
               - secret:
                   name: {{ . | quote }}
                   optional: true
                   items:
-                    - key: {{ printf "previous-%s" (include "redis-sentinel@0.7.0.passwordKey" $) | quote }}
+                    - key: {{ printf "previous-%s" (include "redis-sentinel@0.8.0.passwordKey" $) | quote }}
                       path: previous-password
         {{- end }}
 {{- end }}
 
 {{/* The account, network and nodes of a pod with the values $.pod. */}}
-{{- define "redis-sentinel@0.7.0.podAccountAndNodes" }}
+{{- define "redis-sentinel@0.8.0.podAccountAndNodes" }}
       {{- with $.Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel@0.7.0.fullName" $ }}{{ end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel@0.8.0.fullName" $ }}{{ end }}
       automountServiceAccountToken: {{ not (not $.hasToken) }}
       enableServiceLinks: false
       {{- if $.pod.hostNetwork }}
@@ -231,17 +231,17 @@ spec:
 {{- end }}
 
 {{/* What the scripts of servers and Sentinels read about the release. */}}
-{{- define "redis-sentinel@0.7.0.sentinelEnvironment" -}}
+{{- define "redis-sentinel@0.8.0.sentinelEnvironment" -}}
 - name: MIDSHIPS_DOMAIN
   value: {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 - name: MIDSHIPS_MASTER_NAME
   value: {{ .Values.masterName | quote }}
 - name: MIDSHIPS_ANNOUNCES
-  value: {{ ternary "names" "addresses" (include "redis-sentinel@0.7.0.implied" . | fromYaml).hasSentinelNames }}
+  value: {{ ternary "names" "addresses" (include "redis-sentinel@0.8.0.implied" . | fromYaml).hasSentinelNames }}
 # Until a failover must have come about, if one can.
 - name: MIDSHIPS_PATIENCE_SECONDS
   value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
-{{- if include "redis-sentinel@0.7.0.siteRole" . }}
+{{- if include "redis-sentinel@0.8.0.siteRole" . }}
 # Restarts pods whose background scripts are from a chart without standby support.
 - name: MIDSHIPS_HAS_SITES
   value: "true"
@@ -249,7 +249,7 @@ spec:
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
-{{- define "redis-sentinel@0.7.0.topologySpread" }}
+{{- define "redis-sentinel@0.8.0.topologySpread" }}
       {{- if or ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
@@ -259,7 +259,7 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel $.copiesLabel | compact }}
               {{ . }}
               {{- end }}
@@ -270,7 +270,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel }}
               {{ . }}
               {{- end }}
@@ -282,7 +282,7 @@ spec:
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
               {{- range $.peers }}
               {{ . }}
               {{- end }}
@@ -291,7 +291,7 @@ spec:
 {{- end }}
 
 {{/* The volume with the ACL users and their passwords. */}}
-{{- define "redis-sentinel@0.7.0.usersVolume" }}
+{{- define "redis-sentinel@0.8.0.usersVolume" }}
         {{- if or $.Values.authentication.users $.Values.authentication.usersSecretName }}
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users

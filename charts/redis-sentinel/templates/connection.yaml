@@ -1,7 +1,7 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
 {{/* The volume with the credentials of the application's user. Empty if the Secret holds the administrator's. */}}
-{{- define "redis-sentinel@0.7.0.connectionLogin" -}}
+{{- define "redis-sentinel@0.8.0.connectionLogin" -}}
 {{- if .Values.connectionSecret.enabled }}
 {{- range .Values.authentication.users }}
 {{- if eq (toString .name) $.Values.connectionSecret.user }}
@@ -11,9 +11,9 @@ items: [{key: {{ .secretKey | default "password" | quote }}, path: password}]
 {{- end }}
 {{- end }}
 {{- end }}
-{{- define "redis-sentinel@0.7.0.connection" -}}
-{{- $hasLogin := include "redis-sentinel@0.7.0.connectionLogin" . }}
-{{- $name := include "redis-sentinel@0.7.0.fullName" . }}
+{{- define "redis-sentinel@0.8.0.connection" -}}
+{{- $hasLogin := include "redis-sentinel@0.8.0.connectionLogin" . }}
+{{- $name := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $domain := print .Release.Namespace ".svc" "." .Values.clusterDomain }}
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
@@ -21,7 +21,7 @@ labels: {{ toJson .Values.commonLabels }}
 {{- if .midships.isLive }}
 earlyOwner: {{ $name }}-connection-owner
 {{- end }}
-{{- $hasPassword := include "redis-sentinel@0.7.0.passwordSecret" . }}
+{{- $hasPassword := include "redis-sentinel@0.8.0.passwordSecret" . }}
 {{- $scheme := ternary "rediss" "redis" $isTls }}
 {{- $port := ternary 6380 6379 $isTls }}
 {{- if $hasLogin }}
@@ -41,11 +41,11 @@ data:
   port: {{ quote $port }}
   {{- if $hasLogin }}
   username: {{ quote .Values.connectionSecret.user }}
-  {{- else if and $hasPassword (include "redis-sentinel@0.7.0.implied" . | fromYaml).hasSentinelNames }}
+  {{- else if and $hasPassword (include "redis-sentinel@0.8.0.implied" . | fromYaml).hasSentinelNames }}
   username: default
   {{- end }}
   masterName: {{ quote .Values.masterName }}
-  {{- $set := print (include "redis-sentinel@0.7.0.fullName" .) "-sentinel" }}
+  {{- $set := print (include "redis-sentinel@0.8.0.fullName" .) "-sentinel" }}
   {{- $sentinels := list }}
   {{- range until (int .Values.sentinels.count) }}
   {{- $sentinels = append $sentinels (printf "%s-%d.%s-pods.%s:%d" $set . $set $domain (ternary 26380 26379 $isTls)) }}
@@ -61,16 +61,16 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "name" (print (include "redis-sentinel@0.7.0.fullName" $) "-connection")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "name" (print (include "redis-sentinel@0.8.0.fullName" $) "-connection")) $) | nindent 2 }}
 data:
-  {{- (include "redis-sentinel@0.7.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
+  {{- (include "redis-sentinel@0.8.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
 {{- if .midships.isLive }}
-{{- $name := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $name := include "redis-sentinel@0.8.0.fullName" . }}
 ---
 # The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -1,12 +1,12 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What HAProxy reads at start. */}}
-{{- define "redis-sentinel@0.7.0.haproxyConfiguration" }}
+{{- define "redis-sentinel@0.8.0.haproxyConfiguration" }}
 global
   maxconn {{ int .Values.haproxy.maxConnections }}
   # From the moment at which it is told to stop.
   hard-stop-after 20s
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # For the script of this pod, which tells it of a new password.
   stats socket ipv4@127.0.0.1:9999 level admin
   {{- end }}
@@ -37,7 +37,7 @@ frontend master
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  {{- if include "redis-sentinel@0.7.0.siteRole" . }}
+  {{- if include "redis-sentinel@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby if { nbsrv(master) eq 0 }
   {{- end }}
@@ -46,7 +46,7 @@ backend master
   balance first
   option tcp-check
   tcp-check connect
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -54,14 +54,14 @@ backend master
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
   {{- end }}
-{{- if include "redis-sentinel@0.7.0.siteRole" . }}
+{{- if include "redis-sentinel@0.8.0.siteRole" . }}
 backend standby
   balance first
   option tcp-check
   tcp-check connect
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -69,7 +69,7 @@ backend standby
   tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
   tcp-check expect string 127.0.0.1
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
   {{- end }}
 {{- end }}
 frontend replicas
@@ -82,8 +82,8 @@ frontend replicas
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  use_backend master if { nbsrv(replicas) eq 0 }{{ if include "redis-sentinel@0.7.0.siteRole" . }} { nbsrv(master) gt 0 }{{ end }}
-  {{- if include "redis-sentinel@0.7.0.siteRole" . }}
+  use_backend master if { nbsrv(replicas) eq 0 }{{ if include "redis-sentinel@0.8.0.siteRole" . }} { nbsrv(master) gt 0 }{{ end }}
+  {{- if include "redis-sentinel@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby if { nbsrv(replicas) eq 0 }
   {{- end }}
@@ -92,7 +92,7 @@ backend replicas
   balance leastconn
   option tcp-check
   tcp-check connect
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -100,7 +100,7 @@ backend replicas
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string master_link_status:up
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
   {{- end }}
 {{- end }}
 {{- if .Values.tls.secretName }}
@@ -116,7 +116,7 @@ frontend master-tls
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  {{- if include "redis-sentinel@0.7.0.siteRole" . }}
+  {{- if include "redis-sentinel@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby-tls if { nbsrv(master-tls) eq 0 }
   {{- end }}
@@ -125,7 +125,7 @@ backend master-tls
   balance first
   option tcp-check
   tcp-check connect ssl
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -133,15 +133,15 @@ backend master-tls
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
       $.Values.clusterDomain }}:6380 check ca-file /config/tls/ca.crt verify required
   {{- end }}
-{{- if include "redis-sentinel@0.7.0.siteRole" . }}
+{{- if include "redis-sentinel@0.8.0.siteRole" . }}
 backend standby-tls
   balance first
   option tcp-check
   tcp-check connect ssl
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -149,7 +149,7 @@ backend standby-tls
   tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
   tcp-check expect string 127.0.0.1
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
       $.Values.clusterDomain }}:6380 check ca-file /config/tls/ca.crt verify required
   {{- end }}
 {{- end }}
@@ -163,8 +163,8 @@ frontend replicas-tls
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  use_backend master-tls if { nbsrv(replicas-tls) eq 0 }{{ if include "redis-sentinel@0.7.0.siteRole" . }} { nbsrv(master-tls) gt 0 }{{ end }}
-  {{- if include "redis-sentinel@0.7.0.siteRole" . }}
+  use_backend master-tls if { nbsrv(replicas-tls) eq 0 }{{ if include "redis-sentinel@0.8.0.siteRole" . }} { nbsrv(master-tls) gt 0 }{{ end }}
+  {{- if include "redis-sentinel@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby-tls if { nbsrv(replicas-tls) eq 0 }
   {{- end }}
@@ -173,7 +173,7 @@ backend replicas-tls
   balance leastconn
   option tcp-check
   tcp-check connect ssl
-  {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+  {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
@@ -181,26 +181,26 @@ backend replicas-tls
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string master_link_status:up
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
-  server server-{{ $server }} {{ include "redis-sentinel@0.7.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
+  server server-{{ $server }} {{ include "redis-sentinel@0.8.0.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{
       $.Values.clusterDomain }}:6380 check ca-file /config/tls/ca.crt verify required
   {{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.haproxy.enabled }}
-{{- $full := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $full := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $name := printf "%s-haproxy" $full }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 data:
   haproxy.cfg: |
-    {{- include "redis-sentinel@0.7.0.haproxyConfiguration" . | trim | nindent 4 }}
+    {{- include "redis-sentinel@0.8.0.haproxyConfiguration" . | trim | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name
           "userAnnotations" (merge (dict) $.Values.haproxy.service.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.haproxy.service.type }}
@@ -245,12 +245,12 @@ spec:
       nodePort: {{ int $.Values.haproxy.service.readTlsNodePort }}
       {{- end }}
     {{- end }}
-{{- include "redis-sentinel@0.7.0.disruptionBudget" (merge (dict "component" "haproxy" "name" $name "spare" (sub $.Values.haproxy.replicas 1)) $) }}
+{{- include "redis-sentinel@0.8.0.disruptionBudget" (merge (dict "component" "haproxy" "name" $name "spare" (sub $.Values.haproxy.replicas 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 (int .Values.haproxy.replicas) $.Values.stopped }}
   # One goes when another one has come.
@@ -266,26 +266,26 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "redis-sentinel@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 8 }}
         midships/component: haproxy
         {{- with .Values.haproxy.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What HAProxy reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis-sentinel@0.7.0.haproxyConfiguration" .) (omit .Values.authentication "users" "usersSecretName") | toJson | sha256sum }}
+        midships/configuration: {{ list (include "redis-sentinel@0.8.0.haproxyConfiguration" .) (omit .Values.authentication "users" "usersSecretName") | toJson | sha256sum }}
         {{- with .Values.haproxy.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis-sentinel@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.haproxy.pod) $) }}
-      {{- include "redis-sentinel@0.7.0.topologySpread" (merge (dict "constraints" $.Values.haproxy.pod.topologySpread
+      {{- include "redis-sentinel@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.haproxy.pod) $) }}
+      {{- include "redis-sentinel@0.8.0.topologySpread" (merge (dict "constraints" $.Values.haproxy.pod.topologySpread
               "isStateless" true "peers" (list "midships/component: haproxy") "spreadLabel" "midships/component: haproxy") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.haproxy.pod "user" 99 "group" 99 "hasVolumes" true }}
-      {{- include "redis-sentinel@0.7.0.resolveSecurity" $security }}
+      {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 8 }}
-      {{- include "redis-sentinel@0.7.0.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
+        {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
+      {{- include "redis-sentinel@0.8.0.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
       terminationGracePeriodSeconds: 40
       {{- if $.Values.haproxy.pod.initContainers }}
       initContainers:
@@ -295,7 +295,7 @@ spec:
         {{- end }}
       containers:
         - name: haproxy
-          image: {{ include "redis-sentinel@0.7.0.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
+          image: {{ include "redis-sentinel@0.8.0.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
           imagePullPolicy: {{ .Values.haproxy.image.pullPolicy }}
           command: ["sh", "/scripts/haproxy.sh"]
           lifecycle:
@@ -334,9 +334,9 @@ spec:
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "redis-sentinel@0.7.0.resources" .Values.haproxy.resources | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:
-            {{- include "redis-sentinel@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: scripts
               mountPath: /scripts
@@ -344,7 +344,7 @@ spec:
             - name: configuration
               mountPath: /config/haproxy
               readOnly: true
-            {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+            {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -366,8 +366,8 @@ spec:
         - name: configuration
           configMap:
             name: {{ $name }}
-        {{- include "redis-sentinel@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+        {{- include "redis-sentinel@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
         # In memory: the password stands there too.
         - name: run
           emptyDir:

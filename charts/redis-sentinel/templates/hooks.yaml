@@ -1,15 +1,15 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $name := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis-sentinel@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-sentinel@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $_ := set $pods "sentinel" (or $pods.sentinel (include "redis-sentinel@0.7.0.sentinelTemplate" .)) }}
+{{- $_ := set $pods "sentinel" (or $pods.sentinel (include "redis-sentinel@0.8.0.sentinelTemplate" .)) }}
 {{- $_ := set $templates "sentinel" (sha256sum $pods.sentinel) }}
-{{- define "redis-sentinel@0.7.0.beforeJob" -}}
+{{- define "redis-sentinel@0.8.0.beforeJob" -}}
 spec:
-  {{- include "redis-sentinel@0.7.0.hookJob" (merge (dict "account" (print (include "redis-sentinel@0.7.0.fullName" .) "-before")
+  {{- include "redis-sentinel@0.8.0.hookJob" (merge (dict "account" (print (include "redis-sentinel@0.8.0.fullName" .) "-before")
           "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
@@ -17,19 +17,19 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -39,22 +39,22 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "redis-sentinel@0.7.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis-sentinel@0.7.0.siteRole" $) "Standby" }}
+  {{- include "redis-sentinel@0.8.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- if eq (include "redis-sentinel@0.8.0.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -63,12 +63,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
@@ -81,7 +81,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -100,7 +100,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $replaces := false }}
@@ -130,7 +130,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -149,7 +149,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -224,7 +224,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "redis-sentinel@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-sentinel@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -232,26 +232,26 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "redis-sentinel@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "redis-sentinel@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-sentinel@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-sentinel@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-sentinel@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-sentinel@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 {{- if $.midships.mergesPreflight }}
-{{ include "redis-sentinel@0.7.0.beforeJobWithPreflight" . }}
+{{ include "redis-sentinel@0.8.0.beforeJobWithPreflight" . }}
 {{- else }}
-{{ include "redis-sentinel@0.7.0.beforeJob" . }}
+{{ include "redis-sentinel@0.8.0.beforeJob" . }}
 {{- end }}

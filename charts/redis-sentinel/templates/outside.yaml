@@ -1,7 +1,7 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* A Service for each server and each Sentinel, for clients outside that ask Sentinels: with the one port that Sentinels tell of it. */}}
 {{- if ne .Values.outside.type "ClusterIP" }}
-{{- $name := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $name := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $isBalanced := eq .Values.outside.type "LoadBalancer" }}
 {{- range $number := until (add (int .Values.servers.replicas) 1 | int) }}
 {{- $pod := printf "%s-server-%d" $name $number }}
@@ -14,7 +14,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "server" "name" (print $pod "-outside")
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "server" "name" (print $pod "-outside")
           "userAnnotations" (merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ $.Values.outside.type }}
@@ -51,7 +51,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "sentinel" "name" (print $pod "-outside")
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "sentinel" "name" (print $pod "-outside")
           "userAnnotations" (merge (dict) $.Values.outside.annotations $told $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ $.Values.outside.type }}

@@ -1,31 +1,31 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $name := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis-sentinel@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis-sentinel@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $_ := set $pods "sentinel" (or $pods.sentinel (include "redis-sentinel@0.7.0.sentinelTemplate" .)) }}
+{{- $_ := set $pods "sentinel" (or $pods.sentinel (include "redis-sentinel@0.8.0.sentinelTemplate" .)) }}
 {{- $_ := set $templates "sentinel" (sha256sum $pods.sentinel) }}
-{{- define "redis-sentinel@0.7.0.afterJob" -}}
+{{- define "redis-sentinel@0.8.0.afterJob" -}}
 spec:
-  {{- include "redis-sentinel@0.7.0.hookJob" (merge (dict "account" (print (include "redis-sentinel@0.7.0.fullName" .) "-after")
+  {{- include "redis-sentinel@0.8.0.hookJob" (merge (dict "account" (print (include "redis-sentinel@0.8.0.fullName" .) "-after")
           "args" "run, --phase, after, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  {{- include "redis-sentinel@0.7.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis-sentinel@0.7.0.siteRole" $) "Standby" }}
+  {{- include "redis-sentinel@0.8.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
+  {{- if eq (include "redis-sentinel@0.8.0.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -34,12 +34,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get]
   {{- if eq "HostPath" $.Values.persistence.storage.mode $.Values.sentinels.storage.mode }}
   # To pin pods to the nodes that hold their HostPath data.
@@ -52,7 +52,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
@@ -60,7 +60,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: [delete, patch]
   {{- if $.Values.checkReplacements }}
   # To check with a dry run that a new PVC would be admitted.
@@ -74,14 +74,14 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and (eq $.Values.sentinels.storage.mode "StorageClass") (eq $.Values.sentinels.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: [delete]
   {{- end }}
   {{- $replaces := false }}
@@ -99,7 +99,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" (print "data-" $name)) $) }}
     verbs: {{ toJson . }}
   {{- end }}
   {{- if and $replaces $.Values.checkReplacements }}
@@ -114,7 +114,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -127,7 +127,7 @@ rules:
   - apiGroups: [""]
     resources: [pods/resize]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and $.Values.stopped $.midships.hasOlderHook }}
@@ -141,7 +141,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "redis-sentinel@0.7.0.podNames" (merge (dict "stem" $name) $) }}
+      {{- include "redis-sentinel@0.8.0.podNames" (merge (dict "stem" $name) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -183,11 +183,11 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
-  {{- include "redis-sentinel@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis-sentinel@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
-  {{- if or $.Values.haproxy.enabled (include "redis-sentinel@0.7.0.hasAgent" $) }}
+  {{- if or $.Values.haproxy.enabled (include "redis-sentinel@0.8.0.hasAgent" $) }}
   {{- $_ := set $rendering "hasDeployments" true }}
   # The Job succeeds only when these are ready too.
   - apiGroups: [apps]
@@ -198,21 +198,21 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "redis-sentinel@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "redis-sentinel@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis-sentinel@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis-sentinel@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis-sentinel@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis-sentinel@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis-sentinel@0.7.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
+  {{- include "redis-sentinel@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
           "hookName" (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "redis-sentinel@0.7.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
+{{ include "redis-sentinel@0.8.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}

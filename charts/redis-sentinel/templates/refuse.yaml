@@ -1,5 +1,5 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
-{{- include "redis-sentinel@0.7.0.refuse" . }}
-{{- include "redis-sentinel@0.7.0.refuseRename" . }}
+{{- include "redis-sentinel@0.8.0.refuse" . }}
+{{- include "redis-sentinel@0.8.0.refuseRename" . }}
 {{- with .midships.refusal }}{{ fail . }}{{ end }}

@@ -1,47 +1,47 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The Sentinels: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
-{{- define "redis-sentinel@0.7.0.sentinelTemplate" }}
+{{- define "redis-sentinel@0.8.0.sentinelTemplate" }}
     {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
-    {{- $exporterSignsIn := and $scraped (include "redis-sentinel@0.7.0.passwordSecret" .) }}
+    {{- $exporterSignsIn := and $scraped (include "redis-sentinel@0.8.0.passwordSecret" .) }}
     {{- $hasInit := or $exporterSignsIn (eq .Values.sentinels.storage.mode "HostPath") }}
     metadata:
       labels:
-        {{- include "redis-sentinel@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 8 }}
         midships/component: sentinel
         {{- if $scraped }}
-        midships/metrics: {{ include "redis-sentinel@0.7.0.fullName" . }}
+        midships/metrics: {{ include "redis-sentinel@0.8.0.fullName" . }}
         {{- end }}
         {{- with .Values.sentinels.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What a Sentinel reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis-sentinel@0.7.0.quorum" .) .Values.sentinels.downAfterMilliseconds
+        midships/configuration: {{ list (include "redis-sentinel@0.8.0.quorum" .) .Values.sentinels.downAfterMilliseconds
             .Values.sentinels.failoverTimeoutMilliseconds .Values.sentinels.parallelSyncs .Values.tls.enforced | toJson |
             sha256sum }}
-        {{- with merge (dict) .Values.sentinels.pod.annotations (ternary (dict) (include "redis-sentinel@0.7.0.scraped" . | fromYaml) (not $scraped)) }}
+        {{- with merge (dict) .Values.sentinels.pod.annotations (ternary (dict) (include "redis-sentinel@0.8.0.scraped" . | fromYaml) (not $scraped)) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis-sentinel@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.sentinels.pod) $) }}
-      {{- include "redis-sentinel@0.7.0.topologySpread" (merge (dict "constraints" $.Values.sentinels.pod.topologySpread
+      {{- include "redis-sentinel@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.sentinels.pod) $) }}
+      {{- include "redis-sentinel@0.8.0.topologySpread" (merge (dict "constraints" $.Values.sentinels.pod.topologySpread
               "peers" (list "midships/component: sentinel") "spreadLabel" "midships/component: sentinel") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.sentinels.pod "user" 999 "group" 999 "hasVolumes" true }}
-      {{- include "redis-sentinel@0.7.0.resolveSecurity" $security }}
+      {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $isRare := and $.midships.rareProbes (not (or $.Values.sentinels.pod.livenessProbe $.Values.sentinels.pod.readinessProbe)) }}
       {{- if $hasInit }}
       initContainers:
       {{- end }}
       {{- if $exporterSignsIn }}
-        {{- include "redis-sentinel@0.7.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if eq .Values.sentinels.storage.mode "HostPath" }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
         - name: owner
-          image: {{ include "redis-sentinel@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: ["chown", "{{ coalesce $security.container.runAsUser $security.pod.runAsUser 999 | int64 }}:{{ coalesce
               $security.container.runAsGroup $security.pod.runAsGroup 999 | int64 }}", "/data"]
@@ -51,7 +51,7 @@
                 fieldRef:
                   fieldPath: metadata.name
           resources:
-            {{- include "redis-sentinel@0.7.0.resources" .Values.sentinels.resources | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.resources" .Values.sentinels.resources | nindent 12 }}
           securityContext:
             runAsNonRoot: false
             runAsUser: 0
@@ -73,11 +73,11 @@
         {{- range $.Values.sentinels.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- include "redis-sentinel@0.7.0.affinity" (merge (dict "peers" "midships/component: sentinel" "pod" $.Values.sentinels.pod) $) }}
+      {{- include "redis-sentinel@0.8.0.affinity" (merge (dict "peers" "midships/component: sentinel" "pod" $.Values.sentinels.pod) $) }}
       terminationGracePeriodSeconds: 30
       containers:
         - name: sentinel
-          image: {{ include "redis-sentinel@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: ["sh", "/scripts/sentinel.sh"]
           env:
@@ -85,7 +85,7 @@
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            {{- include "redis-sentinel@0.7.0.sentinelEnvironment" $ | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.sentinelEnvironment" $ | nindent 12 }}
             {{- if $isRare }}
             - name: MIDSHIPS_RARE_PROBES
               value: "true"
@@ -142,9 +142,9 @@
             {{- end }}
             {{- end }}
           resources:
-            {{- include "redis-sentinel@0.7.0.resources" .Values.sentinels.resources | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.resources" .Values.sentinels.resources | nindent 12 }}
           securityContext:
-            {{- include "redis-sentinel@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -166,7 +166,7 @@
               mountPath: /config/users
               readOnly: true
             {{- end }}
-            {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+            {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -177,7 +177,7 @@
               readOnly: true
             {{- end }}
         {{- if $scraped }}
-        {{- include "redis-sentinel@0.7.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.sentinels.pod.sidecars }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
@@ -193,12 +193,12 @@
             sizeLimit: 16Mi
         - name: scripts
           configMap:
-            name: {{ include "redis-sentinel@0.7.0.fullName" . }}-scripts
+            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "redis-sentinel@0.7.0.fullName" . }}-configuration
-        {{- include "redis-sentinel@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- include "redis-sentinel@0.7.0.usersVolume" (merge (dict "security" $security) $) }}
+            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-configuration
+        {{- include "redis-sentinel@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- include "redis-sentinel@0.8.0.usersVolume" (merge (dict "security" $security) $) }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:
@@ -222,16 +222,16 @@
 {{- end }}
 
 {{/* A digest of it, by which the hook program knows whether an upgrade changes it. */}}
-{{- define "redis-sentinel@0.7.0.sentinelTemplateDigest" -}}
-{{- include "redis-sentinel@0.7.0.sentinelTemplate" . | sha256sum }}
+{{- define "redis-sentinel@0.8.0.sentinelTemplateDigest" -}}
+{{- include "redis-sentinel@0.8.0.sentinelTemplate" . | sha256sum }}
 {{- end }}
-{{- $full := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $full := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $name := printf "%s-sentinel" $full }}
 # For clients, which ask here for the master.
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "sentinel" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "sentinel" "name" $name) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $full }}
@@ -251,7 +251,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "sentinel" "name" (print $name "-pods")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "sentinel" "name" (print $name "-pods")) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -275,7 +275,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "sentinel" "name" (print $name "-" $number)) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "sentinel" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -293,15 +293,15 @@ spec:
       targetPort: 26380
     {{- end }}
 {{- end }}
-{{- include "redis-sentinel@0.7.0.disruptionBudget" (merge (dict "component" "sentinel" "name" $name
+{{- include "redis-sentinel@0.8.0.disruptionBudget" (merge (dict "component" "sentinel" "name" $name
         "spare" (div (sub $.Values.sentinels.count 1) 2 | min (sub $.Values.sentinels.count $.Values.sentinels.quorum))) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict
-          "annotations" (list (print "midships/template: " (include "redis-sentinel@0.7.0.sentinelTemplateDigest" .)))
-          "component" "sentinel" "name" $name "userAnnotations" (include "redis-sentinel@0.7.0.protectedAnnotations" $ | fromJson))
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict
+          "annotations" (list (print "midships/template: " (include "redis-sentinel@0.8.0.sentinelTemplateDigest" .)))
+          "component" "sentinel" "name" $name "userAnnotations" (include "redis-sentinel@0.8.0.protectedAnnotations" $ | fromJson))
         $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-pods
@@ -320,8 +320,8 @@ spec:
       midships/cluster: {{ $full }}
       midships/component: sentinel
   template:
-{{- include "redis-sentinel@0.7.0.sentinelTemplate" . }}
+{{- include "redis-sentinel@0.8.0.sentinelTemplate" . }}
   {{- if eq $.Values.sentinels.storage.mode "StorageClass" }}
-  {{- include "redis-sentinel@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.sentinels.storage.accessMode
+  {{- include "redis-sentinel@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.sentinels.storage.accessMode
           "className" $.Values.sentinels.storage.className "size" $.Values.sentinels.storage.size) $) | nindent 2 }}
   {{- end }}

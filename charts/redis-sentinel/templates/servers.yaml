@@ -1,44 +1,44 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The servers: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. Which of them is the
      master is for the Sentinels to say. */}}
 {{/* The pod of a server, as its StatefulSet has it. */}}
-{{- define "redis-sentinel@0.7.0.serverTemplate" }}
+{{- define "redis-sentinel@0.8.0.serverTemplate" }}
     metadata:
       labels:
-        {{- include "redis-sentinel@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 8 }}
         midships/component: server
         {{- if .Values.metrics.enabled }}
-        midships/metrics: {{ include "redis-sentinel@0.7.0.fullName" . }}
+        midships/metrics: {{ include "redis-sentinel@0.8.0.fullName" . }}
         {{- end }}
         {{- with .Values.server.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What the server reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ include "redis-sentinel@0.7.0.configuration" (merge (dict "online" false) .) | sha256sum }}
-        {{- with merge (dict) .Values.server.pod.annotations (include "redis-sentinel@0.7.0.scraped" . | fromYaml) }}
+        midships/configuration: {{ include "redis-sentinel@0.8.0.configuration" (merge (dict "online" false) .) | sha256sum }}
+        {{- with merge (dict) .Values.server.pod.annotations (include "redis-sentinel@0.8.0.scraped" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis-sentinel@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- include "redis-sentinel@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
       {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
-      {{- include "redis-sentinel@0.7.0.resolveSecurity" $security }}
+      {{- include "redis-sentinel@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis-sentinel@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
-      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel@0.7.0.passwordSecret" .) }}
+      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel@0.8.0.passwordSecret" .) }}
       {{- $isRare := and $.midships.rareProbes (not (or $.Values.server.pod.livenessProbe $.Values.server.pod.readinessProbe
               $exporterSignsIn $.Values.authentication.users $.Values.authentication.usersSecretName)) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        {{- include "redis-sentinel@0.7.0.ownerContainer" (merge (dict "ownerImage" (include "redis-sentinel@0.7.0.serverImage" $)
+        {{- include "redis-sentinel@0.8.0.ownerContainer" (merge (dict "ownerImage" (include "redis-sentinel@0.8.0.serverImage" $)
                 "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999
                 "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        {{- include "redis-sentinel@0.7.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
@@ -46,7 +46,7 @@
         {{- range $.Values.server.pod.initContainers }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
-      {{- include "redis-sentinel@0.7.0.topologySpread" (merge (dict "constraints" $.Values.servers.topologySpread
+      {{- include "redis-sentinel@0.8.0.topologySpread" (merge (dict "constraints" $.Values.servers.topologySpread
               "peers" (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
       {{- $strict := $.Values.servers.antiAffinity }}
       {{- if $.Values.server.pod.affinity }}
@@ -60,7 +60,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
                   midships/component: server
 
           {{- end }}
@@ -70,7 +70,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
                     midships/component: server
 
             - weight: 100
@@ -78,14 +78,14 @@
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "redis-sentinel@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "redis-sentinel@0.8.0.fullName" $ }}
                     midships/component: server
 
       {{- end }}
-      terminationGracePeriodSeconds: {{ default (include "redis-sentinel@0.7.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
+      terminationGracePeriodSeconds: {{ default (include "redis-sentinel@0.8.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: server
-          image: {{ include "redis-sentinel@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis-sentinel@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: ["sh", "/scripts/start.sh"]
           env:
@@ -95,9 +95,9 @@
                   fieldPath: metadata.name
             - name: MIDSHIPS_KEEPS
               value: {{ ternary "nothing"
-                  (ternary "append-only" "snapshots" (eq (include "redis-sentinel@0.7.0.hasAppendOnlyFile" .) "yes"))
+                  (ternary "append-only" "snapshots" (eq (include "redis-sentinel@0.8.0.hasAppendOnlyFile" .) "yes"))
                   (eq .Values.persistence.mode "None") }}
-            {{- include "redis-sentinel@0.7.0.sentinelEnvironment" $ | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.sentinelEnvironment" $ | nindent 12 }}
             {{- if $isRare }}
             - name: MIDSHIPS_RARE_PROBES
               value: "true"
@@ -162,9 +162,9 @@
               exec:
                 command: ["sh", "/scripts/leave.sh"]
           resources:
-            {{- include "redis-sentinel@0.7.0.resources" .Values.server.resources | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- include "redis-sentinel@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis-sentinel@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -181,7 +181,7 @@
             - name: configuration
               mountPath: /config/server
               readOnly: true
-            {{- if include "redis-sentinel@0.7.0.passwordSecret" . }}
+            {{- if include "redis-sentinel@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -200,7 +200,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        {{- include "redis-sentinel@0.7.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
@@ -216,12 +216,12 @@
             sizeLimit: 64Mi
         - name: scripts
           configMap:
-            name: {{ include "redis-sentinel@0.7.0.fullName" . }}-scripts
+            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "redis-sentinel@0.7.0.fullName" . }}-configuration
-        {{- include "redis-sentinel@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- include "redis-sentinel@0.7.0.usersVolume" (merge (dict "security" $security) $) }}
+            name: {{ include "redis-sentinel@0.8.0.fullName" . }}-configuration
+        {{- include "redis-sentinel@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- include "redis-sentinel@0.8.0.usersVolume" (merge (dict "security" $security) $) }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:
@@ -236,7 +236,7 @@
                 path: tls.key
 
         {{- end }}
-        {{- include "redis-sentinel@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
+        {{- include "redis-sentinel@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
                 "mode" $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
@@ -244,16 +244,16 @@
 {{- end }}
 
 {{/* A digest of it, by which the hook program knows whether an upgrade changes it. */}}
-{{- define "redis-sentinel@0.7.0.serverTemplateDigest" -}}
-{{- include "redis-sentinel@0.7.0.serverTemplate" . | sha256sum }}
+{{- define "redis-sentinel@0.8.0.serverTemplateDigest" -}}
+{{- include "redis-sentinel@0.8.0.serverTemplate" . | sha256sum }}
 {{- end }}
-{{- $full := include "redis-sentinel@0.7.0.fullName" . }}
+{{- $full := include "redis-sentinel@0.8.0.fullName" . }}
 {{- $name := printf "%s-server" $full }}
 # Any server that has the data: for those who read. Who writes asks the Sentinels for the master.
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "server" "name" $full) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "server" "name" $full) $) | nindent 2 }}
 spec:
   selector:
     midships/cluster: {{ $full }}
@@ -273,7 +273,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-pods")) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-pods")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Also before they are ready: that is when they look for the master.
@@ -298,7 +298,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-" $number)) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:
@@ -316,14 +316,14 @@ spec:
       targetPort: 6380
     {{- end }}
 {{- end }}
-{{- include "redis-sentinel@0.7.0.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" (sub $.Values.servers.replicas $.Values.servers.minReplicas)) $) }}
+{{- include "redis-sentinel@0.8.0.disruptionBudget" (merge (dict "component" "server" "name" $name "spare" (sub $.Values.servers.replicas $.Values.servers.minReplicas)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict
-          "annotations" (list (print "midships/template: " (include "redis-sentinel@0.7.0.serverTemplateDigest" .)))
-          "component" "server" "name" $name "userAnnotations" (include "redis-sentinel@0.7.0.protectedAnnotations" $ | fromJson))
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict
+          "annotations" (list (print "midships/template: " (include "redis-sentinel@0.8.0.serverTemplateDigest" .)))
+          "component" "server" "name" $name "userAnnotations" (include "redis-sentinel@0.8.0.protectedAnnotations" $ | fromJson))
         $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-pods
@@ -343,8 +343,8 @@ spec:
       midships/cluster: {{ $full }}
       midships/component: server
   template:
-{{- include "redis-sentinel@0.7.0.serverTemplate" . }}
+{{- include "redis-sentinel@0.8.0.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- include "redis-sentinel@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
+  {{- include "redis-sentinel@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
           "className" $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}

@@ -1,23 +1,23 @@
-{{- include "redis-sentinel@0.7.0.prepare" . -}}
+{{- include "redis-sentinel@0.8.0.prepare" . -}}
 {{/* The agent of a standby. It is not a sidecar, so that a role change restarts no server. */}}
-{{- if include "redis-sentinel@0.7.0.hasAgent" . }}
-{{- $name := print (include "redis-sentinel@0.7.0.fullName" .) "-standby" }}
+{{- if include "redis-sentinel@0.8.0.hasAgent" . }}
+{{- $name := print (include "redis-sentinel@0.8.0.fullName" .) "-standby" }}
 # The agent stores its state here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -30,13 +30,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
-{{ include "redis-sentinel@0.7.0.bindOwnRole" (merge (dict "role" $name) $) }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+{{ include "redis-sentinel@0.8.0.bindOwnRole" (merge (dict "role" $name) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "redis-sentinel@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "redis-sentinel@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   # Two agents with different values would undo each other's decisions.
@@ -48,7 +48,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "redis-sentinel@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis-sentinel@0.8.0.podLabels" . | nindent 8 }}
         midships/component: hook
         midships/agent: {{ $name }}
         {{- with .Values.hook.labels }}
@@ -57,7 +57,7 @@ spec:
       annotations:
         {{- merge (dict "midships/configuration" (toJson .midships.hookValues | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
-      {{- include "redis-sentinel@0.7.0.hookPod" (merge (dict "account" $name
+      {{- include "redis-sentinel@0.8.0.hookPod" (merge (dict "account" $name
               "args" "redis-agent, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after" "restarts" true) $) |
           nindent 6 }}
 {{- end }}

@@ -231,6 +231,6 @@ prepare_data() {
   [ ! -s "$single" ] || [ "$(major)" -lt 7 ] || rm -f "$had_aof"
   mark_files
   # On a full volume the server must still start; without the record, the next start searches the AOF.
-  echo "$databases" >"$last_databases" || rm -f "$last_databases"
-  disabled_writes >"$last_disabled" || rm -f "$last_disabled"
+  write_record "$last_databases" "$databases" || rm -f "$last_databases"
+  write_record "$last_disabled" "$(disabled_writes)" || rm -f "$last_disabled"
 }

@@ -1,8 +1,8 @@
 {{/* Decisions that depend on the cluster, the installed release and the other charts of an umbrella release. */}}
 
 {{/* Resolves each `platform` field to a boolean in .midships. */}}
-{{- define "redis@0.7.0.detectPlatform" -}}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- define "redis@0.8.0.detectPlatform" -}}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $installed := or (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-after")) (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-desired")) (dict) }}
 {{- /* With a cluster, a list is never empty, even if it has no items. */}}
 {{- $all := dict }}
@@ -58,11 +58,11 @@
 {{- end }}
 
 {{/* Raises each PVC's size to minimumVolumeSize. The rules and the hook see only the result. */}}
-{{- define "redis@0.7.0.raiseVolumeSizes" -}}
+{{- define "redis@0.8.0.raiseVolumeSizes" -}}
 {{- range $section := omit .Values "global" }}
 {{- $storage := and (kindIs "map" $section) (get $section "storage") }}
 {{- if and (kindIs "map" $storage) (eq (toString $storage.mode) "StorageClass") }}
-{{- if lt (include "redis@0.7.0.quantity" $storage.size | float64) (include "redis@0.7.0.quantity" $.Values.minimumVolumeSize | float64) }}
+{{- if lt (include "redis@0.8.0.quantity" $storage.size | float64) (include "redis@0.8.0.quantity" $.Values.minimumVolumeSize | float64) }}
 {{- $_ := set $storage "size" $.Values.minimumVolumeSize }}
 {{- end }}
 {{- end }}
@@ -71,7 +71,7 @@
 
 {{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. A release keeps the choice of its install, because a change
      would restart its pods. */}}
-{{- define "redis@0.7.0.allowScaleDown" -}}
+{{- define "redis@0.8.0.allowScaleDown" -}}
 {{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
 {{- $isDefault := false }}
 {{- $_ := set .midships "allowsScaleDown" $isDefault }}
@@ -92,8 +92,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
   mergesPreflight  the preflight check is a container of that Job instead of a Job of its own
   initsPassword    an ordinary Job creates the generated Secrets while the pods start, instead of a hook before them
 */}}
-{{- define "redis@0.7.0.planFirstInstall" -}}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- define "redis@0.8.0.planFirstInstall" -}}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $claims := list }}
 {{- if and .midships.isLive (or .Values.stopped (not .midships.installed)) }}
 {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
@@ -116,7 +116,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
        else may need them first: the connection Secret, a user's own hook, or a Deployment that would start with an empty optional volume. */}}
 {{- $isFirst := and .midships.isLive .Release.IsInstall (not .midships.installed) }}
 {{- $needsThemFirst := or .Values.connectionSecret.enabled .Values.extraManifests (contains "/charts/" .Template.BasePath) }}
-{{- $needsThemFirst = or $needsThemFirst (include "redis@0.7.0.siteRole" .) (.Values.backup.continuous).enabled }}
+{{- $needsThemFirst = or $needsThemFirst (include "redis@0.8.0.siteRole" .) (.Values.backup.continuous).enabled }}
 {{- /* The preflight check is a container of the pre-install Job, which saves a Job, while that Job only checks the user's Secret. */}}
 {{- $_ := set .midships "mergesPreflight" (and $isFirst (eq .Values.authentication.source "Secret") (not $prepares)) }}
 {{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped) (eq .Values.authentication.source "Generated")) }}
@@ -126,9 +126,9 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
-{{- define "redis@0.7.0.guardPlaceholder" -}}
+{{- define "redis@0.8.0.guardPlaceholder" -}}
 {{- $image := .Values.hook.image }}
-{{- $reference := include "redis@0.7.0.image" (dict "root" . "image" $image) }}
+{{- $reference := include "redis@0.8.0.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
   {{- $message := printf (print
@@ -146,8 +146,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* Records this chart's name prefix in .Release, the only state that all subcharts share, and fails if it is taken. */}}
-{{- define "redis@0.7.0.registerName" -}}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- define "redis@0.8.0.registerName" -}}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
 {{- fail (printf (print
@@ -159,8 +159,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* A new name prefix or another chart would make Helm delete the servers and start empty ones. */}}
-{{- define "redis@0.7.0.refuseRename" -}}
-{{- $own := include "redis@0.7.0.fullName" . }}
+{{- define "redis@0.8.0.refuseRename" -}}
+{{- $own := include "redis@0.8.0.fullName" . }}
 {{- $empty := "because Helm would delete the existing objects and start empty ones" }}
 {{- $uninstall := "To start empty, uninstall the release or remove the subchart first." }}
 {{- $migrate := print "Install this chart under another release name, and migrate the data to it (docs/redis/migrate.md). " $uninstall }}
@@ -198,7 +198,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* Replaces keys of the first mapping in a list with those of the others. A null removes the key. */}}
-{{- define "redis@0.7.0.override" -}}
+{{- define "redis@0.8.0.override" -}}
 {{- range rest . }}
 {{- range $key, $value := . }}
 {{- $_ := set (first $) $key $value }}
@@ -208,7 +208,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
-{{- define "redis@0.7.0.logPolicy" -}}
+{{- define "redis@0.8.0.logPolicy" -}}
 {{- $logs := .Values.hook.outputLogs | default "Auto" }}
 {{- if eq $logs "Always" -}}
 helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
@@ -218,7 +218,7 @@ helm.sh/hook-output-log-policy: {{ if .Values.stopped }}hook-succeeded,{{ end }}
 {{- end }}
 
 {{/* The annotations of a hook pod. Karpenter must not evict it. An injected proxy must be a native sidecar, or it never completes. */}}
-{{- define "redis@0.7.0.jobAnnotations" -}}
+{{- define "redis@0.8.0.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
 {{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
@@ -227,12 +227,12 @@ helm.sh/hook-output-log-policy: {{ if .Values.stopped }}hook-succeeded,{{ end }}
 {{- mergeOverwrite (dict "karpenter.sh/do-not-disrupt" "true") $annotations .annotations | toYaml }}
 {{- end }}
 
-{{- define "redis@0.7.0.serviceAccountAnnotations" -}}
+{{- define "redis@0.8.0.serviceAccountAnnotations" -}}
 {{- mergeOverwrite (dict) .Values.commonAnnotations .Values.serviceAccount.annotations | toJson }}
 {{- end }}
 
 {{/* The common annotations, with the sync option that keeps Argo CD from pruning an object. */}}
-{{- define "redis@0.7.0.protectedAnnotations" -}}
+{{- define "redis@0.8.0.protectedAnnotations" -}}
 {{- $key := "argocd.argoproj.io/sync-options" }}
 {{- $options := append (get .Values.commonAnnotations $key | splitList "," | compact) "Prune=false" | uniq | join "," }}
 {{- merge (dict $key $options) .Values.commonAnnotations | toJson }}

@@ -3,64 +3,64 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "redis@0.7.0.rule.memory-fits" -}}
-{{- if or (lt (include "redis@0.7.0.dataMegabytes" $ | int) 16) (gt (add (include "redis@0.7.0.dataMegabytes" $ | int) 24)
-      (include "redis@0.7.0.mebibytes" $.Values.server.resources.limits.memory | int)) }}
+{{- define "redis@0.8.0.rule.memory-fits" -}}
+{{- if or (lt (include "redis@0.8.0.dataMegabytes" $ | int) 16) (gt (add (include "redis@0.8.0.dataMegabytes" $ | int) 24)
+      (include "redis@0.8.0.mebibytes" $.Values.server.resources.limits.memory | int)) }}
 {{- if ne (int $.Values.memory.percent) 0 }}
-memory.percent|{{ printf "%v MB of maxmemory with a limit of %v" (include "redis@0.7.0.dataMegabytes" $ | int) $.Values.server.resources.limits.memory }}
+memory.percent|{{ printf "%v MB of maxmemory with a limit of %v" (include "redis@0.8.0.dataMegabytes" $ | int) $.Values.server.resources.limits.memory }}
 {{- else }}
-server.resources.limits.memory|{{ printf "%v MB of maxmemory with a limit of %v" (include "redis@0.7.0.dataMegabytes" $ | int) $.Values.server.resources.limits.memory }}
+server.resources.limits.memory|{{ printf "%v MB of maxmemory with a limit of %v" (include "redis@0.8.0.dataMegabytes" $ | int) $.Values.server.resources.limits.memory }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.nothing-kept-needs-no-volume" -}}
+{{- define "redis@0.8.0.rule.nothing-kept-needs-no-volume" -}}
 {{- if and (eq $.Values.persistence.mode "None") (ne $.Values.persistence.storage.mode "EmptyDir") }}
 persistence.storage.mode|{{ $.Values.persistence.storage.mode }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.volume-holds-data" -}}
+{{- define "redis@0.8.0.rule.volume-holds-data" -}}
 {{- if and (ne $.Values.persistence.mode "None") (gt
-      (mul (include "redis@0.7.0.dataMegabytes" $ | int) (ternary 3 2 (ne $.Values.persistence.mode "Snapshots")))
-      (include "redis@0.7.0.mebibytes" $.Values.persistence.storage.size | int)) }}
-persistence.storage.size|{{ printf "%v with %v MB of maxmemory" $.Values.persistence.storage.size (include "redis@0.7.0.dataMegabytes" $ | int) }}
+      (mul (include "redis@0.8.0.dataMegabytes" $ | int) (ternary 3 2 (ne $.Values.persistence.mode "Snapshots")))
+      (include "redis@0.8.0.mebibytes" $.Values.persistence.storage.size | int)) }}
+persistence.storage.size|{{ printf "%v with %v MB of maxmemory" $.Values.persistence.storage.size (include "redis@0.8.0.dataMegabytes" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.grace-period-covers-stop" -}}
+{{- define "redis@0.8.0.rule.grace-period-covers-stop" -}}
 {{- if and (ne (int $.Values.server.pod.terminationGracePeriodSeconds) 0)
-    (lt (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis@0.7.0.stopSeconds" $ | int)) }}
+    (lt (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis@0.8.0.stopSeconds" $ | int)) }}
 server.pod.terminationGracePeriodSeconds|{{ printf "%v s where %v s are needed"
-    (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis@0.7.0.stopSeconds" $ | int) }}
+    (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis@0.8.0.stopSeconds" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.deadline-covers-estimate" -}}
-{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis@0.7.0.estimateSeconds" $ | int)) }}
-hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis@0.7.0.estimateSeconds" $ | int) }}
+{{- define "redis@0.8.0.rule.deadline-covers-estimate" -}}
+{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis@0.8.0.estimateSeconds" $ | int)) }}
+hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis@0.8.0.estimateSeconds" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.threads-are-of-version-6" -}}
-{{- if and (gt (int $.Values.tuning.threads) 1) (not (include "redis@0.7.0.implied" $ | fromYaml).hasThreads) }}
+{{- define "redis@0.8.0.rule.threads-are-of-version-6" -}}
+{{- if and (gt (int $.Values.tuning.threads) 1) (not (include "redis@0.8.0.implied" $ | fromYaml).hasThreads) }}
 tuning.threads|{{ printf "%v with %v" (int $.Values.tuning.threads) $.Values.version }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.tls-is-of-version-6" -}}
-{{- if and $.Values.tls.secretName (not (include "redis@0.7.0.implied" $ | fromYaml).hasTls) }}
+{{- define "redis@0.8.0.rule.tls-is-of-version-6" -}}
+{{- if and $.Values.tls.secretName (not (include "redis@0.8.0.implied" $ | fromYaml).hasTls) }}
 tls.secretName|{{ printf "a Secret with %v" $.Values.version }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.tls-has-certificates" -}}
+{{- define "redis@0.8.0.rule.tls-has-certificates" -}}
 {{- if and $.Values.tls.enforced (not $.Values.tls.secretName) }}
 tls.secretName|no Secret
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.node-ports-are-ports-of-nodes" -}}
+{{- define "redis@0.8.0.rule.node-ports-are-ports-of-nodes" -}}
 {{- if and (ne (int $.field) 0) (lt (int $.field) 30000) }}
 {{- if and (not (hasPrefix "haproxy." $.section)) (eq $.Values.outside.type "NodePort") }}
 {{ $.section }}|{{ int $.field }}
@@ -71,7 +71,7 @@ tls.secretName|no Secret
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.node-ports-differ" -}}
+{{- define "redis@0.8.0.rule.node-ports-differ" -}}
 {{- if and (ne (int $.Values.outside.tlsNodePort) 0) (eq (int $.Values.outside.tlsNodePort) (ternary 0 (int $.Values.outside.nodePort) (ne $.Values.outside.type "NodePort"))) }}
 outside.tlsNodePort|{{ int $.Values.outside.tlsNodePort }}
 {{- end }}
@@ -92,7 +92,7 @@ haproxy.service.tlsNodePort|{{ int $.Values.haproxy.service.tlsNodePort }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.configuration-is-not-owned" -}}
+{{- define "redis@0.8.0.rule.configuration-is-not-owned" -}}
 {{- range $key, $value := $.Values.tuning.configuration }}
 {{- if or (has $key (get $.midships.rules.tables "configuration-is-not-owned"))
     (or (hasPrefix "cluster-" $key) (hasPrefix "hash-max-" $key) (hasPrefix "lazyfree-" $key) (hasPrefix "loadmodule" $key)
@@ -103,37 +103,37 @@ tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.release-name-makes-services" -}}
+{{- define "redis@0.8.0.rule.release-name-makes-services" -}}
 {{- if or (not (regexMatch "^[a-z]" $.Release.Name)) (contains "." $.Release.Name) }}
 Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.names-fit" -}}
-{{- if gt (len (printf "%v-server" (include "redis@0.7.0.fullName" $))) 52 }}
-Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "redis@0.7.0.fullName" $)) (len (printf "%v-server" (include "redis@0.7.0.fullName" $))) }}
+{{- define "redis@0.8.0.rule.names-fit" -}}
+{{- if gt (len (printf "%v-server" (include "redis@0.8.0.fullName" $))) 52 }}
+Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "redis@0.8.0.fullName" $)) (len (printf "%v-server" (include "redis@0.8.0.fullName" $))) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "redis@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := $.field.resources }}
-{{- if gt (include "redis@0.7.0.mebibytes" $resources.requests.memory | int) (include "redis@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "redis@0.8.0.mebibytes" $resources.requests.memory | int) (include "redis@0.8.0.mebibytes" $resources.limits.memory | int) }}
 {{ $.section }}.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "redis@0.7.0.quantity" $request | float64) (include "redis@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "redis@0.8.0.quantity" $request | float64) (include "redis@0.8.0.quantity" $limit | float64)) }}
 {{ $.section }}.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "redis@0.7.0.thousandths" $resources.requests.cpu | int) (include "redis@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "redis@0.8.0.thousandths" $resources.requests.cpu | int) (include "redis@0.8.0.thousandths" $resources.limits.cpu | int) }}
 {{ $.section }}.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "redis@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -141,7 +141,7 @@ Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "red
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "redis@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -149,7 +149,7 @@ Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "red
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.environment-is-distinct" -}}
+{{- define "redis@0.8.0.rule.environment-is-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.server.pod.env }}
 {{- $identity := default "" $item.name | toString }}
@@ -161,7 +161,7 @@ server.pod.env[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.volumes-are-distinct" -}}
+{{- define "redis@0.8.0.rule.volumes-are-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.server.pod.volumes }}
 {{- $identity := default "" $item.name | toString }}
@@ -172,7 +172,7 @@ server.pod.volumes[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.mounted-volumes-exist" -}}
+{{- define "redis@0.8.0.rule.mounted-volumes-exist" -}}
 {{- $volumes := dict }}
 {{- range $index, $item := $.Values.server.pod.volumes }}
 {{- $_ := set $volumes (default "" $item.name | toString) 1 }}
@@ -184,7 +184,7 @@ server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.mounts-are-not-owned" -}}
+{{- define "redis@0.8.0.rule.mounts-are-not-owned" -}}
 {{- range $index, $item := $.Values.server.pod.volumeMounts }}
 {{- if eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp" }}
 server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.mountPath | toString }}
@@ -192,7 +192,7 @@ server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.mountPath | toString }
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.network-clients-select" -}}
+{{- define "redis@0.8.0.rule.network-clients-select" -}}
 {{- range $index, $item := $.Values.networkPolicy.clients }}
 {{- if and (not $item.namespaces) (not $item.pods) (not $item.cidr) }}
 networkPolicy.clients[{{ $index }}]|no labels
@@ -200,23 +200,32 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.text-is-printable" -}}
-{{- include "redis@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "redis@0.8.0.rule.image-is-supported" -}}
+{{- $numbers := regexSplit "[._@-]" (trimPrefix "v" .Values.server.image.tag) 3 }}
+{{- if regexMatch "^v?1?[0-9]\\.[0-9]+([._@-]|$)" .Values.server.image.tag }}
+{{- if gt (add (mul (atoi (index $numbers 0)) 1000) (min (atoi (index $numbers 1)) 999)) (ternary 8010 9001 (hasPrefix "Redis" .Values.version)) }}
+server.image.tag|{{ .Values.server.image.tag }}
+{{- end }}
+{{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.alerts-need-metrics" -}}
+{{- define "redis@0.8.0.rule.text-is-printable" -}}
+{{- include "redis@0.8.0.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{- define "redis@0.8.0.rule.alerts-need-metrics" -}}
 {{- if and $.Values.alerts.enabled (not $.Values.metrics.enabled) }}
 alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.alerts-need-recent-samples" -}}
+{{- define "redis@0.8.0.rule.alerts-need-recent-samples" -}}
 {{- if and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120) }}
 metrics.serviceMonitor.intervalSeconds|{{ int $.Values.metrics.serviceMonitor.intervalSeconds }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.alert-labels-are-not-reserved" -}}
+{{- define "redis@0.8.0.rule.alert-labels-are-not-reserved" -}}
 {{- range $key, $value := $.Values.alerts.labels }}
 {{- if has $key (get $.midships.rules.tables "alert-labels-are-not-reserved") }}
 alerts.labels.{{ $key }}|a reserved label
@@ -224,13 +233,13 @@ alerts.labels.{{ $key }}|a reserved label
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.bundled-modules-exist" -}}
-{{- if and (eq $.Values.tuning.bundledModules "Enabled") (not (include "redis@0.7.0.implied" $ | fromYaml).hasBundledModules) }}
+{{- define "redis@0.8.0.rule.bundled-modules-exist" -}}
+{{- if and (eq $.Values.tuning.bundledModules "Enabled") (not (include "redis@0.8.0.implied" $ | fromYaml).hasBundledModules) }}
 tuning.bundledModules|{{ printf "Enabled with %v" $.Values.version }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.disabled-commands-are-optional" -}}
+{{- define "redis@0.8.0.rule.disabled-commands-are-optional" -}}
 {{- range $index, $item := $.Values.tuning.disabledCommands }}
 {{- if not (has (upper (default "" $item | toString)) (get $.midships.rules.tables "disabled-commands-are-optional")) }}
 tuning.disabledCommands[{{ $index }}]|{{ default "" $item | toString }}
@@ -238,11 +247,11 @@ tuning.disabledCommands[{{ $index }}]|{{ default "" $item | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.acl-users-are-valid" -}}
+{{- define "redis@0.8.0.rule.acl-users-are-valid" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.authentication.users }}
 {{- $identity := default "" $item.name | toString }}
-{{- if not (include "redis@0.7.0.implied" $ | fromYaml).hasUsers }}
+{{- if not (include "redis@0.8.0.implied" $ | fromYaml).hasUsers }}
 authentication.users[{{ $index }}]|{{ printf "a user with %v" $.Values.version }}
 {{- else if or (hasKey $seen $identity) (eq (default "" $item.name | toString) "default") }}
 authentication.users[{{ $index }}].name|{{ default "" $item.name | toString }}
@@ -259,7 +268,7 @@ authentication.users[{{ $index }}].rules|a rule that changes passwords
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.confirmation-matches-role" -}}
+{{- define "redis@0.8.0.rule.confirmation-matches-role" -}}
 {{- if and (eq $.Values.replication.role "Standby") $.Values.replication.forcePromotion }}
 replication.forcePromotion|{{ printf "true with role %v" $.Values.replication.role }}
 {{- end }}
@@ -268,13 +277,13 @@ replication.discardLocalData|{{ printf "true with role %v" $.Values.replication.
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.takeover-has-role" -}}
+{{- define "redis@0.8.0.rule.takeover-has-role" -}}
 {{- if and $.Values.takeover.enabled (eq $.Values.replication.role "None") }}
 replication.role|{{ $.Values.replication.role }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.schedule-ranges-ascend" -}}
+{{- define "redis@0.8.0.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
 {{- $descends := false }}
@@ -287,7 +296,7 @@ selfHealing.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.backup-schedule-ranges-ascend" -}}
+{{- define "redis@0.8.0.rule.backup-schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.backup).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
 {{- $descends := false }}
@@ -310,20 +319,20 @@ backup.drill.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.drill-can-decrypt" -}}
+{{- define "redis@0.8.0.rule.drill-can-decrypt" -}}
 {{- if and $.Values.backup.drill.enabled $.Values.backup.encryption.recipients (not $.Values.backup.encryption.identitySecretName) }}
 backup.encryption.identitySecretName|no value
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.service-names-are-free" -}}
+{{- define "redis@0.8.0.rule.service-names-are-free" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.extraServices }}
 {{- $identity := default "" $item.name | toString }}
-{{- if or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "redis@0.7.0.fullName" $))
-      (and (ne (trimPrefix (printf "%v-" (include "redis@0.7.0.fullName" $)) (default "" $item.name | toString))
+{{- if or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "redis@0.8.0.fullName" $))
+      (and (ne (trimPrefix (printf "%v-" (include "redis@0.8.0.fullName" $)) (default "" $item.name | toString))
           (default "" $item.name | toString)) (eq (splitList "-"
-            (trimPrefix (printf "%v-" (include "redis@0.7.0.fullName" $)) (default "" $item.name | toString)) | first) "haproxy"
+            (trimPrefix (printf "%v-" (include "redis@0.8.0.fullName" $)) (default "" $item.name | toString)) | first) "haproxy"
           "metrics" "outside" "sentinel" "server" "servers" "shard"))) }}
 extraServices[{{ $index }}].name|{{ default "" $item.name | toString }}
 {{- end }}
@@ -331,7 +340,7 @@ extraServices[{{ $index }}].name|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.env-from-has-one-source" -}}
+{{- define "redis@0.8.0.rule.env-from-has-one-source" -}}
 {{- range $index, $item := $.Values.server.pod.envFrom }}
 {{- if eq (not $item.secretRef) (not $item.configMapRef) }}
 server.pod.envFrom[{{ $index }}]|{{ ternary "no source" "two sources" (not $item.secretRef) }}
@@ -339,22 +348,22 @@ server.pod.envFrom[{{ $index }}]|{{ ternary "no source" "two sources" (not $item
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.service-account-is-free" -}}
+{{- define "redis@0.8.0.rule.service-account-is-free" -}}
 {{- if and
-    (ne (trimPrefix (printf "%v-" (include "redis@0.7.0.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)
-    (has (splitList "-" (trimPrefix (printf "%v-" (include "redis@0.7.0.fullName" $)) $.Values.serviceAccount.name) | first)
+    (ne (trimPrefix (printf "%v-" (include "redis@0.8.0.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)
+    (has (splitList "-" (trimPrefix (printf "%v-" (include "redis@0.8.0.fullName" $)) $.Values.serviceAccount.name) | first)
       (get $.midships.rules.tables "service-account-is-free")) }}
 serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.issuer-kind-exists" -}}
+{{- define "redis@0.8.0.rule.issuer-kind-exists" -}}
 {{- if and (eq $.Values.tls.issuerRef.group "" "cert-manager.io") (not (eq $.Values.tls.issuerRef.kind "Issuer" "ClusterIssuer")) }}
 tls.issuerRef.kind|{{ $.Values.tls.issuerRef.kind }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.connection-user-is-declared" -}}
+{{- define "redis@0.8.0.rule.connection-user-is-declared" -}}
 {{- $users := dict }}
 {{- range $index, $item := $.Values.authentication.users }}
 {{- $_ := set $users (default "" $item.name | toString) 1 }}
@@ -364,19 +373,19 @@ connectionSecret.user|{{ $.Values.connectionSecret.user }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.stop-keeps-data" -}}
+{{- define "redis@0.8.0.rule.stop-keeps-data" -}}
 {{- if and $.Values.stopped (not $.Values.allowDataLossOnStop) (or (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None")) }}
 stopped|{{ $.Values.stopped }}
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.recording-is-possible" -}}
+{{- define "redis@0.8.0.rule.recording-is-possible" -}}
 {{- if and $.Values.backup.enabled $.Values.backup.continuous.enabled (eq $.Values.version "Redis 5.0.6" "Redis 6.0" "Redis 6.2") }}
 backup.continuous.enabled|true
 {{- end }}
 {{- end }}
 
-{{- define "redis@0.7.0.rule.image-matches-version" -}}
+{{- define "redis@0.8.0.rule.image-matches-version" -}}
 {{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
 {{- if hasSuffix $other (ternary "library/redis" $image.repository (eq $image.repository "redis")) }}
@@ -398,7 +407,7 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "redis@0.7.0.violations" -}}
+{{- define "redis@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -406,7 +415,7 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "redis@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "redis@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -424,23 +433,23 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "redis@0.7.0.valueAt" -}}
+{{- define "redis@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "redis@0.7.0.unmet" -}}
+{{- define "redis@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "redis@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "redis@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}
-{{- define "redis@0.7.0.advisories" -}}
+{{- define "redis@0.8.0.advisories" -}}
 {{- $found := dict }}
-{{- range include "redis@0.7.0.violations" (dict "root" . "rules" .midships.rules.advisories) | fromJsonArray }}
+{{- range include "redis@0.8.0.violations" (dict "root" . "rules" .midships.rules.advisories) | fromJsonArray }}
 {{- $_ := set $found (first .) (last .) }}
 {{- end }}
 {{- toJson $found }}
@@ -450,15 +459,15 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
 look anything up, so the pre-upgrade Job refuses them there. With a cluster, a list lookup is never empty, even if it has no items.
 */}}
-{{- define "redis@0.7.0.newViolations" -}}
-{{- $found := include "redis@0.7.0.advisories" . | fromJson }}
+{{- define "redis@0.8.0.newViolations" -}}
+{{- $found := include "redis@0.8.0.advisories" . | fromJson }}
 {{- $new := dict }}
 {{- if $found }}
-{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "redis@0.7.0.fullName" .)) }}
+{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "redis@0.8.0.fullName" .)) }}
 {{- $old := get (dig "data" "desired.json" "{}" $stored | fromJson) "values" }}
 {{- if $old }}
 {{- $new = $found }}
-{{- range $path, $_ := include "redis@0.7.0.advisories" (dict "Values" $old "midships" .midships) | fromJson }}
+{{- range $path, $_ := include "redis@0.8.0.advisories" (dict "Values" $old "midships" .midships) | fromJson }}
 {{- $new = omit $new $path }}
 {{- end }}
 {{- else if and .Release.IsInstall (lookup "v1" "ConfigMap" .Release.Namespace "") }}
@@ -469,7 +478,7 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "redis@0.7.0.unprintable" -}}
+{{- define "redis@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -480,27 +489,27 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "redis@0.7.0.unprintable" (list $path $key) }}
-{{- include "redis@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "redis@0.8.0.unprintable" (list $path $key) }}
+{{- include "redis@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "redis@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "redis@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "redis@0.7.0.refuse" -}}
+{{- define "redis@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "redis@0.7.0.unmet" (list $ .when))) (has (include "redis@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "redis@0.8.0.unmet" (list $ .when))) (has (include "redis@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "redis@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "redis@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "redis@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "redis@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -514,7 +523,7 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "redis@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "redis@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}
@@ -523,7 +532,7 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
   {{- end }}
 {{- end }}
 {{- if not $findings }}
-{{- $findings = include "redis@0.7.0.newViolations" . | fromJson | values }}
+{{- $findings = include "redis@0.8.0.newViolations" . | fromJson | values }}
 {{- end }}
 {{- if $findings }}
 {{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}

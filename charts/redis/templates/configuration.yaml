@@ -1,7 +1,7 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
-{{- define "redis@0.7.0.namedSettings" }}
+{{- define "redis@0.8.0.namedSettings" }}
 {{- $left := ternary list ((print
         "active-defrag-ignore-bytes active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper "
         "activerehashing aof-rewrite-incremental-fsync client-output-buffer-limit client-query-buffer-limit "
@@ -16,11 +16,11 @@
 {{- end }}
 {{- end }}
 {{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
-{{- define "redis@0.7.0.configuration" }}
-{{- $implied := include "redis@0.7.0.implied" . | fromYaml }}
-{{- include "redis@0.7.0.namedSettings" . }}
-{{- include "redis@0.7.0.moduleSettings" . }}
-{{- include "redis@0.7.0.accessSettings" . }}
+{{- define "redis@0.8.0.configuration" }}
+{{- $implied := include "redis@0.8.0.implied" . | fromYaml }}
+{{- include "redis@0.8.0.namedSettings" . }}
+{{- include "redis@0.8.0.moduleSettings" . }}
+{{- include "redis@0.8.0.accessSettings" . }}
 port {{ ternary 0 6379 .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port 6380
@@ -39,24 +39,24 @@ databases {{ int .Values.tuning.databases }}
 {{- if $implied.hasThreads }}
 io-threads {{ int .Values.tuning.threads }}
 {{- end }}
-appendonly {{ ternary "yes" "no" (eq (include "redis@0.7.0.hasAppendOnlyFile" .) "yes") }}
+appendonly {{ ternary "yes" "no" (eq (include "redis@0.8.0.hasAppendOnlyFile" .) "yes") }}
 # A file whose end is damaged is repaired by the start script, which keeps it.
 aof-load-truncated no
 {{- if .online }}
-{{- if include "redis@0.7.0.hasSnapshots" . }}
+{{- if include "redis@0.8.0.hasSnapshots" . }}
 {{- range .Values.persistence.savePoints }}
 save {{ int .seconds }} {{ int .changes }}
 {{- end }}
 {{- else }}
 save ""
 {{- end }}
-{{- if include "redis@0.7.0.hasAppendOnlyFile" . }}
+{{- if include "redis@0.8.0.hasAppendOnlyFile" . }}
 appendfsync {{ get (dict "Always" "always" "EverySecond" "everysec" "Never" "no") .Values.persistence.flush }}
 auto-aof-rewrite-percentage {{ int .Values.persistence.rewritePercent }}
 auto-aof-rewrite-min-size {{ int .Values.persistence.rewriteLeastMegabytes }}mb
 {{- end }}
-# memory-limit {{ include "redis@0.7.0.mebibytes" .Values.server.resources.limits.memory }}
-maxmemory {{ include "redis@0.7.0.dataMegabytes" . }}mb
+# memory-limit {{ include "redis@0.8.0.mebibytes" .Values.server.resources.limits.memory }}
+maxmemory {{ include "redis@0.8.0.dataMegabytes" . }}mb
 maxmemory-policy {{ .Values.memory.policy }}
 timeout {{ int .Values.tuning.timeoutSeconds }}
 tcp-keepalive {{ int .Values.tuning.tcpKeepaliveSeconds }}
@@ -87,7 +87,7 @@ zset-max-ziplist-value {{ int .Values.tuning.compactSortedSetBytes }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "name" (print (include "redis@0.7.0.fullName" $) "-scripts")) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "name" (print (include "redis@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
   programs.sh: |
@@ -134,19 +134,19 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "name" (print (include "redis@0.7.0.fullName" $) "-configuration")) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "name" (print (include "redis@0.8.0.fullName" $) "-configuration")) $) | nindent 2 }}
 data:
   redis.conf: |
-    {{- include "redis@0.7.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+    {{- include "redis@0.8.0.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
   {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
   {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
-  {{- if and .Values.restore.enabled $hookAdmits (include "redis@0.7.0.implied" . | fromYaml).hasUsers (ne (include "redis@0.7.0.siteRole" .) "Standby") }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "redis@0.8.0.implied" . | fromYaml).hasUsers (ne (include "redis@0.8.0.siteRole" .) "Standby") }}
   await-restore: "true"
   {{- end }}
-  {{- if eq (include "redis@0.7.0.siteRole" .) "Standby" }}
+  {{- if eq (include "redis@0.8.0.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default 6379 | int) | quote }}
   {{- end }}
-  {{- if include "redis@0.7.0.hasAgent" . }}
+  {{- if include "redis@0.8.0.hasAgent" . }}
   agent: "true"
   {{- end }}
   {{- if .Values.takeover.enabled }}

@@ -1,12 +1,12 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What HAProxy reads at start. */}}
-{{- define "redis@0.7.0.haproxyConfiguration" }}
+{{- define "redis@0.8.0.haproxyConfiguration" }}
 global
   maxconn {{ int .Values.haproxy.maxConnections }}
   # From the moment at which it is told to stop.
   hard-stop-after 20s
-  {{- if include "redis@0.7.0.passwordSecret" . }}
+  {{- if include "redis@0.8.0.passwordSecret" . }}
   # For the script of this pod, which tells it of a new password.
   stats socket ipv4@127.0.0.1:9999 level admin
   {{- end }}
@@ -33,7 +33,7 @@ frontend master
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  {{- if include "redis@0.7.0.siteRole" . }}
+  {{- if include "redis@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby if { nbsrv(master) eq 0 }
   {{- end }}
@@ -42,27 +42,27 @@ backend master
   balance first
   option tcp-check
   tcp-check connect
-  {{- if include "redis@0.7.0.passwordSecret" . }}
+  {{- if include "redis@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
   {{- end }}
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
-  server server {{ include "redis@0.7.0.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
-{{- if include "redis@0.7.0.siteRole" . }}
+  server server {{ include "redis@0.8.0.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
+{{- if include "redis@0.8.0.siteRole" . }}
 backend standby
   balance first
   option tcp-check
   tcp-check connect
-  {{- if include "redis@0.7.0.passwordSecret" . }}
+  {{- if include "redis@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
   {{- end }}
   tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
   tcp-check expect string 127.0.0.1
-  server server {{ include "redis@0.7.0.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
+  server server {{ include "redis@0.8.0.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
 {{- end }}
 {{- end }}
 {{- if .Values.tls.secretName }}
@@ -76,7 +76,7 @@ frontend master-tls
   tcp-request content set-bandwidth-limit unlimited
   .endif
   {{- end }}
-  {{- if include "redis@0.7.0.siteRole" . }}
+  {{- if include "redis@0.8.0.siteRole" . }}
   # A standby has no master, but serves reads and must respond to the other site during a switchover.
   use_backend standby-tls if { nbsrv(master-tls) eq 0 }
   {{- end }}
@@ -85,45 +85,45 @@ backend master-tls
   balance first
   option tcp-check
   tcp-check connect ssl
-  {{- if include "redis@0.7.0.passwordSecret" . }}
+  {{- if include "redis@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
   {{- end }}
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
-  server server {{ include "redis@0.7.0.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
-{{- if include "redis@0.7.0.siteRole" . }}
+  server server {{ include "redis@0.8.0.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
+{{- if include "redis@0.8.0.siteRole" . }}
 backend standby-tls
   balance first
   option tcp-check
   tcp-check connect ssl
-  {{- if include "redis@0.7.0.passwordSecret" . }}
+  {{- if include "redis@0.8.0.passwordSecret" . }}
   # AUTH with the password, and with the previous one while there is one.
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
   {{- end }}
   tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
   tcp-check expect string 127.0.0.1
-  server server {{ include "redis@0.7.0.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
+  server server {{ include "redis@0.8.0.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.haproxy.enabled }}
-{{- $full := include "redis@0.7.0.fullName" . }}
+{{- $full := include "redis@0.8.0.fullName" . }}
 {{- $name := printf "%s-haproxy" $full }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 data:
   haproxy.cfg: |
-    {{- include "redis@0.7.0.haproxyConfiguration" . | trim | nindent 4 }}
+    {{- include "redis@0.8.0.haproxyConfiguration" . | trim | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name
           "userAnnotations" (merge (dict) $.Values.haproxy.service.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.haproxy.service.type }}
@@ -156,12 +156,12 @@ spec:
       nodePort: {{ int $.Values.haproxy.service.tlsNodePort }}
       {{- end }}
     {{- end }}
-{{- include "redis@0.7.0.disruptionBudget" (merge (dict "component" "haproxy" "name" $name "spare" (sub $.Values.haproxy.replicas 1)) $) }}
+{{- include "redis@0.8.0.disruptionBudget" (merge (dict "component" "haproxy" "name" $name "spare" (sub $.Values.haproxy.replicas 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "haproxy" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 (int .Values.haproxy.replicas) $.Values.stopped }}
   # One goes when another one has come.
@@ -177,25 +177,25 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "redis@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis@0.8.0.podLabels" . | nindent 8 }}
         midships/component: haproxy
         {{- with .Values.haproxy.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What HAProxy reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis@0.7.0.haproxyConfiguration" .) (omit .Values.authentication "users" "usersSecretName") | toJson | sha256sum }}
+        midships/configuration: {{ list (include "redis@0.8.0.haproxyConfiguration" .) (omit .Values.authentication "users" "usersSecretName") | toJson | sha256sum }}
         {{- with .Values.haproxy.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.haproxy.pod) $) }}
-      {{- include "redis@0.7.0.topologySpread" (merge (dict "constraints" $.Values.haproxy.pod.topologySpread "peers" (list "midships/component: haproxy")) $) }}
+      {{- include "redis@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.haproxy.pod) $) }}
+      {{- include "redis@0.8.0.topologySpread" (merge (dict "constraints" $.Values.haproxy.pod.topologySpread "peers" (list "midships/component: haproxy")) $) }}
       {{- $security := dict "root" $ "overrides" $.Values.haproxy.pod "user" 99 "group" 99 "hasVolumes" true }}
-      {{- include "redis@0.7.0.resolveSecurity" $security }}
+      {{- include "redis@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis@0.7.0.podSecurityContext" $security | nindent 8 }}
-      {{- include "redis@0.7.0.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
+        {{- include "redis@0.8.0.podSecurityContext" $security | nindent 8 }}
+      {{- include "redis@0.8.0.affinity" (merge (dict "peers" "midships/component: haproxy" "pod" $.Values.haproxy.pod) $) }}
       terminationGracePeriodSeconds: 40
       {{- if $.Values.haproxy.pod.initContainers }}
       initContainers:
@@ -205,7 +205,7 @@ spec:
         {{- end }}
       containers:
         - name: haproxy
-          image: {{ include "redis@0.7.0.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
+          image: {{ include "redis@0.8.0.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
           imagePullPolicy: {{ .Values.haproxy.image.pullPolicy }}
           command: ["sh", "/scripts/haproxy.sh"]
           lifecycle:
@@ -240,9 +240,9 @@ spec:
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "redis@0.7.0.resources" .Values.haproxy.resources | nindent 12 }}
+            {{- include "redis@0.8.0.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:
-            {{- include "redis@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: scripts
               mountPath: /scripts
@@ -250,7 +250,7 @@ spec:
             - name: configuration
               mountPath: /config/haproxy
               readOnly: true
-            {{- if include "redis@0.7.0.passwordSecret" . }}
+            {{- if include "redis@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -272,8 +272,8 @@ spec:
         - name: configuration
           configMap:
             name: {{ $name }}
-        {{- include "redis@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- if include "redis@0.7.0.passwordSecret" . }}
+        {{- include "redis@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- if include "redis@0.8.0.passwordSecret" . }}
         # In memory: the password stands there too.
         - name: run
           emptyDir:

@@ -1,13 +1,13 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "redis@0.7.0.beforeJob" -}}
+{{- define "redis@0.8.0.beforeJob" -}}
 spec:
-  {{- include "redis@0.7.0.hookJob" (merge (dict "account" (print (include "redis@0.7.0.fullName" .) "-before")
+  {{- include "redis@0.8.0.hookJob" (merge (dict "account" (print (include "redis@0.8.0.fullName" .) "-before")
           "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasToken" true "phase" "before") $) | nindent 2 }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
@@ -15,19 +15,19 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -37,22 +37,22 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "redis@0.7.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis@0.7.0.siteRole" $) "Standby" }}
+  {{- include "redis@0.8.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- if eq (include "redis@0.8.0.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -215,7 +215,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "redis@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -223,26 +223,26 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "redis@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "redis@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge
+  {{- include "redis@0.8.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 {{- if $.midships.mergesPreflight }}
-{{ include "redis@0.7.0.beforeJobWithPreflight" . }}
+{{ include "redis@0.8.0.beforeJobWithPreflight" . }}
 {{- else }}
-{{ include "redis@0.7.0.beforeJob" . }}
+{{ include "redis@0.8.0.beforeJob" . }}
 {{- end }}

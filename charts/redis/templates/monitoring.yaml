@@ -1,17 +1,17 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* Alert rules and the Grafana dashboard. */}}
-{{- define "redis@0.7.0.alertParameters" -}}
+{{- define "redis@0.8.0.alertParameters" -}}
 features:
   links: true
-  standby: {{ eq (include "redis@0.7.0.siteRole" .) "Standby" }}
+  standby: {{ eq (include "redis@0.8.0.siteRole" .) "Standby" }}
 sizes:
   serverCount: 1
   podCount: 1
-  memoryLimitMebibytes: {{ include "redis@0.7.0.mebibytes" .Values.server.resources.limits.memory }}
+  memoryLimitMebibytes: {{ include "redis@0.8.0.mebibytes" .Values.server.resources.limits.memory }}
 {{- end }}
 
 {{/* Prometheus expands labels and annotations as templates. Escapes a map's values so that they stay text. */}}
-{{- define "redis@0.7.0.alertText" -}}
+{{- define "redis@0.8.0.alertText" -}}
 {{- $escaped := dict }}
 {{- range $key, $text := . }}
 {{- $_ := set $escaped $key (replace "{{" `{{ "{{" }}` $text) }}
@@ -20,24 +20,24 @@ sizes:
 {{- end }}
 
 {{/* The release's Prometheus rule file. */}}
-{{- define "redis@0.7.0.alertRules" -}}
+{{- define "redis@0.8.0.alertRules" -}}
 {{- $alerts := .Values.alerts }}
-{{- $name := include "redis@0.7.0.fullName" . }}
-{{- $parameters := include "redis@0.7.0.alertParameters" . | fromYaml }}
+{{- $name := include "redis@0.8.0.fullName" . }}
+{{- $parameters := include "redis@0.8.0.alertParameters" . | fromYaml }}
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "recorder" (and $backup.enabled (dig "continuous" "enabled" false $backup)) }}
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
-{{- $_ := set $features "certificate" (include "redis@0.7.0.watchesCertificate" .) }}
+{{- $_ := set $features "certificate" (include "redis@0.8.0.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}
 {{- $scope := dict "namespace" .Release.Namespace "release" .Release.Name "chart" "redis" "midships_cluster" $name }}
-{{- $labels := include "redis@0.7.0.alertText" $alerts.labels | fromJson }}
-{{- $annotations := include "redis@0.7.0.alertText" $alerts.annotations | fromJson }}
-{{- $runbook := (include "redis@0.7.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
+{{- $labels := include "redis@0.8.0.alertText" $alerts.labels | fromJson }}
+{{- $annotations := include "redis@0.8.0.alertText" $alerts.annotations | fromJson }}
+{{- $runbook := (include "redis@0.8.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
 groups:
   - name: {{ print .Release.Namespace "/" $name | quote }}
     rules:
@@ -62,7 +62,7 @@ groups:
       {{- end }}
 {{- end }}
 
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- if .Values.alerts.enabled }}
 {{- $operator := eq .Values.alerts.format "PrometheusRule" }}
 ---
@@ -73,7 +73,7 @@ metadata:
   name: {{ $name }}-synced
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "redis@0.7.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "redis@0.8.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -85,18 +85,18 @@ metadata:
   name: {{ $name }}-alerts
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "redis@0.7.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "redis@0.8.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- if $operator }}
 spec:
-  {{- include "redis@0.7.0.alertRules" . | trim | nindent 2 }}
+  {{- include "redis@0.8.0.alertRules" . | trim | nindent 2 }}
 {{- else }}
 data:
   {{ .Release.Namespace }}_{{ $name }}.rules.yaml: |
-    {{- include "redis@0.7.0.alertRules" . | trim | nindent 4 }}
+    {{- include "redis@0.8.0.alertRules" . | trim | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
@@ -117,7 +117,7 @@ metadata:
   name: {{ $name }}-grafana
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "redis@0.7.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "redis@0.8.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
   {{- with merge (dict) .Values.grafanaDashboard.annotations $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

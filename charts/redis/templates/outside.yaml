@@ -1,12 +1,12 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* What clients outside the cluster reach: a Service of its own, so that those inside go on with theirs. */}}
 {{- if ne .Values.outside.type "ClusterIP" }}
 {{- $isNodePort := eq .Values.outside.type "NodePort" }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "server"
-          "name" (print (include "redis@0.7.0.fullName" $) "-outside")
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "server"
+          "name" (print (include "redis@0.8.0.fullName" $) "-outside")
           "userAnnotations" (merge (dict) $.Values.outside.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.outside.type }}
@@ -20,7 +20,7 @@ spec:
   {{- end }}
   {{- end }}
   selector:
-    midships/cluster: {{ include "redis@0.7.0.fullName" . }}
+    midships/cluster: {{ include "redis@0.8.0.fullName" . }}
     midships/component: server
   ports:
     {{- if not .Values.tls.enforced }}

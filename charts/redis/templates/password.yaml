@@ -1,20 +1,20 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* The hook Job that makes the password, unless it is there: who renders the chart again and again would have another one each time.
      It and what it needs are gone when it has succeeded; the Secret stays, as volumes do. */}}
 {{- if eq .Values.authentication.source "Generated" }}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $exists := and .Release.IsUpgrade (lookup "v1" "Secret" .Release.Namespace (print $name "-password")) }}
 {{- $events := print (ternary "pre-install," "" (not $.midships.initsPassword)) (ternary "pre-upgrade," "" (not $exists)) "pre-rollback" }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -5) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -5) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -4) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -4) $) | nindent 2 }}
 rules:
   # Who may create objects cannot be told which.
   - apiGroups: [""]
@@ -24,15 +24,15 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -3) $) | nindent 2 }}
-{{ include "redis@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-make-password")) $) }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -3) $) | nindent 2 }}
+{{ include "redis@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-make-password")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isJob" true "isTemporary" true "weight" -2) $) | nindent 2 }}
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isJob" true "isTemporary" true "weight" -2) $) | nindent 2 }}
 spec:
-  {{- include "redis@0.7.0.hookJob" (merge (dict "account" (print $name "-make-password")
+  {{- include "redis@0.8.0.hookJob" (merge (dict "account" (print $name "-make-password")
           "args" (print "make-password, " $name "-password, --namespace, " (.Release.Namespace | quote) ", --cluster, " $name)
           "hasToken" true) $) | nindent 2 }}
 {{- if .midships.initsPassword }}
@@ -40,7 +40,7 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict
+  {{- include "redis@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 automountServiceAccountToken: false
@@ -48,7 +48,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict
+  {{- include "redis@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 rules:
@@ -65,19 +65,19 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict
+  {{- include "redis@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
-{{ include "redis@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-init-password")) $) }}
+{{ include "redis@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-init-password")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict
+  {{- include "redis@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 spec:
-  {{- include "redis@0.7.0.hookJob" (merge (dict "account" (print $name "-init-password")
+  {{- include "redis@0.8.0.hookJob" (merge (dict "account" (print $name "-init-password")
           "args" (print "make-password, " (join ", " (list (print $name "-password"))) ", --namespace, "
             (.Release.Namespace | quote) ", --cluster, " $name) "hasToken" true) $) | nindent 2 }}
 {{- end }}

@@ -1,29 +1,29 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "redis@0.7.0.fullName" . }}
+{{- $name := include "redis@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "redis@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "redis@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "redis@0.7.0.afterJob" -}}
+{{- define "redis@0.8.0.afterJob" -}}
 spec:
-  {{- include "redis@0.7.0.hookJob" (merge (dict "account" (print (include "redis@0.7.0.fullName" .) "-after")
+  {{- include "redis@0.8.0.hookJob" (merge (dict "account" (print (include "redis@0.8.0.fullName" .) "-after")
           "args" "run, --phase, after, --desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  {{- include "redis@0.7.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
-  {{- if eq (include "redis@0.7.0.siteRole" $) "Standby" }}
+  {{- include "redis@0.8.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
+  {{- if eq (include "redis@0.8.0.siteRole" $) "Standby" }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-standby"]
@@ -162,11 +162,11 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
-  {{- include "redis@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "redis@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
-  {{- if or $.Values.haproxy.enabled (include "redis@0.7.0.hasAgent" $) }}
+  {{- if or $.Values.haproxy.enabled (include "redis@0.8.0.hasAgent" $) }}
   {{- $_ := set $rendering "hasDeployments" true }}
   # The Job succeeds only when these are ready too.
   - apiGroups: [apps]
@@ -177,21 +177,21 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "redis@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "redis@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "redis@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "redis@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "redis@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "redis@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "redis@0.7.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
+  {{- include "redis@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
           "hookName" (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "redis@0.7.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
+{{ include "redis@0.8.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}

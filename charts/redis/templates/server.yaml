@@ -1,42 +1,42 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* The server: a Service for clients, a headless one of the pod, and a StatefulSet of one. A budget would have nothing to say: with
      one pod it could only forbid that a node is drained. */}}
 {{/* The pod of the server, as its StatefulSet has it. */}}
-{{- define "redis@0.7.0.serverTemplate" }}
+{{- define "redis@0.8.0.serverTemplate" }}
     metadata:
       labels:
-        {{- include "redis@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "redis@0.8.0.podLabels" . | nindent 8 }}
         midships/component: server
         {{- if .Values.metrics.enabled }}
-        midships/metrics: {{ include "redis@0.7.0.fullName" . }}
+        midships/metrics: {{ include "redis@0.8.0.fullName" . }}
         {{- end }}
         {{- with .Values.server.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What the server reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ include "redis@0.7.0.configuration" (merge (dict "online" false) .) | sha256sum }}
-        {{- with merge (dict) .Values.server.pod.annotations (include "redis@0.7.0.scraped" . | fromYaml) }}
+        midships/configuration: {{ include "redis@0.8.0.configuration" (merge (dict "online" false) .) | sha256sum }}
+        {{- with merge (dict) .Values.server.pod.annotations (include "redis@0.8.0.scraped" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "redis@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- include "redis@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
       {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
-      {{- include "redis@0.7.0.resolveSecurity" $security }}
+      {{- include "redis@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "redis@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "redis@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
-      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis@0.7.0.passwordSecret" .) }}
+      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis@0.8.0.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
       {{- end }}
       {{- if $isOnHost }}
-        {{- include "redis@0.7.0.ownerContainer" (merge (dict "ownerImage" (include "redis@0.7.0.serverImage" $)
+        {{- include "redis@0.8.0.ownerContainer" (merge (dict "ownerImage" (include "redis@0.8.0.serverImage" $)
                 "pullPolicy" $.Values.server.image.pullPolicy "resources" $.Values.server.resources "user" 999
                 "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if $exporterSignsIn }}
-        {{- include "redis@0.7.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- include "redis@0.8.0.exporterPasswordContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
       initContainers:
@@ -48,10 +48,10 @@
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      terminationGracePeriodSeconds: {{ default (include "redis@0.7.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
+      terminationGracePeriodSeconds: {{ default (include "redis@0.8.0.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: server
-          image: {{ include "redis@0.7.0.serverImage" . | quote }}
+          image: {{ include "redis@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: ["sh", "/scripts/start.sh"]
           env:
@@ -60,7 +60,7 @@
                 fieldRef:
                   fieldPath: metadata.name
             - name: MIDSHIPS_KEEPS
-              value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis@0.7.0.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
+              value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis@0.8.0.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
             {{- if .Values.logFiles.enabled }}
             - name: MIDSHIPS_LOG_FILE_BYTES
               value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
@@ -109,9 +109,9 @@
             failureThreshold: 18
             {{- end }}
           resources:
-            {{- include "redis@0.7.0.resources" .Values.server.resources | nindent 12 }}
+            {{- include "redis@0.8.0.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- include "redis@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "redis@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -128,7 +128,7 @@
             - name: configuration
               mountPath: /config/server
               readOnly: true
-            {{- if include "redis@0.7.0.passwordSecret" . }}
+            {{- if include "redis@0.8.0.passwordSecret" . }}
             - name: password
               mountPath: /config/password
               readOnly: true
@@ -147,7 +147,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         {{- if .Values.metrics.enabled }}
-        {{- include "redis@0.7.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
+        {{- include "redis@0.8.0.exporterContainer" (merge (dict "exporterSignsIn" $exporterSignsIn "security" $security) $) | nindent 8 }}
         {{- end }}
         {{- range $.Values.server.pod.sidecars }}
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
@@ -163,12 +163,12 @@
             sizeLimit: 64Mi
         - name: scripts
           configMap:
-            name: {{ include "redis@0.7.0.fullName" . }}-scripts
+            name: {{ include "redis@0.8.0.fullName" . }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "redis@0.7.0.fullName" . }}-configuration
-        {{- include "redis@0.7.0.passwordVolume" (merge (dict "security" $security) $) }}
-        {{- include "redis@0.7.0.usersVolume" (merge (dict "security" $security) $) }}
+            name: {{ include "redis@0.8.0.fullName" . }}-configuration
+        {{- include "redis@0.8.0.passwordVolume" (merge (dict "security" $security) $) }}
+        {{- include "redis@0.8.0.usersVolume" (merge (dict "security" $security) $) }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:
@@ -183,7 +183,7 @@
                 path: tls.key
 
         {{- end }}
-        {{- include "redis@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
+        {{- include "redis@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.persistence.storage.hostPath
                 "mode" $.Values.persistence.storage.mode "size" $.Values.persistence.storage.size) $) }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}
@@ -191,17 +191,17 @@
 {{- end }}
 
 {{/* A digest of it, by which the hook program knows whether an upgrade changes it. */}}
-{{- define "redis@0.7.0.serverTemplateDigest" -}}
-{{- include "redis@0.7.0.serverTemplate" . | sha256sum }}
+{{- define "redis@0.8.0.serverTemplateDigest" -}}
+{{- include "redis@0.8.0.serverTemplate" . | sha256sum }}
 {{- end }}
-{{- $name := printf "%s-server" (include "redis@0.7.0.fullName" .) }}
+{{- $name := printf "%s-server" (include "redis@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "server" "name" (include "redis@0.7.0.fullName" $)) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "server" "name" (include "redis@0.8.0.fullName" $)) $) | nindent 2 }}
 spec:
   selector:
-    midships/cluster: {{ include "redis@0.7.0.fullName" . }}
+    midships/cluster: {{ include "redis@0.8.0.fullName" . }}
     midships/component: server
   ports:
     {{- if not $.Values.tls.enforced }}
@@ -218,13 +218,13 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Operations reach a server that loads its data too.
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "redis@0.7.0.fullName" . }}
+    midships/cluster: {{ include "redis@0.8.0.fullName" . }}
     midships/component: server
   ports:
     {{- if not $.Values.tls.enforced }}
@@ -241,9 +241,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict
-          "annotations" (list (print "midships/template: " (include "redis@0.7.0.serverTemplateDigest" .))) "component" "server"
-          "name" $name "userAnnotations" (include "redis@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict
+          "annotations" (list (print "midships/template: " (include "redis@0.8.0.serverTemplateDigest" .))) "component" "server"
+          "name" $name "userAnnotations" (include "redis@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ ternary 0 1 $.Values.stopped }}
@@ -257,11 +257,11 @@ spec:
   {{- end }}
   selector:
     matchLabels:
-      midships/cluster: {{ include "redis@0.7.0.fullName" . }}
+      midships/cluster: {{ include "redis@0.8.0.fullName" . }}
       midships/component: server
   template:
-{{- include "redis@0.7.0.serverTemplate" . }}
+{{- include "redis@0.8.0.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- include "redis@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
+  {{- include "redis@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
           "className" $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}

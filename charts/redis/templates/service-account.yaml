@@ -1,17 +1,17 @@
-{{- include "redis@0.7.0.prepare" . -}}
+{{- include "redis@0.8.0.prepare" . -}}
 {{/* The account of the server: without a token, since it never calls Kubernetes. */}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "name" (include "redis@0.7.0.fullName" $)
-          "userAnnotations" (include "redis@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "name" (include "redis@0.8.0.fullName" $)
+          "userAnnotations" (include "redis@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
-{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis@0.7.0.fullName" $))) }}
+{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis@0.8.0.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "redis@0.7.0.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name)
-          "userAnnotations" (include "redis@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "redis@0.8.0.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name)
+          "userAnnotations" (include "redis@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -228,6 +228,58 @@ fn what_a_server_announces_follows_from_the_name_of_its_pod() {
 }
 
 #[test]
+fn no_host_name_is_announced_to_peers_that_have_none() {
+    let pod = Pod::new();
+    let list = |name: &str| {
+        format!(
+            "{OWN} 10.0.0.1:6379@16379 myself,master\n{OTHER} 10.0.0.2:6379@16379{name} master\n"
+        )
+    };
+    pod.knows("a\nb\n", "");
+    assert!(!pod.says("may_have_old_peers"), "a new cluster");
+    for (name, are_old) in [("", true), (",,tls-port=0", true), (",b.servers", false)] {
+        pod.answers("b.servers", "cluster nodes", &list(name));
+        assert_eq!(
+            pod.says("may_have_old_peers"),
+            are_old,
+            "an empty volume, {name}"
+        );
+    }
+    write(pod.root.path(), "data/nodes.conf", &list(""));
+    assert!(pod.says("may_have_old_peers"));
+}
+
+#[test]
+fn a_master_admits_clients_only_after_the_server_has_accepted_that() {
+    let program = r#"
+        . scripts/server.sh; . scripts/cluster.sh
+        eval "$(sed -n '/^admit_clients/,/^}/p' scripts/meet.sh)"
+        mkdir -p "$run"; : >"$unconfirmed"; echo 999999 >value; : >calls
+        greet() { :; }; sleep() { :; }
+        ask() {
+          echo >>calls
+          if [ "$(wc -l <calls)" = "$rejected" ]; then echo 'ERR max number of clients reached'
+          elif [ "$2" = set ]; then echo "$4" >value && echo OK
+          else echo "$3" && cat value; fi
+        }
+        admit_clients
+        [ "$(cat value)" = 0 ] && [ ! -e "$unconfirmed" ]"#;
+    for rejected in 1..=3 {
+        assert!(
+            Pod::new().says(&format!("rejected={rejected}{program}")),
+            "{rejected}"
+        );
+    }
+}
+
+#[test]
+fn a_record_is_on_the_disk_before_it_replaces_the_old_one() {
+    let program = r#"mkdir -p data; : >log; sync() { echo "$1" >>log; [ "$1" != data/x.part ] || [ "$(cat data/x)" = old ]; }
+        echo old >data/x; write_record data/x new; [ "$(cat data/x)" = new ] && [ "$(head -n 1 log)" = data/x.part ]"#;
+    assert!(Pod::new().says(program));
+}
+
+#[test]
 fn one_that_has_answered_or_is_where_it_was_is_left_alone() {
     let pod = Pod::new();
     moved(&pod, OTHER, OTHER);

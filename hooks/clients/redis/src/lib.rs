@@ -6,7 +6,7 @@
 //! and [`Slots`] is a set of hash slots.
 //!
 //! Start with [`request`], which lists the supported requests. Slots move key by key in
-//! [`migration`], and atomically in [`slot_migrations`] (Valkey) and [`slot_imports`] (Redis).
+//! [`migration`], and atomically in [`slot_migrations`] (Valkey).
 
 mod batches;
 mod cluster;
@@ -22,7 +22,7 @@ pub mod request;
 pub mod role;
 pub mod site_role;
 pub mod size;
-pub mod slot_imports;
+mod slot_imports;
 pub mod slot_migrations;
 mod slot_sizes;
 pub mod slots;

@@ -11,7 +11,7 @@ use crate::nodes::{ClusterNodes, NodeId};
 use crate::passwords::{self, PasswordHolder, PasswordRotationState};
 use crate::replies::pairs;
 use crate::role::{self, RoleChange};
-use crate::slot_imports::{self, SlotImports};
+use crate::slot_imports;
 use crate::slot_migrations::{self, SlotMigration};
 use crate::slots::{Slot, Slots};
 use crate::{definitions, slot_sizes};
@@ -151,6 +151,10 @@ pub enum Request {
     ChangeRole(RoleChange),
     /// Make a Sentinel stop monitoring the master of this name.
     StopMonitoring(String),
+    /// List the names of the loaded modules.
+    Modules,
+    /// List the indexes of the search module, if it is loaded.
+    SearchIndexes,
 }
 
 /// A server's response to a [`Request`].
@@ -177,12 +181,14 @@ pub enum Answer {
     SlotSizes(Vec<(Slot, u64)>),
     /// The response to [`Request::Users`]: the names of the ACL users.
     Users(BTreeSet<String>),
+    /// The response to [`Request::Modules`] and [`Request::SearchIndexes`].
+    Names(BTreeSet<String>),
     /// The response to [`Request::Libraries`]: the SHA-256 of each library's code, by name.
     Libraries(BTreeMap<String, [u8; 32]>),
     /// The response to every request that changes the server, and to [`Request::Quorum`].
     Done,
     /// The response to [`Request::SlotMigrations`], from Redis 8.4 and later.
-    SlotImports(SlotImports),
+    SlotImports(Vec<SlotMigration>),
     /// The response to [`Request::Users`], from a server that has users from `authentication.users`.
     DeclaredUsers {
         /// The users that the chart manages.
@@ -283,6 +289,8 @@ impl Client {
                 definitions::copy_libraries(&mut self.connect(from).await?, &server, names).await?;
                 Ok(Answer::Done)
             }
+            Request::Modules => modules(&mut server).await.map(Answer::Names),
+            Request::SearchIndexes => search_indexes(&mut server).await.map(Answer::Names),
             Request::ResetReplica => reset_replica(&mut server).await,
             told => {
                 server.send_all(&commands(told)).await?;
@@ -305,6 +313,27 @@ impl Client {
     }
 }
 
+impl Connection {
+    /// Whether the selected database has a key of this type. It scans all keys, and needs version 6.0.
+    ///
+    /// # Errors
+    /// When the server is unreachable or rejects `SCAN`.
+    pub async fn has_key_of_type(&mut self, kind: &str) -> Result<bool, CallError> {
+        let mut cursor = "0".to_owned();
+        loop {
+            let page = self
+                .ask(&["SCAN", &cursor, "COUNT", "2000", "TYPE", kind])
+                .await?;
+            let (next, keys): (String, Vec<Vec<u8>>) =
+                redis::from_redis_value(page).map_err(|_| self.malformed("a page of keys"))?;
+            if !keys.is_empty() || next == "0" {
+                return Ok(!keys.is_empty());
+            }
+            cursor = next;
+        }
+    }
+}
+
 async fn migrations(server: &mut Connection) -> Result<Answer, CallError> {
     let of_valkey = slot_migrations::list(server).await?;
     if of_valkey.is_none()
@@ -313,6 +342,23 @@ async fn migrations(server: &mut Connection) -> Result<Answer, CallError> {
         return Ok(Answer::SlotImports(imports));
     }
     Ok(Answer::SlotMigrations(of_valkey))
+}
+
+/// Reads `INFO`, because `MODULE` is often disabled. Redis 5.0 has no such section.
+async fn modules(server: &mut Connection) -> Result<BTreeSet<String>, CallError> {
+    let text = server.text(&["INFO", "modules"]).await?;
+    let lines = text.lines();
+    let names = lines.filter_map(|line| line.strip_prefix("module:name=")?.split(',').next());
+    Ok(names.map(str::to_owned).collect())
+}
+
+async fn search_indexes(server: &mut Connection) -> Result<BTreeSet<String>, CallError> {
+    match server.ask(&["FT._LIST"]).await {
+        Err(CallError::Refused { refusal, .. }) if refusal.text.contains("unknown command") => {
+            Ok(BTreeSet::new())
+        }
+        names => redis::from_redis_value(names?).map_err(|_| server.malformed("a list of indexes")),
+    }
 }
 
 fn users([declared, others]: [BTreeSet<String>; 2]) -> Answer {
@@ -405,6 +451,8 @@ fn commands(request: &Request) -> Pipeline {
             }
         }
         Request::Nodes
+        | Request::Modules
+        | Request::SearchIndexes
         | Request::Recognize { .. }
         | Request::Cluster
         | Request::Information(_)

@@ -10,7 +10,7 @@ use std::error::Error;
 use std::time::{Duration, Instant};
 
 use midships_client_redis::migration::{LiveProgress, MigrationProgress, carry};
-use midships_client_redis::{CallError, Client, NodeId, Request, Slots, slot_imports};
+use midships_client_redis::{CallError, Client, NodeId, Request, Slots};
 use midships_engine::step::{Direction, Memory, Responses, Step, Unanswered, Verdict};
 use midships_model::redis::persistence::FsyncPolicy;
 use midships_operations_redis::flushing::FsyncPolicies;
@@ -120,7 +120,6 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                         Command::Move(tasks) => {
                             moved.add(&carry(&client, &tasks, GO, &LiveProgress::default()).await?);
                         }
-                        Command::Import(tasks) => slot_imports::run(&client, &tasks, GO).await?,
                         Command::Redis { address, request } => {
                             match client.call(&address, &request).await {
                                 Err(error @ CallError::Refused { .. })

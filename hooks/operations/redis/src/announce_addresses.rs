@@ -91,13 +91,13 @@ impl AnnounceAddresses {
                 if let Some(port) = ports.find(|port| !stays(port)) {
                     return PlanningOutcome::Refused(closed(server, *port));
                 }
-            } else if now != wanted && now != at_pod {
+            } else if now != wanted && now != at_pod && !now.is_nameless() {
                 changes.push((server, now, at_pod));
             }
         }
         planned(
             shards,
-            changes,
+            [changes],
             view,
             "no server announces an address that the upgrade removes",
         )
@@ -111,32 +111,52 @@ impl AnnounceAddresses {
     ) -> Result<PlanningOutcome<RedisStep>, Unanswered> {
         let sets = view.stateful_sets(&self.desired.full_name)?;
         let pods = view.pods(&self.desired.full_name)?;
-        let mut changes = Vec::new();
+        let (mut names, mut changes) = (Vec::new(), Vec::new());
+        // Servers before 7.0 drop every message that has a hostname.
+        let accept_names = (self.desired.servers()).all(|server| {
+            AnnounceSettings::by(server, view).is_ok_and(AnnounceSettings::is_changeable)
+        });
         for shard in &self.desired.shards {
             let name = self.desired.stateful_set(shard.number);
             for (server, wanted) in self.wanted(std::slice::from_ref(shard)) {
                 if is_outdated(server, &name, sets, pods)? {
                     continue;
                 }
-                let now = AnnounceSettings::by(server, view)?.announcement();
+                let mut now = AnnounceSettings::by(server, view)?.announcement();
+                if now.is_nameless() && !wanted.name.is_empty() {
+                    if !accept_names {
+                        continue;
+                    }
+                    // All servers get their names first, because a redirect to a server without one names the host `?`.
+                    let first = AnnouncedAddress {
+                        by_name: false,
+                        ..wanted.clone()
+                    };
+                    names.push((server, std::mem::replace(&mut now, first.clone()), first));
+                }
                 if now != wanted {
                     changes.push((server, now, wanted));
                 }
             }
         }
         let nothing = "all servers announce the configured addresses";
-        Ok(planned(&self.desired.shards, changes, view, nothing))
+        Ok(planned(
+            &self.desired.shards,
+            [names, changes],
+            view,
+            nothing,
+        ))
     }
 }
 
-/// Plans one step for each server whose announced address changes, replicas first.
-fn planned(
+/// Plans one step for each change of an announced address. In each round, replicas are first.
+fn planned<const ROUNDS: usize>(
     shards: &[Shard],
-    mut changes: Vec<(&Server, AnnouncedAddress, AnnouncedAddress)>,
+    mut rounds: [Vec<(&Server, AnnouncedAddress, AnnouncedAddress)>; ROUNDS],
     view: ObservationReader<'_>,
     nothing: &str,
 ) -> PlanningOutcome<RedisStep> {
-    if changes.is_empty() {
+    if rounds.iter().all(Vec::is_empty) {
         return PlanningOutcome::Nothing {
             why: nothing.to_owned(),
         };
@@ -145,15 +165,19 @@ fn planned(
         let nodes = view.nodes(server);
         nodes.is_ok_and(|nodes| nodes.myself.is_master())
     };
-    changes.sort_by_key(|(server, _, _)| is_master(server));
-    let steps = changes
-        .into_iter()
-        .map(|(server, before, after)| RedisStep::AddressAnnounced {
-            shards: shards.to_vec(),
-            server: server.clone(),
-            before,
-            after,
-        });
+    for changes in &mut rounds {
+        changes.sort_by_key(|(server, _, _)| is_master(server));
+    }
+    let steps =
+        rounds
+            .into_iter()
+            .flatten()
+            .map(|(server, before, after)| RedisStep::AddressAnnounced {
+                shards: shards.to_vec(),
+                server: server.clone(),
+                before,
+                after,
+            });
     PlanningOutcome::Steps(steps.collect())
 }
 

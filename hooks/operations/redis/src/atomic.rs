@@ -1,5 +1,5 @@
-//! Atomic slot migration, which is used if every server supports it: Valkey 9.0 or later, or Redis
-//! 8.4 or later (see `imports`).
+//! Atomic slot migration, which is used if every server runs Valkey 9.0 or later. That of Redis
+//! is not safe (see `imports`).
 //!
 //! One command starts a migration, and the masters are then polled until it ends. If the Job is
 //! killed, the migration continues, and the next run finds it.
@@ -10,7 +10,6 @@ use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
 use midships_operations_workloads::verdict::wait_with;
 
 use crate::desired::Shard;
-use crate::imports::{MasterSlotImports, batch_size};
 use crate::query::Observation;
 use crate::view::{ClusterTopology, ObservationReader, ServerClusterView};
 use crate::vocabulary::{Answer, Command, Query};
@@ -30,9 +29,6 @@ pub(crate) struct AtomicSlotMigrations<'a> {
     /// Whether every server supports atomic migration. Replicas must too, because the migration is
     /// replicated to them.
     can: bool,
-    /// The slot imports that Redis masters report. `None` on Valkey, which uses a different
-    /// migration protocol.
-    imports: Option<MasterSlotImports<'a>>,
 }
 
 impl<'a> AtomicSlotMigrations<'a> {
@@ -46,6 +42,10 @@ impl<'a> AtomicSlotMigrations<'a> {
     ) -> Result<Self, Unanswered> {
         let (mut told, mut can) = (Vec::new(), true);
         for one in landscape.servers() {
+            can &= !matches!(
+                view.answer(one.server, Request::SlotMigrations)?,
+                redis::Answer::SlotImports(_)
+            );
             match view.slot_migrations(one.server)? {
                 // Skip replicas, because they only report the same slot imports as their master.
                 Some(migrations) if one.myself().is_master() => told.push((one, migrations)),
@@ -53,11 +53,7 @@ impl<'a> AtomicSlotMigrations<'a> {
                 None => can = false,
             }
         }
-        Ok(Self {
-            told,
-            can,
-            imports: MasterSlotImports::seen(landscape, view),
-        })
+        Ok(Self { told, can })
     }
 
     /// Whether every server supports atomic migration.
@@ -91,9 +87,6 @@ impl<'a> AtomicSlotMigrations<'a> {
         why: String,
         seen: &Observation,
     ) -> Verdict<Command> {
-        if let Some(imports) = &self.imports {
-            return imports.assess(tasks, &why);
-        }
         let (mut commands, mut why) = (Vec::new(), why);
         for task in tasks {
             let (from, to) = (&task.from.id, &task.to.id);
@@ -124,11 +117,7 @@ impl<'a> AtomicSlotMigrations<'a> {
                     task.from.address
                 );
             }
-            let slots = task
-                .slots
-                .iter()
-                .take(batch_size(&before, |stage| stage == Stage::Failed))
-                .collect();
+            let slots = task.slots.iter().take(batch_size(&before)).collect();
             let request = Request::MigrateSlots {
                 slots,
                 to: to.clone(),
@@ -162,9 +151,6 @@ impl<'a> AtomicSlotMigrations<'a> {
 
     /// Waits for the running migrations, and reports how many keys have arrived.
     pub(crate) fn wait(&self, why: &str, seen: &Observation) -> Verdict<Command> {
-        if let Some(imports) = &self.imports {
-            return imports.assess(&[], why);
-        }
         let pace = MigrationProgress::of(self, seen);
         let why = format!(
             "{why}{}",
@@ -179,6 +165,17 @@ impl<'a> AtomicSlotMigrations<'a> {
     }
 }
 
+/// How many slots to migrate at once, given the earlier migrations, newest first. Servers buffer the writes to migrating slots and give
+/// up when the buffer overflows, so the batch shrinks after a failure and then grows again.
+fn batch_size(history: &[&SlotMigration]) -> usize {
+    let slots = |one: &SlotMigration| usize::from(one.slots.len());
+    match history.first() {
+        Some(last) if last.stage == Stage::Failed => (slots(last) / 4).max(1),
+        Some(last) if history.iter().any(|one| one.stage == Stage::Failed) => slots(last) * 2,
+        _ => usize::MAX,
+    }
+}
+
 /// The queries that count the keys of migrating slots at both ends, if a progress report is due.
 pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
     let view = ObservationReader::new(seen);
@@ -186,7 +183,7 @@ pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
         return Vec::new();
     };
     match AtomicSlotMigrations::seen(&landscape, view) {
-        Ok(migrations) if migrations.imports.is_none() && MigrationProgress::is_due(seen) => {
+        Ok(migrations) if migrations.can && MigrationProgress::is_due(seen) => {
             let ends = migrations.under_way();
             ends.map(|(one, migration)| keys(one, migration)).collect()
         }

@@ -7,6 +7,7 @@ use midships_engine::step::{PlanningOutcome, Problem};
 use midships_model::fields::StorageMode;
 use midships_operations_workloads::reset::changed_storage_field;
 
+use crate::compatibility;
 use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
 use crate::planner::{PlanInput, Planner};
@@ -36,11 +37,10 @@ fn observe(job: &PlanInput, seen: &Observation) -> Vec<Query> {
     if job.run == OperationTrigger::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
-    for shard in job.desired.standing(
-        ObservationReader::new(seen)
-            .stateful_sets(cluster)
-            .unwrap_or_default(),
-    ) {
+    let sets = ObservationReader::new(seen).stateful_sets(cluster);
+    let standing = job.desired.standing(sets.unwrap_or_default());
+    queries.extend(scaled_out(job, &standing).flat_map(compatibility::queries));
+    for shard in standing {
         queries.extend(
             shard
                 .servers
@@ -69,11 +69,22 @@ fn plan(job: &PlanInput, seen: &Observation) -> PlanningOutcome<RedisStep> {
             })
         })
     });
+    let indexes = |server| compatibility::broken_indexes(&job.desired, server, true, view).ok()?;
+    let problem = problem.or_else(|| scaled_out(job, &standing).find_map(indexes));
     let problem = problem.or_else(|| sets.iter().find_map(|set| claim_template(job, set)));
     problem.map_or_else(
         || nothing("the data fits the new values"),
         PlanningOutcome::Refused,
     )
+}
+
+/// The servers that would give slots to new shards. Those move only after the apply, when a refusal would come too late.
+fn scaled_out<'a>(job: &PlanInput, standing: &'a [Shard]) -> impl Iterator<Item = &'a Server> {
+    let grows = job.run == OperationTrigger::Before && standing.len() < job.desired.shards.len();
+    standing
+        .iter()
+        .filter(move |_| grows)
+        .flat_map(|shard| &shard.servers)
 }
 
 fn databases(job: &PlanInput, server: &Server, view: ObservationReader<'_>) -> Option<Problem> {

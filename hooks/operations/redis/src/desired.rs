@@ -162,10 +162,11 @@ impl DesiredRelease {
         self
     }
 
-    /// Applies `shards.announceHostnames`, unless other values already decide what the servers announce.
+    /// Applies `shards.allowSearchIndexes`, and `shards.announceHostnames` unless other values already decide what the servers announce.
     #[doc(hidden)]
     #[must_use]
     pub fn redirecting(mut self, redirects: ClientRedirectFields) -> Self {
+        self.requirements.allows_search_indexes = redirects.allow_search_indexes;
         if redirects.announce_hostnames && self.redirects_to_pod_ips() {
             self.outside = ExternalAccess::Balanced;
             self.digest = hash(&format!("{} {:?}", self.digest, self.outside));

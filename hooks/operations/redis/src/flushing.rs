@@ -121,7 +121,6 @@ fn moves_keys(command: &Command) -> bool {
     matches!(
         command,
         Command::Move(_)
-            | Command::Import(_)
             | Command::Redis {
                 request: Request::MigrateSlots { .. },
                 ..

@@ -40,6 +40,14 @@ impl ProductMinorVersion {
         })
     }
 
+    pub(crate) fn is_valkey(self) -> bool {
+        self.is_valkey
+    }
+
+    pub(crate) fn is_redis_before(self, number: (u32, u32)) -> bool {
+        !self.is_valkey && self.number < number
+    }
+
     /// Whether this version can read the RDB and AOF files that the version `writer` wrote. For
     /// versions that the chart does not list, only upgrades are assumed to work.
     pub(crate) fn reads(self, writer: Self) -> bool {

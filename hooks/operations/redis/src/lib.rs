@@ -21,6 +21,7 @@ mod change_role;
 mod check_access;
 mod check_data;
 pub mod cluster_standby;
+mod compatibility;
 pub mod configure_servers;
 mod copy_definitions;
 pub mod create_cluster;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{NodeId, Slot, Slots};
-use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem};
+use midships_engine::step::{Limits, Operation, Phase, PlanningOutcome, Problem, Unanswered};
 
 use crate::departure::{self, ScaleInServers};
 use crate::desired::{DesiredRelease, SHARD_LABEL, Shard};
@@ -18,10 +18,10 @@ use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
 use crate::view::{
     ClusterTopology, ObservationReader, ask_nodes, ask_pods, ask_stateful_sets, describe_failures,
-    without_master,
+    members, without_master,
 };
 use crate::vocabulary::Query;
-use crate::{fitting, layout};
+use crate::{compatibility, fitting, layout};
 
 /// The purpose of a slot migration, which determines whether it runs before or after Helm applies
 /// the manifests.
@@ -70,9 +70,8 @@ impl MigrateSlotsOperation {
         }
     }
 
-    /// Makes the operation do nothing, instead of refusing the upgrade, if the target masters do
-    /// not have enough memory for the keys yet. It runs again after the new memory settings are
-    /// applied.
+    /// Makes the operation do nothing, instead of refusing the upgrade, if the target masters cannot
+    /// take the keys yet. It runs again after the servers have the new settings and version.
     pub(crate) fn deferring(self) -> Self {
         Self {
             may_defer: true,
@@ -152,6 +151,36 @@ impl MigrateSlotsOperation {
             ));
         }
         Ok(departure)
+    }
+
+    /// Why the slots cannot move from `before` to `after`.
+    fn obstacle(
+        &self,
+        shards: &[Shard],
+        before: &[ShardSlots],
+        after: &[ShardSlots],
+        view: ObservationReader<'_>,
+    ) -> Result<Option<Problem>, Unanswered> {
+        if before == after {
+            return Ok(None);
+        }
+        let mut problem = compatibility::mixed(members(shards), view)?;
+        let fills_new_shard = (before.iter().zip(after))
+            .any(|(had, has)| had.slots.is_empty() && !has.slots.is_empty());
+        for server in members(shards) {
+            problem = problem.or(compatibility::broken_indexes(
+                &self.desired,
+                server,
+                fills_new_shard,
+                view,
+            )?);
+        }
+        Ok(problem.or(fitting::overfull(
+            &view.answering(shards),
+            before,
+            after,
+            view,
+        )?))
     }
 
     /// Computes the current and the desired slots of each shard. Returns the final planning result
@@ -318,6 +347,9 @@ impl Operation for MigrateSlotsOperation {
             ..
         }) = self.placement(view)
         {
+            if before != after {
+                wanted.extend(members(&shards).flat_map(compatibility::queries));
+            }
             wanted.extend(fitting::queries(
                 &view.answering(&shards),
                 &before,
@@ -346,10 +378,12 @@ impl Operation for MigrateSlotsOperation {
             Ok(placement) => placement,
             Err(planning) => return planning,
         };
-        match fitting::overfull(&view.answering(&shards), &before, &after, view) {
+        match self.obstacle(&shards, &before, &after, view) {
             Ok(None) => {}
             Ok(Some(_)) if self.may_defer => {
-                return nothing("slots are rebalanced after the memory settings are applied");
+                return nothing(
+                    "slots are rebalanced after the servers have the new settings and version",
+                );
             }
             Ok(Some(problem)) => return PlanningOutcome::Refused(problem),
             Err(unanswered) => return wait_for_cluster(&describe_failures(&[unanswered])),

@@ -96,6 +96,8 @@ pub fn operations(desired: &DesiredRelease, phase: Phase) -> Vec<BoxedOperation>
         ),
         when(is_cluster, RestartNodes::new(own(), phase)),
         when(!is_cluster, RestartServers::new(own(), phase)),
+        // Hostnames are announced only after the last server before 7.0 has restarted.
+        when(is_after && is_cluster, AnnounceAddresses::new(own(), phase)),
         when(
             is_after && is_cluster,
             place(MigrationPurpose::RebalanceSlots),

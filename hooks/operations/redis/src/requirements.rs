@@ -11,6 +11,7 @@ use midships_model::zones::Zones;
 
 /// The requirements that a release's values place on its servers. A missing value is not checked.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[allow(clippy::struct_excessive_bools, reason = "they vary independently")]
 pub struct ServerRequirements {
     /// The number of databases, from `tuning.databases` in the Helm values.
     pub databases: Option<u32>,
@@ -33,6 +34,10 @@ pub struct ServerRequirements {
     /// Whether `shards.discardLostSlots` allows giving up the keys of slots that have no surviving
     /// copy.
     pub discards_lost_slots: bool,
+    /// Whether `shards.allowSearchIndexes` lets slots move although that breaks search indexes.
+    pub allows_search_indexes: bool,
+    /// Whether `allowUnsafeStreams` permits an upgrade to a version with the stream bug.
+    pub allows_unsafe_streams: bool,
     /// The `replication` values, which make the release a primary or a standby of another site.
     pub replication: Replication,
     /// The `takeover` values, if the release is to replace a Redis master that midships does not

@@ -287,7 +287,7 @@ impl<'a> ObservationReader<'a> {
     ) -> Result<Option<&'a [SlotMigration]>, Unanswered> {
         match self.answer(server, Request::SlotMigrations)? {
             redis::Answer::SlotMigrations(migrations) => Ok(migrations.as_deref()),
-            redis::Answer::SlotImports(imports) => Ok(Some(&imports.migrations)),
+            redis::Answer::SlotImports(imports) => Ok(Some(imports)),
             _ => Err(another(server)),
         }
     }

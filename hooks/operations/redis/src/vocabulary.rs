@@ -28,8 +28,6 @@ pub enum Command {
     Change(Box<Change>),
     /// Migrate slots key by key, running the tasks concurrently for a short, bounded time.
     Move(Vec<SlotMigrationTask>),
-    /// Migrate slots atomically on Redis 8.4 and later, starting as many of the tasks as a short time allows.
-    Import(Vec<SlotMigrationTask>),
 }
 
 impl Command {

@@ -127,6 +127,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/server.yaml",
     ),
     read_by_the_hook: &[
+        "allowUnsafeStreams",
         "persistence.storage.onScaleIn",
         "takeover.authentication.username",
     ],

@@ -53,7 +53,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "parts/service-component", "parts/service-ports",
         "templates/nodes.yaml",
     ),
-    read_by_the_hook: &[],
+    read_by_the_hook: &["allowUnsafeStreams", "shards.allowSearchIndexes"],
     facts,
     workloads,
     rule_tables: || json!({}),

@@ -63,7 +63,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
         "templates/haproxy.yaml",
         "templates/nodes.yaml",
     ),
-    read_by_the_hook: &["takeover.authentication.username"],
+    read_by_the_hook: &["allowUnsafeStreams", "takeover.authentication.username"],
     facts,
     workloads,
     rule_tables: || json!({}),

@@ -755,7 +755,8 @@ fn described(schema: &Value) -> String {
 }
 
 fn shown(value: &Value) -> String {
-    let text = value.to_string();
+    // Mask first, because a password is no longer recognized once its URL is cut off.
+    let text = crate::Masker::default().value("", value).to_string();
     if text.chars().count() > 60 {
         let start: String = text.chars().take(57).collect();
         return format!("{start}…");

@@ -137,6 +137,11 @@ impl<'a> ValidationTarget<'a> {
         let own = changes(self.described(), old, new).into_iter();
         let own = own.filter(|change| self.completion.is_only_for_manifests(&change.path));
         assessment.changes.extend(own);
+        for change in &mut assessment.changes {
+            let mut masker = crate::Masker::default();
+            change.old = masker.value(&change.path, &change.old);
+            change.new = masker.value(&change.path, &change.new);
+        }
         assessment
     }
 

@@ -200,7 +200,7 @@ fn what_a_server_has_known_is_as_old_as_its_data() {
     let pod = Pod::new();
     let known = |keeps: &str| {
         let program = format!(
-            "MIDSHIPS_KEEPS={keeps}; . scripts/server.sh; . scripts/server-of-set.sh; known_until"
+            "MIDSHIPS_KEEPS={keeps}; . scripts/server.sh; . scripts/aof.sh; . scripts/server-of-set.sh; known_until"
         );
         let output = pod.run(&["sh"], "s0", 0, &program);
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
@@ -215,4 +215,15 @@ fn what_a_server_has_known_is_as_old_as_its_data() {
     pod.has("data/midships-history", "9999999999\n");
     let written: u64 = known("snapshots").parse().unwrap();
     assert!(written < 9_999_999_999 && written > 1_000_000_000);
+    // After a power loss, the record can be empty. The manifest is only as new as the last rewrite.
+    pod.has("data/midships-history", "");
+    pod.has("data/appendonlydir/appendonly.aof.manifest", "x");
+    pod.has("data/appendonlydir/appendonly.aof.2.incr.aof", "x");
+    pod.run(
+        &["sh"],
+        "s0",
+        0,
+        "cd data/appendonlydir; touch -d @700 *.manifest; touch -d @900 *.aof",
+    );
+    assert_eq!(known("append-only"), "900");
 }

@@ -23,6 +23,12 @@ pub struct ManifestValues {
     /// The top-level fields that stop and start the release.
     #[serde(flatten)]
     pub stop: ReleaseStopFields,
+    /// The confirmation of a Redis upgrade despite streams.
+    #[serde(flatten)]
+    pub streams: crate::redis::version::StreamBugField,
+    /// The confirmation that the clients of a transferred topic may use the target.
+    #[serde(flatten)]
+    pub clients: crate::rocketmq_topic_transfer::ClientAccessField,
     /// The RocketMQ users that `accessControl.users` declares.
     #[serde(default)]
     pub access_control: DeclaredUsers,

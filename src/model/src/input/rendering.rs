@@ -249,7 +249,13 @@ mod tests {
     fn each_field_has_the_path_and_default_that_the_templates_store() {
         let charts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../charts");
         let mut stored = Vec::new();
-        for chart in ["rabbitmq", "redis", "redis-cluster", "rocketmq"] {
+        for chart in [
+            "rabbitmq",
+            "redis",
+            "redis-cluster",
+            "rocketmq",
+            "rocketmq-topic-transfer",
+        ] {
             let text = std::fs::read_to_string(format!("{charts}/{chart}/fields.json")).unwrap();
             let file: Value = serde_json::from_str(&text).unwrap();
             for field in file["manifest"].as_array().unwrap() {

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::CHART;
 use super::authentication::SharedUserFields;
 use super::server::InPlaceResizeFields;
-use super::version::Version;
+use super::version::{StreamBugField, Version};
 use crate::backup::continuous::ContinuousBackupFields;
 use crate::backup::rules::with_destination;
 use crate::definition::{ChartDefinition, ProductFacts, ServerDefinition, server_extensions};
@@ -88,6 +88,7 @@ pub(crate) fn family_extensions(first: ValuesExtensions, pods: &[&str]) -> Value
     first
         .add::<ServerChartTopLevelFields>(&[""])
         .add::<LogFilesTopLevelField>(&[""])
+        .add::<StreamBugField>(&[""])
         .add::<SharedUserFields>(&["authentication"])
         .add::<ContinuousBackupFields>(&["backup"])
         .add::<ConnectionSecretUserField>(&["connectionSecret"])

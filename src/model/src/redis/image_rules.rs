@@ -85,6 +85,67 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
     }
 }
 
+/// Newer servers write files that backups and restores cannot read, and Redis 8.12 does not start as a Cluster with this configuration.
+pub(crate) const fn image_is_supported<V: ServerValues>() -> Rule<V> {
+    Rule {
+        id: "image-is-supported",
+        allowed: "a tag of Redis up to 8.10, or of Valkey up to 9.1",
+        hint: "choose a supported version, and clear server.image.tag",
+        check: |subject| {
+            let groups = subject.values.groups();
+            let tag = &groups.server.image.tag;
+            let same_product = Version::SUPPORTED
+                .iter()
+                .filter(|it| it.is_valkey() == groups.version.is_valkey());
+            let mut numbers = tag
+                .trim_start_matches('v')
+                .split(['.', '-', '_', '@'])
+                .map(str::parse::<u32>);
+            let is_newer = match (numbers.next(), numbers.next()) {
+                // Higher numbers are private tags, such as dates.
+                (Some(Ok(major @ ..20)), Some(Ok(minor)))
+                    if tag
+                        .trim_start_matches('v')
+                        .starts_with(&format!("{major}.")) =>
+                {
+                    same_product.map(|it| it.number()).max() < Some((major, minor))
+                }
+                _ => false,
+            };
+            because(
+                one_if(is_newer, "server.image.tag", tag.clone()),
+                &["version"],
+            )
+        },
+        template: r#"{{- $numbers := regexSplit "[._@-]" (trimPrefix "v" .Values.server.image.tag) 3 }}
+{{- if regexMatch "^v?1?[0-9]\\.[0-9]+([._@-]|$)" .Values.server.image.tag }}
+{{- if gt (add (mul (atoi (index $numbers 0)) 1000) (min (atoi (index $numbers 1)) 999)) (ternary 8010 9001 (hasPrefix "Redis" .Values.version)) }}
+server.image.tag|{{ .Values.server.image.tag }}
+{{- end }}
+{{- end }}"#,
+        sections: &[""],
+        examples: const {
+            &[
+                accepted(r#"{"version":"Redis 8.10","server":{"image":{"tag":"8.10.5-alpine"}}}"#),
+                accepted(r#"{"version":"Valkey 9.1","server":{"image":{"tag":"9.1"}}}"#),
+                accepted(r#"{"server":{"image":{"tag":"2027.1"}}}"#),
+                refused(
+                    r#"{"version":"Redis 8.10","server":{"image":{"tag":"8.12"}}}"#,
+                    &["server.image.tag"],
+                ),
+                refused(
+                    r#"{"version":"Redis 8.10","server":{"image":{"tag":"v10.0.1"}}}"#,
+                    &["server.image.tag"],
+                ),
+                refused(
+                    r#"{"version":"Valkey 9.1","server":{"image":{"tag":"9.2-alpine"}}}"#,
+                    &["server.image.tag"],
+                ),
+            ]
+        },
+    }
+}
+
 /// Whether an image tag names a minor version other than `version`, or floats across minor versions, as `latest` does. Returns false for a
 /// tag that does not follow the official naming scheme.
 pub(super) fn contradicts(tag: &str, version: Version) -> bool {

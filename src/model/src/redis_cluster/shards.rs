@@ -86,6 +86,11 @@ pub struct ClientRedirectFields {
     #[schemars(title = "Announce host names")]
     #[schemars(extend("x-title-zh" = "公布主机名", "x-help-zh" = "将客户端重定向到每个节点各自的 Service 名称（重启后不变），而不是 Pod IP。所有客户端都能解析集群 DNS 名称时建议开启。7.0 之前，或启用 TLS、负载均衡器、NodePort 时不起作用。", "x-level" = "basic", "x-mutability" = "online", "x-since" = "0.7.0"))]
     pub announce_hostnames: bool,
+    /// Move slots although search indexes exist. New shards lack the indexes until you create them again, and before Redis 8.4,
+    /// searches return duplicates afterwards. When false, such a change is refused.
+    #[schemars(title = "Move slots despite search indexes")]
+    #[schemars(extend("x-title-zh" = "存在搜索索引时仍迁移槽", "x-help-zh" = "即使存在搜索索引也迁移槽。新分片在重新创建索引之前没有索引；Redis 8.4 之前，迁移后的搜索结果会重复。关闭时，此类变更会被拒绝。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    pub allow_search_indexes: bool,
 }
 
 /// The former name of [`ClientRedirectFields`].

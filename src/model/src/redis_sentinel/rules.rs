@@ -289,6 +289,7 @@ pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::mounted_volumes_exist(),
     rules_of_servers::mounts_are_not_owned(),
     rules_of_servers::network_clients_select(),
+    crate::redis::image_rules::image_is_supported(),
     shared_rules::text_is_printable(),
     rule!(alerts::NEED_METRICS),
     rule!(alerts::NEED_RECENT_SAMPLES),

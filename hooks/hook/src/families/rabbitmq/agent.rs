@@ -30,10 +30,11 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::credentials::{self, ADMIN_PASSWORD, COOKIE, HOOK_PASSWORD, cookie_digest};
 use super::nodes::{self, READ_TIMEOUT};
-use super::volume::{self, SharedVolumes};
+use super::volume::SharedVolumes;
 use crate::input::namespace;
 use crate::kubernetes::connection::runtime;
 use crate::output::clock::Clock;
+use crate::output::durable;
 use crate::output::exit::Exit;
 use crate::output::{listening, log};
 
@@ -264,7 +265,7 @@ impl Agent {
         if is_locked_out {
             let mut user = json!({"name": INTERNAL_USER, "tags": ["administrator"]});
             passwords::set(&mut user, &secret(HOOK_PASSWORD)?);
-            volume::replace(
+            durable::replace(
                 Path::new(ACCESS_FILE),
                 &json!({"users": [user]}).to_string(),
             )?;

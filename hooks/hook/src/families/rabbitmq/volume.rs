@@ -3,9 +3,9 @@
 //! The server's start script runs the server while `start` exists, and keeps `running` until the server has stopped.
 
 use std::fs::{self, File, Permissions};
-use std::io::{self, Write as _};
+use std::io;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use midships_client_rabbitmq::INTERNAL_USER;
 use midships_engine::journal::hexadecimal;
@@ -14,6 +14,8 @@ use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::{ExposeSecret, SecretString};
 
 use super::credentials;
+
+use crate::output::durable::replace;
 
 const RECORD: &str = "midships-agent.json";
 const COOKIE: &str = ".erlang.cookie";
@@ -25,18 +27,6 @@ const DATABASE: &str = "mnesia";
 pub struct SharedVolumes {
     pub data: PathBuf,
     pub run: PathBuf,
-}
-
-/// Replaces a file atomically and durably. Only its owner can read it.
-pub fn replace(path: &Path, text: &str) -> io::Result<()> {
-    let temporary = path.with_extension("new");
-    let mut file = File::create(&temporary)?;
-    file.set_permissions(Permissions::from_mode(0o600))?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(temporary, path)?;
-    path.parent()
-        .map_or(Ok(()), |directory| File::open(directory)?.sync_all())
 }
 
 impl SharedVolumes {

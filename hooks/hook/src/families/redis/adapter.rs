@@ -158,21 +158,6 @@ impl RedisAdapter {
         }
     }
 
-    /// Starts atomic slot migrations, and follows them for a short time.
-    async fn import(&self, tasks: &[Task]) -> Result<(), CommandFault> {
-        match tokio::time::timeout(TIMEOUT, client::slot_imports::run(&self.client, tasks, GO))
-            .await
-        {
-            Ok(Err(error)) => Err(CommandFault::Unanswered(Unanswered {
-                object: "slots".to_owned(),
-                why: error.to_string(),
-            })),
-            // A timeout is not a failure. The slot imports continue on the servers, where the next
-            // observation finds them.
-            Ok(Ok(())) | Err(_) => Ok(()),
-        }
-    }
-
     /// Migrates slots key by key, for the duration of one command.
     async fn migrate_slots(&self, tasks: &[Task]) -> Result<(), CommandFault> {
         let (tally, begun) = (LiveProgress::default(), Instant::now());
@@ -313,7 +298,6 @@ impl RedisAdapter {
             Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
             Command::Change(change) => kubernetes.change(change).await,
             Command::Move(tasks) => self.migrate_slots(tasks).await,
-            Command::Import(tasks) => self.import(tasks).await,
             Command::Redis { address, request } => match self
                 .client_for(address)
                 .map_err(CommandFault::Declined)?

@@ -97,13 +97,15 @@ impl FamilyCommand for RedisCommand {
 }
 
 pub fn desired(file: &DesiredFile) -> Result<Desired, Error> {
-    Ok(match file.chart() {
+    let mut desired = match file.chart() {
         redis::CHART => Desired::of_single(&file.typed()?, file.revision),
         redis_cluster::CHART => Desired::of(&file.typed()?, file.revision)
             .redirecting(file.rendering.values.shards)
             .at_site(&file.rendering.values.replication),
         _ => Desired::of_watched(&file.typed()?, file.revision),
-    })
+    };
+    desired.requirements.allows_unsafe_streams = file.rendering.values.streams.allow_unsafe_streams;
+    Ok(desired)
 }
 
 #[cfg(test)]

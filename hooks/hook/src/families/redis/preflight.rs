@@ -1,33 +1,91 @@
 //! Pre-upgrade checks of the new values against the running servers and a standby's primary.
 
-use midships_client_redis::{Client, Information};
+use midships_client_redis::{CallError, Client, Connection, Information};
 use midships_engine::step::Problem;
 use midships_model::redis::replication::Role;
-use midships_operations_redis::Desired;
+use midships_model::redis::version::Version;
+use midships_operations_redis::{Desired, Server};
 
-/// Refuses values that would silently lose writes or indexes. The operations report servers that do not respond.
+use crate::output::log;
+
+/// Refuses values that would silently lose writes or streams. The operations report servers that do not respond.
 pub async fn refusal(
     client: &Client,
     desired: &Desired,
     disabled_commands: &[String],
 ) -> Option<Problem> {
+    if desired.version.has_stream_bug() && !desired.requirements.allows_unsafe_streams {
+        for shard in &desired.shards {
+            if let Some(why) = streams(client, &shard.servers).await {
+                return Some(Problem::new(
+                    "version",
+                    format!(
+                        "{why}. After XDEL and XTRIM, {} can write files that it cannot load again (redis/redis#15808)",
+                        desired.version.name()
+                    ),
+                    "choose Redis 8.6 or earlier, or set allowUnsafeStreams to true",
+                ));
+            }
+        }
+    }
     let replication = &desired.requirements.replication;
     if replication.role == Role::Standby && !replication.primary_host.is_empty() {
         let primary = format!("{}:{}", replication.primary_host, replication.primary_port);
         return rejected_writes(client, &primary, disabled_commands).await;
     }
-    for server in &desired
-        .shards
-        .first()
-        .filter(|_| desired.is_cluster())?
-        .servers
-    {
-        if let Some(problem) = missing_indexes(client, &server.address, desired.shards.len()).await
+    None
+}
+
+/// Describes why a group of servers may have streams, unless it already runs a version with the bug. One complete search is enough.
+async fn streams(client: &Client, servers: &[Server]) -> Option<String> {
+    let mut doubt = None;
+    for server in servers {
+        let Ok(mut connection) = client.connect(&server.address).await else {
+            continue;
+        };
+        let Ok(report) = connection
+            .text(&["INFO"])
+            .await
+            .as_deref()
+            .map(Information::of)
+        else {
+            continue;
+        };
+        let runs = report.text("redis_version").unwrap_or_default();
+        if Version::SUPPORTED
+            .iter()
+            .any(|it| it.has_stream_bug() && runs.starts_with(&format!("{}.", it.tag())))
         {
-            return Some(problem);
+            continue;
+        }
+        log::note(&format!("searching pod {} for streams", server.pod));
+        match has_stream(&mut connection, &report).await {
+            Ok(false) if report.text("master_link_status") == Some("down") => {}
+            Ok(has) => return has.then(|| format!("pod {} has streams", server.pod)),
+            Err(error) => {
+                doubt = Some(format!(
+                    "pod {} cannot be searched for streams ({error})",
+                    server.pod
+                ));
+            }
         }
     }
-    None
+    doubt
+}
+
+async fn has_stream(server: &mut Connection, report: &Information) -> Result<bool, CallError> {
+    let databases = report
+        .all()
+        .filter_map(|(name, _)| name.strip_prefix("db")?.parse::<u32>().ok());
+    for database in databases {
+        if database > 0 {
+            server.ask(&["SELECT", &database.to_string()]).await?;
+        }
+        if server.has_key_of_type("stream").await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Refuses to disable commands on a standby that its primary replicates. A replica skips a disabled
@@ -53,49 +111,4 @@ async fn rejected_writes(client: &Client, primary: &str, disabled: &[String]) ->
             "disable the same commands at the primary first, or remove them here",
         )
     })
-}
-
-/// Refuses a scale-out of a cluster with search indexes before Redis 8.4. Those versions migrate
-/// slots key by key, which creates no indexes on a new shard.
-async fn missing_indexes(client: &Client, address: &str, shards: usize) -> Option<Problem> {
-    let mut server = client.connect(address).await.ok()?;
-    let indexes = server.ask(&["FT._LIST"]).await.ok()?.as_sequence()?.len();
-    let text = server.text(&["INFO", "server"]).await.ok()?
-        + &server.text(&["CLUSTER", "INFO"]).await.ok()?;
-    index_refusal(&Information::of(&text), indexes, shards)
-}
-
-fn index_refusal(server: &Information, indexes: usize, shards: usize) -> Option<Problem> {
-    let version = server
-        .text("redis_version")
-        .filter(|_| server.text("valkey_version").is_none())?;
-    let is_key_by_key = version.split('.').flat_map(str::parse::<u32>).lt([8, 4]);
-    (is_key_by_key && indexes > 0 && shards > server.value("cluster_size")?).then(|| Problem::new(
-        "shards.count",
-        format!("on Redis {version}, new shards would lack the cluster's {indexes} search indexes, and FT.SEARCH would fail"),
-        "upgrade to Redis 8.4 or later first, or drop the indexes and create them again after the scale-out",
-    ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_key_by_key_scale_out_with_indexes_is_refused() {
-        for (version, indexes, shards, is_refused) in [
-            ("8.2.3", 1, 4, true),
-            ("8.2.3", 0, 4, false),
-            ("8.2.3", 1, 3, false),
-            ("8.4.0", 1, 4, false),
-            ("8.10.1", 1, 4, false),
-        ] {
-            let server = Information::of(&format!("redis_version:{version}\ncluster_size:3"));
-            assert_eq!(
-                index_refusal(&server, indexes, shards).is_some(),
-                is_refused,
-                "{version}"
-            );
-        }
-    }
 }

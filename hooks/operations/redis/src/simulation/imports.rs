@@ -1,11 +1,9 @@
-//! Simulates Redis 8.4's `CLUSTER MIGRATION` by wrapping the simulated cluster, which itself models
-//! only Valkey's atomic slot migration.
+//! Slot moves between Redis servers that differ, or that have `CLUSTER MIGRATION`. It wraps the simulated cluster, whose own atomic
+//! migration is Valkey's.
 
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::migration::SlotMigrationTask;
-use midships_client_redis::slot_imports::SlotImports;
-use midships_client_redis::{Request, Stage};
+use midships_client_redis::{Information, Request, Stage};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{SharedState, SimulatedWorld, Simulation, locked};
@@ -16,11 +14,13 @@ use super::*;
 use crate::place_slots::{MigrateSlotsOperation, MigrationPurpose};
 use crate::vocabulary::{Answer, Command, Query};
 
-/// A cluster in which a failed migration stays active until it is canceled.
-#[derive(Clone)]
-struct ImportingCluster(SimulatedCluster);
+/// Changes the response of the server at an address.
+type Edit = fn(&str, &Request, &mut redis::Answer);
 
-impl ImportingCluster {
+#[derive(Clone)]
+struct RedisCluster(SimulatedCluster, Edit);
+
+impl RedisCluster {
     fn active(&mut self) -> impl Iterator<Item = &mut SlotMigration> {
         let all = self
             .0
@@ -28,82 +28,36 @@ impl ImportingCluster {
             .values_mut()
             .flat_map(|one| one.given.iter_mut().flatten());
         all.map(|(one, _)| one)
-            .filter(|one| matches!(one.stage, Stage::UnderWay | Stage::Failed))
-    }
-
-    fn is_busy(&mut self, task: &SlotMigrationTask) -> bool {
-        self.active().any(|one| {
-            one.from
-                .iter()
-                .chain(&one.to)
-                .any(|id| *id == task.from.id || *id == task.to.id)
-        })
+            .filter(|one| one.stage == Stage::UnderWay)
     }
 }
 
-impl Simulation for ImportingCluster {
+impl Simulation for RedisCluster {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;
 
     fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
-        let answer = self.0.ask(now, query)?;
-        let (Query::Redis { address, .. }, Answer::Redis(redis::Answer::SlotMigrations(Some(all)))) =
-            (query, &answer)
-        else {
-            return Ok(answer);
-        };
-        let mut imports = SlotImports {
-            migrations: all.clone(),
-            retries: 0,
-        };
-        for one in &mut imports.migrations {
-            if one.stage == Stage::Failed && one.to.as_ref() == Some(&self.0.servers[address].id) {
-                (one.stage, imports.retries) = (Stage::UnderWay, 3);
+        let mut answer = self.0.ask(now, query)?;
+        if let (Query::Redis { address, request }, Answer::Redis(answer)) = (query, &mut answer) {
+            if let redis::Answer::SlotMigrations(Some(all)) = answer {
+                *answer = redis::Answer::SlotImports(all.clone());
             }
+            self.1(address, request, answer);
         }
-        Ok(Answer::Redis(redis::Answer::SlotImports(imports)))
+        Ok(answer)
     }
 
     fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
-            Command::Import(tasks) => {
-                assert!(
-                    !tasks.iter().any(|task| self.is_busy(task)),
-                    "a master is busy"
-                );
-                for task in tasks {
-                    if !self.is_busy(task) {
-                        let request = Request::MigrateSlots {
-                            slots: task.slots.clone(),
-                            to: task.to.id.clone(),
-                        };
-                        self.0
-                            .perform(now, &Command::redis(&task.from.address, request))?;
-                    }
-                }
-            }
             Command::Redis {
                 request: Request::CancelImport(name),
                 ..
             } => {
                 self.active().find(|one| one.name == *name).unwrap().stage = Stage::Cancelled;
+                Ok(())
             }
-            other => self.0.perform(now, other)?,
-        }
-        Ok(())
-    }
-
-    fn requests(&self, command: &Command) -> usize {
-        match command {
-            Command::Import(tasks) => tasks.len(),
-            _ => 1,
-        }
-    }
-
-    fn perform_partly(&mut self, now: Moment, command: &Command, requests: usize) {
-        if let Command::Import(tasks) = command {
-            drop(self.perform(now, &Command::Import(tasks[..requests].to_vec())));
+            other => self.0.perform(now, other),
         }
     }
 
@@ -120,51 +74,120 @@ impl Simulation for ImportingCluster {
     }
 }
 
-/// Scales from two shards to three.
-fn rebalance(
-    prepare: impl Fn(SimulatedCluster) -> SimulatedCluster,
-) -> (Outcome, SimulatedCluster) {
-    let start = prepare(SimulatedCluster::standing(&desired(3, 0)).with_owners(&desired(2, 0)));
-    let ground = Arc::new(Mutex::new(SharedState::new(ImportingCluster(start))));
-    let operation = MigrateSlotsOperation::new(
-        desired(3, 0),
-        MigrationPurpose::RebalanceSlots,
-        Phase::After,
-    );
-    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "job"), &operation, "job").unwrap();
-    let mut end = locked(&ground).simulation.clone();
+fn two_of_three() -> SimulatedCluster {
+    SimulatedCluster::standing(&desired(3, 1))
+        .with_owners(&desired(2, 1))
+        .with_slot_migrations(0)
+}
+
+fn run(
+    start: SimulatedCluster,
+    operation: &MigrateSlotsOperation,
+    edit: Edit,
+) -> (Outcome, RedisCluster) {
+    let ground = Arc::new(Mutex::new(SharedState::new(RedisCluster(start, edit))));
+    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "job"), operation, "job").unwrap();
+    let end = locked(&ground).simulation.clone();
     end.invariant().unwrap();
-    assert_eq!(end.active().count(), 0, "an import was left running");
-    (outcome, end.0)
+    (outcome, end)
+}
+
+fn rebalance(wanted: DesiredRelease) -> MigrateSlotsOperation {
+    MigrateSlotsOperation::new(wanted, MigrationPurpose::RebalanceSlots, Phase::After)
+}
+
+fn drain() -> MigrateSlotsOperation {
+    MigrateSlotsOperation::new(desired(2, 1), MigrationPurpose::DrainShards, Phase::Before)
 }
 
 #[test]
-fn a_failing_import_is_retried_with_fewer_slots() {
-    // Without a failure, each of the two source masters needs one import. After a failure, the
-    // first source needs three more: for a quarter of its slots, for half, and for the rest.
-    for (failures, imports) in [(0, 2), (1, 5)] {
-        let (outcome, end) = rebalance(|cluster| cluster.with_slot_migrations(failures));
-        assert_eq!(outcome, Outcome::Done { changed: true });
-        assert_eq!((end.migrated, end.goes), (imports, 0));
+fn redis_moves_slots_key_by_key_and_cancels_an_import() {
+    let slots = Slots::all().iter().take(9).collect::<Slots>();
+    let importing = two_of_three().with_migrating(
+        "shop-redis-cluster-shard-0-0",
+        "shop-redis-cluster-shard-2-0",
+        &slots,
+    );
+    let (outcome, end) = run(importing, &rebalance(desired(3, 1)), |_, _, _| {});
+    assert_eq!(outcome, Outcome::Done { changed: true });
+    let all = end
+        .0
+        .servers
+        .values()
+        .flat_map(|one| one.given.iter().flatten());
+    assert_eq!(
+        all.map(|(one, _)| one.stage).collect::<Vec<_>>(),
+        [Stage::Cancelled]
+    );
+}
+
+#[test]
+fn no_slot_moves_while_any_server_has_another_version_or_module() {
+    let edits: [Edit; 3] = [
+        |address, request, answer| {
+            if address.contains("shard-2-0") && *request == Request::Information("server") {
+                *answer = redis::Answer::Information(Information::of("redis_version:8.8.0"));
+            }
+        },
+        |address, request, answer| {
+            if address.contains("shard-0-1") && *request == Request::Information("server") {
+                *answer = redis::Answer::Information(Information::of("redis_version:6.2.0"));
+            }
+        },
+        |address, request, answer| {
+            if address.contains("shard-2-") && *request == Request::Modules {
+                *answer = redis::Answer::Names(["ReJSON".to_owned()].into());
+            }
+        },
+    ];
+    for edit in edits {
+        let standing = SimulatedCluster::standing(&desired(3, 1));
+        for (start, operation) in [
+            (standing, drain()),
+            (two_of_three(), rebalance(desired(3, 1))),
+        ] {
+            let (outcome, end) = run(start, &operation, edit);
+            assert!(
+                matches!(&outcome, Outcome::Refused(it) if it.why.contains("cannot move")),
+                "{outcome}"
+            );
+            assert_eq!(end.0.goes, 0);
+        }
+        let (outcome, _) = run(two_of_three(), &rebalance(desired(3, 1)).deferring(), edit);
+        assert_eq!(outcome, Outcome::Done { changed: false });
     }
 }
 
 #[test]
-fn an_import_that_never_succeeds_is_canceled_and_reported() {
-    let (outcome, _) = rebalance(|cluster| cluster.with_slot_migrations(u32::MAX));
-    assert!(
-        outcome.to_string().contains("Ran out of memory"),
-        "{outcome}"
-    );
-}
-
-#[test]
-fn one_older_server_means_key_by_key_migration() {
-    let older = "shop-redis-cluster-shard-1-0";
-    let (outcome, end) =
-        rebalance(|cluster| cluster.with_slot_migrations(0).with_former_version(older));
-    assert_eq!(
-        (outcome, end.migrated),
-        (Outcome::Done { changed: true }, 0)
-    );
+fn search_indexes_stop_the_moves_that_break_them_unless_that_is_confirmed() {
+    fn indexed(version: &str, request: &Request, answer: &mut redis::Answer) {
+        match request {
+            Request::SearchIndexes => {
+                *answer = redis::Answer::Names(["products".to_owned()].into());
+            }
+            Request::Information("server") => {
+                *answer = redis::Answer::Information(Information::of(version));
+            }
+            _ => {}
+        }
+    }
+    let old: Edit = |_, request, answer| indexed("redis_version:8.2.3", request, answer);
+    let new: Edit = |_, request, answer| indexed("redis_version:8.4.0", request, answer);
+    let mut confirmed = desired(3, 1);
+    confirmed.requirements.allows_search_indexes = true;
+    let standing = || SimulatedCluster::standing(&desired(3, 1));
+    for (start, operation, edit, is_refused) in [
+        (standing(), drain(), old, true),
+        (standing(), drain(), new, false),
+        (two_of_three(), rebalance(desired(3, 1)), old, true),
+        (two_of_three(), rebalance(desired(3, 1)), new, true),
+        (two_of_three(), rebalance(confirmed), old, false),
+    ] {
+        let (outcome, _) = run(start, &operation, edit);
+        assert_eq!(
+            matches!(outcome, Outcome::Refused(_)),
+            is_refused,
+            "{outcome}"
+        );
+    }
 }

@@ -421,6 +421,7 @@ impl SimulatedServer {
                 let known = |name: &String| Some((name.clone(), self.settings.get(name)?.clone()));
                 redis::Answer::Configuration(names.iter().filter_map(known).collect())
             }
+            Request::Modules | Request::SearchIndexes => redis::Answer::Names(BTreeSet::new()),
             Request::Information("server") => {
                 redis::Answer::Information(Information::of("redis_version:7.0.15\r\n"))
             }

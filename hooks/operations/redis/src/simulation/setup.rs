@@ -190,6 +190,13 @@ impl SimulatedCluster {
         self
     }
 
+    /// Makes a setting unknown to one server.
+    #[must_use]
+    pub fn without_setting_on(mut self, pod: &str, name: &str) -> Self {
+        self.change(pod, |one| drop(one.settings.remove(name)));
+        self
+    }
+
     /// Makes a setting unknown to all servers.
     #[must_use]
     pub fn without_setting(mut self, name: &str) -> Self {

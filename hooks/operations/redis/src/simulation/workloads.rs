@@ -107,8 +107,13 @@ impl SimulatedCluster {
             let is_there = |(shard, place)| {
                 now == self.desired.announcement_at_pod(&one.server)
                     || now == self.desired.announcement(shard, place, &one.server)
+                    || (!now.by_name
+                        && now.name == self.desired.announcement(shard, place, &one.server).name
+                        && now.ports.is_empty())
             };
-            announced.is_changeable() && !self.place(&one.server).is_none_or(is_there)
+            announced.is_changeable()
+                && !now.is_nameless()
+                && !self.place(&one.server).is_none_or(is_there)
         });
         if let Some(one) = lost {
             let breach = format!("{} announces what is not there", one.server.pod);

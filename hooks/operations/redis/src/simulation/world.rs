@@ -80,7 +80,7 @@ impl Simulation for SimulatedCluster {
                 self.make_room(room);
                 return Ok(());
             }
-            Command::Change(_) | Command::Import(_) => {
+            Command::Change(_) => {
                 self.breach.get_or_insert(format!("unexpected {command:?}"));
                 return Ok(());
             }

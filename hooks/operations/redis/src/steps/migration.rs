@@ -7,7 +7,6 @@ use midships_operations_workloads::verdict::act;
 use super::condition::{Assessment, StepBehavior};
 use crate::desired::Shard;
 use crate::flushing::{self, FsyncPolicies};
-use crate::imports::MasterSlotImports;
 use crate::query::Observation;
 use crate::shard_slots::ShardSlots;
 use crate::view::{
@@ -16,7 +15,7 @@ use crate::view::{
 };
 use crate::vocabulary::{Command, Query};
 use crate::waits::patient;
-use crate::{atomic, moving};
+use crate::{atomic, imports, moving};
 
 /// The time limit of a whole migration. `MOVES` limits its number of batches.
 const MOVING_SECONDS: u64 = 24 * 3_600;
@@ -99,9 +98,7 @@ impl StepBehavior for MigrateSlotsStep<'_> {
         let view = ObservationReader::new(seen);
         let restored = self.flushing.map(|one| one.taken_back(self.shards, seen));
         let mut commands = restored.unwrap_or_default();
-        if let Some(imports) = MasterSlotImports::seen(&view.answering(self.shards), view) {
-            commands.extend(imports.cancellations());
-        }
+        commands.extend(imports::cancellations(&view.answering(self.shards), view));
         commands
     }
 }
@@ -109,6 +106,13 @@ impl StepBehavior for MigrateSlotsStep<'_> {
 impl MigrateSlotsStep<'_> {
     fn evaluate(&self, undoing: bool, seen: &Observation) -> Verdict<Command> {
         let view = ObservationReader::new(seen);
+        let commands = imports::cancellations(&view.answering(self.shards), view);
+        if !commands.is_empty() {
+            return act(
+                commands,
+                "canceling slot imports, which can lose keys on this version",
+            );
+        }
         let commands = moving::reopened(&view.answering(self.shards));
         if !commands.is_empty() {
             let why = "restoring ASK redirects after a failover during slot migration";

@@ -11,6 +11,7 @@ use super::condition::{Assessment, StepBehavior};
 use crate::desired::Server;
 use crate::query::Observation;
 use crate::spelling;
+use crate::standby::CUTOVER_FENCE;
 use crate::view::{ObservationReader, ask_configuration, describe_failures};
 use crate::vocabulary::{Command, Query};
 
@@ -37,17 +38,30 @@ pub(crate) fn differing<'a>(
     server: &Server,
     settings: &'a BTreeMap<String, String>,
     found: &'a BTreeMap<String, String>,
-) -> Result<Vec<(&'a str, &'a str, &'a str)>, Problem> {
+) -> Result<Vec<(&'a str, String, &'a str)>, Problem> {
     let mut differing = Vec::new();
     for (name, wanted) in settings {
         let Some(has) = found.get(name) else {
             return Err(unknown(&server.pod, name));
         };
-        if !spelling::is_same(name, wanted, has) {
-            differing.push((name.as_str(), wanted.as_str(), has.as_str()));
+        let wanted = with_fence(name, wanted, has);
+        if !spelling::is_same(name, &wanted, has) {
+            differing.push((name.as_str(), wanted, has.as_str()));
         }
     }
     Ok(differing)
+}
+
+/// The wanted value of a setting, with the fence that a takeover has added to the value that the server `has`.
+fn with_fence(name: &str, wanted: &str, has: &str) -> String {
+    match (name, wanted.parse::<u64>(), has.parse::<u64>()) {
+        ("min-replicas-to-write", Ok(wanted), Ok(has))
+            if (CUTOVER_FENCE..CUTOVER_FENCE + 10_000).contains(&has) =>
+        {
+            (wanted + CUTOVER_FENCE).to_string()
+        }
+        _ => wanted.to_owned(),
+    }
 }
 
 /// The refusal for a setting that a server does not support.
@@ -112,7 +126,7 @@ impl StepBehavior for ConfigureServersStep<'_> {
                 }
                 let request = Request::Configure {
                     name: name.to_owned(),
-                    value: spelling::told(name, wanted),
+                    value: spelling::told(name, &wanted),
                 };
                 commands.push(Command::redis(&server.address, request));
             }

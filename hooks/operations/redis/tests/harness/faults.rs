@@ -322,6 +322,8 @@ fn name(request: &Request) -> &'static str {
         Request::ChangeRole(_) => "change role",
         Request::StopMonitoring(_) => "stop monitoring",
         Request::Libraries => "libraries",
+        Request::Modules => "modules",
+        Request::SearchIndexes => "search indexes",
         Request::SlotSizes(_) => "slot sizes",
         Request::CopyUsers { .. } => "copy users",
         Request::CopyLibraries { .. } => "copy libraries",
@@ -563,8 +565,7 @@ impl RunnerIo for Refusing<'_> {
                 })
             }
             Command::Move(tasks) => self.moves(tasks),
-            Command::Import(_)
-            | Command::Restart(_)
+            Command::Restart(_)
             | Command::GrowClaim(_)
             | Command::MakeRoom(_)
             | Command::Change(_) => None,

@@ -45,6 +45,62 @@ fn settings_and_volumes_change_outside_of_a_cluster_too() {
 }
 
 #[test]
+fn an_upgrade_keeps_the_fence_of_a_takeover() {
+    let mut wanted = watched(1);
+    wanted
+        .settings
+        .insert("min-replicas-to-write".to_owned(), "1".to_owned());
+    for (before, after) in [("900001", "900001"), ("900000", "900001"), ("2", "1")] {
+        let start =
+            SimulatedCluster::standing(&wanted).with_setting("min-replicas-to-write", before);
+        let (_, told, cluster) = run_desired(start, &wanted, Phase::After);
+        for server in wanted.servers() {
+            assert_eq!(
+                cluster.setting_of(&server.pod, "min-replicas-to-write"),
+                Some(after),
+                "{told:#?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn hostnames_are_announced_only_once_every_server_accepts_them() {
+    const NAME: &str = "cluster-announce-hostname";
+    let mut wanted = desired(2, 1);
+    wanted.outside = ExternalAccess::Balanced;
+    let nameless = SimulatedCluster::standing(&wanted)
+        .with_setting(NAME, "")
+        .with_setting("cluster-preferred-endpoint-type", "ip");
+    let is_named = |cluster: &SimulatedCluster, pod: &str| {
+        cluster
+            .setting_of(pod, NAME)
+            .is_some_and(|name| !name.is_empty())
+    };
+    let mixed = nameless
+        .clone()
+        .without_setting_on(&wanted.shards[1].servers[0].pod, NAME);
+    for phase in [Phase::Before, Phase::After] {
+        let (_, told, cluster) = run_desired(mixed.clone(), &wanted, phase);
+        assert!(
+            !wanted
+                .servers()
+                .any(|server| is_named(&cluster, &server.pod)),
+            "{told:#?}"
+        );
+    }
+    let (outcome, told, cluster) = run_desired(nameless, &wanted, Phase::After);
+    assert_eq!(outcome, Outcome::Done { changed: true }, "{told:#?}");
+    for server in wanted.servers() {
+        assert!(is_named(&cluster, &server.pod));
+        assert_eq!(
+            cluster.setting_of(&server.pod, "cluster-preferred-endpoint-type"),
+            Some("hostname")
+        );
+    }
+}
+
+#[test]
 fn an_aof_that_was_turned_off_by_hand_is_turned_on_again() {
     let wanted = single();
     let start = SimulatedCluster::standing(&wanted).with_setting("appendonly", "no");

@@ -158,6 +158,7 @@ kinds! {
     VersionUnmaintained, "version-unmaintained", Notice,   Other,   "The version is not maintained",        "该版本已不再维护";
     NoFailover,          "no-failover",          Notice,   Other,   "There is no automatic failover",       "没有自动故障转移";
     NoBackup,            "no-backup",            Notice,   Other,   "There is no backup",                   "没有备份";
+    MixedPatchVersions,  "mixed-patch-versions", Notice,   Other,   "Servers run different patch versions", "服务器的补丁版本不一致";
     PodIpRedirects,      "pod-ip-redirects",     Notice,   Other,   "Clients are redirected to pod IPs",    "客户端被重定向到 Pod IP";
     QueuesUnreplicated,  "queues-unreplicated",  Notice,   Other,   "Durable queues have only one copy",    "持久化队列只有一份拷贝";
 }

@@ -1,6 +1,6 @@
 //! Findings from the servers and Sentinels of a Redis release.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
 use midships_actions::stop_risk::StopRisk;
@@ -84,6 +84,26 @@ pub(super) fn is_standby(seen: &ReleaseSnapshot) -> bool {
     seen.values().replication().role().is(Role::Standby) || cluster_standby::is_standby(seen)
 }
 
+/// Nodes cache different images under one minor tag. Some patches of 8.8 and 8.10 cannot read the files of later ones (redis/redis#16109).
+fn patch_versions(topology: &Topology, found: &mut Diagnosis) {
+    let versions: BTreeSet<_> = topology
+        .servers
+        .iter()
+        .filter_map(|it| it.version.as_deref())
+        .collect();
+    let series: BTreeSet<_> = versions
+        .iter()
+        .map(|it| it.rsplit_once('.').map(|(series, _)| series))
+        .collect();
+    if versions.len() > 1 && series.len() == 1 {
+        found.add(
+            FindingKind::MixedPatchVersions,
+            format!("the servers run {}", Vec::from_iter(versions).join(", ")),
+            Remedy::advise("Set server.image.tag to the newest of them, so that every node runs the same version."),
+        );
+    }
+}
+
 pub(super) fn examine(seen: &ReleaseSnapshot, reports: &ServerReports, found: &mut Diagnosis) {
     for (pod, inspection) in &reports.servers {
         match inspection {
@@ -95,6 +115,7 @@ pub(super) fn examine(seen: &ReleaseSnapshot, reports: &ServerReports, found: &m
             Err(error) => unresponsive(seen, pod, error, found),
         }
     }
+    patch_versions(&reports.topology, found);
     let servers = reports
         .servers
         .iter()

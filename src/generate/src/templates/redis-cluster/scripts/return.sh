@@ -18,17 +18,20 @@ replicated_master() {
   fi
 }
 
-# Sets $alive_at and $last_role from the history, and $data_time to when the data on this volume was current. A volume without a history,
-# as from an older chart, counts as current.
+# Sets $alive_at and $last_role from the history, and $data_time to when the data on this volume was current. Without a history, only the
+# last write is known.
 read_history() {
   alive_at='' last_role=''
   [ "$MIDSHIPS_KEEPS" != nothing ] || rm -f "$history"
   read -r alive_at last_role 2>/dev/null <"$history" || true
-  case "$alive_at" in '' | *[!0-9]*) alive_at="$(date +%s)" last_role='' ;; esac
+  case "$alive_at" in '' | *[!0-9]*) alive_at="$(last_write)" last_role='' ;; esac
+  alive_at="${alive_at:-$(date +%s)}"
   data_time="$alive_at"
   if [ "$MIDSHIPS_KEEPS" != append-only ]; then
     saved_at="$(stat -c %Y "$snapshot" 2>/dev/null || echo 10)"
     [ "$saved_at" -ge "$alive_at" ] || data_time="$saved_at"
+    # A replica that waits for its master saves its old data when it stops. At the next start, that would look new.
+    [ "$last_role" != replica ] || write_record "$history" "$data_time replica" || true
   fi
 }
 

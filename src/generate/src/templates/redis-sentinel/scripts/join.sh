@@ -75,17 +75,20 @@ is_settled() {
   fi
 }
 
-serve_reads() {
-  value="$(sed -n -E 's/^(replica|slave)-serve-stale-data "?([a-z]*)"?$/\2/p' "$settings/redis.conf" | tail -n 1)"
-  ask config set replica-serve-stale-data "${value:-yes}" >/dev/null
+configure() {
+  [ "$(ask config set "$1" "$2")" = OK ]
 }
 
-# Lets the server take part: as the configuration says.
+serve_reads() {
+  value="$(sed -n -E 's/^(replica|slave)-serve-stale-data "?([a-z]*)"?$/\2/p' "$settings/redis.conf" | tail -n 1)"
+  configure replica-serve-stale-data "${value:-yes}"
+}
+
+# Lets the server take part, as the configuration says. It fails while the server rejects commands, as at its client limit.
 open() {
-  serve_reads
-  ask config set cluster-announce-port 0 >/dev/null
-  ask config set replica-priority "$(sed -n 's/^replica-priority \([0-9]*\)$/\1/p' "$settings/redis.conf")" >/dev/null
-  ask config set min-replicas-to-write "$(min_replicas)" >/dev/null
+  serve_reads && configure cluster-announce-port 0 &&
+    configure replica-priority "$(sed -n 's/^replica-priority \([0-9]*\)$/\1/p' "$settings/redis.conf")" &&
+    configure min-replicas-to-write "$(min_replicas)"
 }
 
 stop_waiting
@@ -100,7 +103,7 @@ while true; do
   greet
   look
   if ask config get replica-announce-ip | grep -q -x -F 127.0.0.1; then
-    serve_reads
+    serve_reads || continue
     echo 'this server is now a standby'
     exit 0
   fi
@@ -108,7 +111,7 @@ while true; do
   role="$(printf '%s\n' "$state" | sed -n 's/^role:\([a-z]*\)$/\1/p')"
   if is_settled; then
     stop_waiting
-    open
+    open || { sleep 0.2 && continue; }
     echo "joined with role ${role:-unknown}"
     exit 0
   fi

@@ -32,7 +32,7 @@ fi
 # An older chart has started this Sentinel since it last recorded the master, so that time is too early.
 # shellcheck disable=SC3013
 [ ! "$places" -nt "$master_seen" ] || { [ -e "$master_seen.kept" ] && [ ! "$places" -nt "$master_seen.kept" ]; } || rm -f "$master_seen"
-echo "$MIDSHIPS_DOMAIN" >/data/midships-domain.part && mv /data/midships-domain.part /data/midships-domain
+write_record /data/midships-domain "$MIDSHIPS_DOMAIN" || true
 if [ -s "$configuration" ]; then
   # `read` drops a last line that was cut off.
   while IFS= read -r line; do printf '%s\n' "$line"; done <"$configuration" |
@@ -54,6 +54,7 @@ for pod in $(servers); do
     echo "$pod $place" >>"$places.part"
   fi
 done
+flush "$places.part"
 mv "$places.part" "$places"
 touch "$master_seen.kept" || true
 
@@ -100,7 +101,9 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
   fi
   grep -E "^sentinel current-epoch " "$remembered" || true
 } >>"$configuration.part"
+flush "$configuration.part"
 mv "$configuration.part" "$configuration"
+flush /data
 
 # Sentinels before 6.2 say aloud with which password they were told to ask servers.
 spoken="$run/spoken"

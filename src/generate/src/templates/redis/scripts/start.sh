@@ -135,8 +135,8 @@ rm -f "$refreshed" "$unconfirmed"
 <% if isSentinel %>
 # Before the data are touched, since their age counts where nothing was recorded.
 known="$(known_until)"
-# An empty server creates files at once. After another restart, their age would make it the server with the newest data.
-[ "$known" != 0 ] || echo 0 >"$history" || true
+# A server that waits still writes files, such as a snapshot when it stops. At the next start, their time would make old data look new.
+write_record "$history" "$known" || true
 <% endif %>
 prepare_data
 if grep -q '^tls-port ' "$configuration"; then

@@ -1,3 +1,3 @@
-{{- include "redis-restore@0.7.0.prepare" . -}}
+{{- include "redis-restore@0.8.0.prepare" . -}}
 {{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
-{{- include "redis-restore@0.7.0.registerName" . }}
+{{- include "redis-restore@0.8.0.registerName" . }}
