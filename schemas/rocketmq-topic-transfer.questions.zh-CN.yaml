@@ -69,6 +69,11 @@ questions:
     description: "所有对象（不含 Pod）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: clientsHaveAccess
+    label: "客户端可访问目标端"
+    description: "确认该主题的客户端持有目标端接受的密钥。关闭时，若目标端强制访问控制且无法复制用户，迁移会被拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "boolean"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。更改随升级生效，不重启任何 Pod。"

@@ -2,10 +2,10 @@
 questions:
   - variable: brokers.image.tag
     label: "Broker version"
-    description: "The proxy and metrics need version 5. Avoid 5.5.0, with which consumers can miss messages. Before you choose 5.5.1, check that its image exists."
+    description: "The proxy and metrics need version 5. Avoid 5.5.0, with which consumers can miss messages."
     group: "Basic"
     type: "enum"
-    options: ["4.9.7", "5.4.0", "5.5.1", "5.5.0"]
+    options: ["4.9.7", "5.4.0", "5.5.0"]
   - variable: brokers.groups
     label: "Broker groups"
     description: "Each group has one master. More groups add throughput."

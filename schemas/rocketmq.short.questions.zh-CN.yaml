@@ -2,10 +2,10 @@
 questions:
   - variable: brokers.image.tag
     label: "Broker 版本"
-    description: "Proxy 和监控指标需要 5.x 版本。请勿选择 5.5.0，该版本可能导致消费者漏收消息。选择 5.5.1 之前，请先确认其镜像存在。"
+    description: "Proxy 和监控指标需要 5.x 版本。请勿选择 5.5.0，该版本可能导致消费者漏收消息。"
     group: "基本"
     type: "enum"
-    options: ["4.9.7", "5.4.0", "5.5.1", "5.5.0"]
+    options: ["4.9.7", "5.4.0", "5.5.0"]
   - variable: brokers.groups
     label: "Broker 组数"
     description: "每组有一个主节点。组数越多，吞吐量越高。"

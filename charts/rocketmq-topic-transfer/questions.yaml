@@ -69,6 +69,11 @@ questions:
     description: "Annotations for all objects except pods. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: clientsHaveAccess
+    label: "Clients have access to the target"
+    description: "Confirm that the topic's clients have keys that the target accepts. When false, the transfer is refused if the target enforces access control and the users cannot be copied to it. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "boolean"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Changes apply without a restart."

@@ -123,7 +123,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.7.0"
+    tag: "0.8.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.
@@ -215,6 +215,10 @@ networkPolicy:
     apiServerCidrs: []
     # Additional egress rules for all pods, in Kubernetes format, such as for backup storage or another site.
     extraRules: []
+
+# Confirm that the topic's clients have keys that the target accepts. When false, the transfer is refused if
+# the target enforces access control and the users cannot be copied to it. Allowed: true, false.
+clientsHaveAccess: false
 
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

@@ -1,5 +1,5 @@
 {{/* Binds the Role $.role to the ServiceAccount of the same name. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.bindOwnRole" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.bindOwnRole" -}}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -3,55 +3,55 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.required" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.required" -}}
 {{- if not (or $.Values.topic $.Values.topics) }}
 topic|no value
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.sides-are-named" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.sides-are-named" -}}
 {{- if not (or $.field.release $.field.cluster) }}
 {{ $.section }}.release|no value
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.name-servers-are-found" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.name-servers-are-found" -}}
 {{- if not (or $.Values.source.release $.Values.nameServers.addresses) }}
 nameServers.addresses|no address
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.sides-differ" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.sides-differ" -}}
 {{- if and (or $.Values.source.release $.Values.source.cluster) (eq (toRawJson $.Values.source) (toRawJson $.Values.target)) }}
 target.release|{{ $.Values.target.release }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.deadline-covers-estimate" -}}
-{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer@0.7.0.estimateSeconds" $ | int)) }}
-hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer@0.7.0.estimateSeconds" $ | int) }}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.deadline-covers-estimate" -}}
+{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer@0.8.0.estimateSeconds" $ | int)) }}
+hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer@0.8.0.estimateSeconds" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.hook.resources }}
-{{- if gt (include "rocketmq-topic-transfer@0.7.0.mebibytes" $resources.requests.memory | int) (include "rocketmq-topic-transfer@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "rocketmq-topic-transfer@0.8.0.mebibytes" $resources.requests.memory | int) (include "rocketmq-topic-transfer@0.8.0.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "rocketmq-topic-transfer@0.7.0.quantity" $request | float64) (include "rocketmq-topic-transfer@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "rocketmq-topic-transfer@0.8.0.quantity" $request | float64) (include "rocketmq-topic-transfer@0.8.0.quantity" $limit | float64)) }}
 hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "rocketmq-topic-transfer@0.7.0.thousandths" $resources.requests.cpu | int) (include "rocketmq-topic-transfer@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "rocketmq-topic-transfer@0.8.0.thousandths" $resources.requests.cpu | int) (include "rocketmq-topic-transfer@0.8.0.thousandths" $resources.limits.cpu | int) }}
 hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -59,7 +59,7 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -67,18 +67,18 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.names-fit" -}}
-{{- if gt (len (include "rocketmq-topic-transfer@0.7.0.fullName" $)) 63 }}
-Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer@0.7.0.fullName" $) (len (include "rocketmq-topic-transfer@0.7.0.fullName" $)) }}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.names-fit" -}}
+{{- if gt (len (include "rocketmq-topic-transfer@0.8.0.fullName" $)) 63 }}
+Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer@0.8.0.fullName" $) (len (include "rocketmq-topic-transfer@0.8.0.fullName" $)) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq-topic-transfer@0.7.0.rule.text-is-printable" -}}
-{{- include "rocketmq-topic-transfer@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "rocketmq-topic-transfer@0.8.0.rule.text-is-printable" -}}
+{{- include "rocketmq-topic-transfer@0.8.0.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.violations" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -86,7 +86,7 @@ Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "rocketmq-topic-transfer@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "rocketmq-topic-transfer@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -104,21 +104,21 @@ Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.valueAt" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.unmet" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "rocketmq-topic-transfer@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "rocketmq-topic-transfer@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.unprintable" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -129,28 +129,28 @@ Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "rocketmq-topic-transfer@0.7.0.unprintable" (list $path $key) }}
-{{- include "rocketmq-topic-transfer@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "rocketmq-topic-transfer@0.8.0.unprintable" (list $path $key) }}
+{{- include "rocketmq-topic-transfer@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "rocketmq-topic-transfer@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "rocketmq-topic-transfer@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "rocketmq-topic-transfer@0.7.0.refuse" -}}
+{{- define "rocketmq-topic-transfer@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "rocketmq-topic-transfer@0.7.0.unmet" (list $ .when)))
-      (has (include "rocketmq-topic-transfer@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "rocketmq-topic-transfer@0.8.0.unmet" (list $ .when)))
+      (has (include "rocketmq-topic-transfer@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "rocketmq-topic-transfer@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "rocketmq-topic-transfer@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "rocketmq-topic-transfer@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "rocketmq-topic-transfer@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -164,7 +164,7 @@ Release.Name|{{ printf "%v with %v characters" (include "rocketmq-topic-transfer
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "rocketmq-topic-transfer@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "rocketmq-topic-transfer@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}

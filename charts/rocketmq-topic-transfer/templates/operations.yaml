@@ -1,22 +1,22 @@
-{{- include "rocketmq-topic-transfer@0.7.0.prepare" . -}}
+{{- include "rocketmq-topic-transfer@0.8.0.prepare" . -}}
 {{/* What the hook program writes to: the journal, and who may act. */}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq-topic-transfer@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq-topic-transfer@0.7.0.fullName" $) "-journal")) $) | nindent 2 }}
+  {{- include "rocketmq-topic-transfer@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq-topic-transfer@0.8.0.fullName" $) "-journal")) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq-topic-transfer@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq-topic-transfer@0.7.0.fullName" $) "-operations")) $) | nindent 2 }}
+  {{- include "rocketmq-topic-transfer@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq-topic-transfer@0.8.0.fullName" $) "-operations")) $) | nindent 2 }}
 {{- /* After a failed sync, Argo CD shows this pod's termination message in the Application's status. For a Job it shows only the exit code. */}}
 {{- if not .midships.isLive }}
-{{- $name := include "rocketmq-topic-transfer@0.7.0.fullName" . }}
+{{- $name := include "rocketmq-topic-transfer@0.8.0.fullName" . }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rocketmq-topic-transfer@0.7.0.metadata" (merge (dict
+  {{- include "rocketmq-topic-transfer@0.8.0.metadata" (merge (dict
           "annotations" (list "argocd.argoproj.io/hook: SyncFail"
             "argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed" "helm.sh/hook: test"
             "helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded") "component" "hook" "name" (print $name "-failure"))
@@ -26,7 +26,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq-topic-transfer@0.7.0.metadata" (merge (dict
+  {{- include "rocketmq-topic-transfer@0.8.0.metadata" (merge (dict
           "annotations" (list "argocd.argoproj.io/hook: SyncFail"
             "argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed" "helm.sh/hook: test"
             "helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded") "component" "hook" "name" (print $name "-failure"))
@@ -39,12 +39,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq-topic-transfer@0.7.0.metadata" (merge (dict
+  {{- include "rocketmq-topic-transfer@0.8.0.metadata" (merge (dict
           "annotations" (list "argocd.argoproj.io/hook: SyncFail"
             "argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed" "helm.sh/hook: test"
             "helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded") "component" "hook" "name" (print $name "-failure"))
         $) | nindent 2 }}
-{{ include "rocketmq-topic-transfer@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-failure")) $) }}
+{{ include "rocketmq-topic-transfer@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-failure")) $) }}
 ---
 apiVersion: v1
 kind: Pod
@@ -54,14 +54,14 @@ metadata:
   labels:
     {{- /* The same labels as the Jobs' pods, so that the same network policies apply. */}}
     {{- $own := dict "midships/component" "hook" }}
-    {{- merge $own .Values.hook.labels (include "rocketmq-topic-transfer@0.7.0.labels" . | fromYaml) | toYaml | nindent 4 }}
+    {{- merge $own .Values.hook.labels (include "rocketmq-topic-transfer@0.8.0.labels" . | fromYaml) | toYaml | nindent 4 }}
   annotations:
     argocd.argoproj.io/hook: SyncFail
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with include "rocketmq-topic-transfer@0.7.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
-    {{- with include "rocketmq-topic-transfer@0.7.0.jobAnnotations" (dict "root" . "annotations" (merge (dict) .Values.hook.annotations .Values.commonAnnotations)) }}
+    {{- with include "rocketmq-topic-transfer@0.8.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "rocketmq-topic-transfer@0.8.0.jobAnnotations" (dict "root" . "annotations" (merge (dict) .Values.hook.annotations .Values.commonAnnotations)) }}
     {{- . | nindent 4 }}
     {{- end }}
 spec:
@@ -70,7 +70,7 @@ spec:
   {{- range splitList " " "transfer" }}
   {{- $jobs = append $jobs (print $name "-" . | trunc 63 | trimSuffix "-") }}
   {{- end }}
-  {{- include "rocketmq-topic-transfer@0.7.0.hookPod" (merge (dict "account" (print $name "-failure")
+  {{- include "rocketmq-topic-transfer@0.8.0.hookPod" (merge (dict "account" (print $name "-failure")
           "args" (print "report-failure, --namespace, " (quote .Release.Namespace) ", " (join ", " $jobs)) "hasToken" true) $) |
       nindent 2 }}
 {{- end }}

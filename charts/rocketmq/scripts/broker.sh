@@ -155,10 +155,13 @@ mkdir -p /data/store/commitlog
 # The steps above may have waited for days.
 pause_retention
 touch /data/queues-checked || true
+# The marks that this start has left or removed must outlast whatever the broker writes.
+sync /data /data/store 2>/dev/null || true
 record_version "$broker_version" "$configuration" &
 if rewrites_tables "$broker_version"; then
   watch_tables &
 else
   rm -rf "$copies"
 fi
+[ -z "${MIDSHIPS_GROUP_HOSTS:-}" ] || hook_tables watch &
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

@@ -132,6 +132,7 @@ load_replacement() {
     printf '1\n0\n0-0\n' >/data/replacement/epochFileCheckpoint
   fi
   : >/data/reindex
+  sync
   rm -rf /data/store /data/new-replica
   mv /data/replacement /data/store
 }

@@ -16,7 +16,7 @@ note_last_run() {
   alive_at="$(grep -s -x '[1-9][0-9]*' /data/last-run || true)"
   [ -z "$alive_at" ] || ! [ /data/last-run -nt /data/store/lock ] || return 0
   alive_at="$(date -r "$(last_heartbeat)" +%s 2>/dev/null || date +%s)"
-  echo "$alive_at" 2>/dev/null >/data/last-run || true
+  write_record /data/last-run "$alive_at" || true
 }
 
 # Prints when the last message was stored, by its master's clock. A broker reports unknown settings like any other.
@@ -66,13 +66,21 @@ noted() {
     { read -r noted_at time && [ $((now - noted_at)) -le "$3" ] && echo "$time"; } || true
 }
 
+# Whether $in_sync lists the host $1, or does not list brokers by name. Any other broker lacks what an in-sync one has.
+may_be_in_sync() {
+  case "$in_sync" in
+    *"\"$1:"*) ;;
+    *"\"$MIDSHIPS_HOST:"*) return 1 ;;
+  esac
+}
+
 # The same as survey_replicas, for one of several brokers that the controllers list as in sync. The first to register is elected, so none
 # can start in order to respond to the others. Each leaves its time with the name servers instead.
 survey_candidates() {
   await_leader "$MIDSHIPS_BROKER"
-  echo "$elections" | grep -o '"inSyncReplicas":[^]]*' | grep '},{' |
-    grep -q "\"brokerId\":$(cut -d '#' -f 3 /data/store/brokerIdentity)[,}]" || return 0
-  notes='' now="$(date +%s)"
+  in_sync="$(echo "$elections" | grep -o '"inSyncReplicas":[^]]*' || true)"
+  echo "$in_sync" | grep '},{' | grep -q "\"brokerId\":$(cut -d '#' -f 3 /data/store/brokerIdentity)[,}]" || return 0
+  notes='' now="$(date +%s)" unnoted="$(echo "$in_sync" | grep -o '},{' | grep -c .)"
   for server in $(tr ';' ' ' </config/brokers/name-servers); do
     listed="$(ask "$server" 219 "$board" 2>/dev/null | tr -cd ' -~' | tr '{' , | tr , '\n')"
     # A name server rewrites its whole table at each change, so a note is renewed only once a minute.
@@ -82,14 +90,17 @@ survey_candidates() {
   done
   for peer in $(grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST"); do
     peer_pod="${peer%%.*}-0" peer_time="$(noted "$notes" "${peer%:*}" 120)"
+    [ -z "$peer_time" ] || unnoted=$((unnoted - 1))
     # A peer no longer renews its note while it starts.
     if [ "${peer_time:-0}" -gt $((alive_at + margin)) ] || echo "$were_newer" | grep -q -w -F "$peer_pod"; then
       newer="$newer $peer_pod"
-    elif [ -z "$peer_time" ] && { ! is_leaderless || [ -z "$(log_end "$peer")" ]; }; then
+    elif [ -z "$peer_time" ] && may_be_in_sync "${peer%:*}" && { ! is_leaderless || [ -z "$(log_end "$peer")" ]; }; then
       # A master that runs soon drops this broker from the in-sync set.
       absent="$absent $peer_pod"
     fi
   done
+  # Only in-sync brokers leave notes, so this also holds if they register other addresses than their names.
+  [ "$unnoted" -gt 0 ] || absent=
 }
 
 # Waits for as long as a peer has, or may have, newer data than this volume. A store that the hook has restored has no lock, or an empty one.

@@ -3,14 +3,22 @@
 
 # The hook records the node of each pod's HostPath data. On any other node, the server would start empty.
 require_data_node() {
-  for entry in ${MIDSHIPS_DATA_NODES:-}; do
-    if [ "${entry%%=*}" = "$MIDSHIPS_POD_NAME" ] && [ "${entry#*=}" != "$MIDSHIPS_NODE" ]; then
-      echo "refusing to start on node $MIDSHIPS_NODE: the HostPath data of $MIDSHIPS_POD_NAME is on node ${entry#*=}." \
+  for data_node in ${MIDSHIPS_DATA_NODES:-}; do
+    if [ "${data_node%%=*}" = "$MIDSHIPS_POD_NAME" ] && [ "${data_node#*=}" != "$MIDSHIPS_NODE" ]; then
+      echo "refusing to start on node $MIDSHIPS_NODE: the HostPath data of $MIDSHIPS_POD_NAME is on node ${data_node#*=}." \
         "Run helm upgrade, without a required node affinity in $1.pod.affinity, to move the pod back." \
         "If that node is gone for good, add it to $1.storage.lostNodes to start empty." >&2
       exit 1
     fi
   done
+}
+
+# Replaces the file $1 with the line $2. Without the first sync, a power loss can leave the file empty.
+write_record() {
+  echo "$2" 2>/dev/null >"$1.new" || return 1
+  sync "$1.new" 2>/dev/null || true
+  mv "$1.new" "$1"
+  sync "${1%/*}" 2>/dev/null || true
 }
 
 # Exits if the volume was copied from another namespace.
@@ -28,7 +36,7 @@ require_own_volume() {
 # A server must also start on a full volume.
 record_namespace() {
   if [ "$(cat /data/midships-namespace 2>/dev/null)" != "$(cat /scripts/namespace 2>/dev/null)" ]; then
-    cat /scripts/namespace >/data/midships-namespace || true
+    write_record /data/midships-namespace "$(cat /scripts/namespace)" || true
   fi
 }
 
@@ -135,5 +143,5 @@ record_version() {
     sleep 1
   done
   rm -f /data/reindex
-  echo "$1" >"$version_record.new" && mv "$version_record.new" "$version_record"
+  write_record "$version_record" "$1"
 }

@@ -9,7 +9,8 @@ config=/data/store/config
 # It is inside config, so that every copy of a broker's metadata includes it.
 copies="$config/midships-whole"
 tables='topics.json subscriptionGroup.json'
-entry='"\(topic\|group\)Name":'
+# Sourced scripts share their variables, so an assignment elsewhere must fail.
+readonly table_entry='"\(topic\|group\)Name":'
 
 # Whether a broker of the version $1 has that bug, and can be a replica.
 rewrites_tables() {
@@ -20,7 +21,7 @@ rewrites_tables() {
 }
 
 count_entries() {
-  grep -c -s "$entry" "$1" || true
+  grep -c -s "$table_entry" "$1" || true
 }
 
 # Whether the broker has finished writing the file $1.
@@ -30,7 +31,7 @@ is_written() {
 
 # The broker keeps the previous version of a table. That is empty exactly when the last write has ended a fetch.
 is_fetched() {
-  is_written "$config/$1.bak" && ! grep -q "$entry" "$config/$1.bak"
+  is_written "$config/$1.bak" && ! grep -q "$table_entry" "$config/$1.bak"
 }
 
 # A master's table is the truth, unless it was elected during a fetch that still goes on.
@@ -92,7 +93,7 @@ was_rewriting() {
 complete_table() {
   current="$config/$1"
   is_written "$current" || current="$current.bak"
-  is_written "$current" && grep -q "$entry" "$current" || current=
+  is_written "$current" && grep -q "$table_entry" "$current" || current=
   [ -z "$current" ] || [ "$(count_entries "$current")" -lt "$(count_entries "$copies/$1")" ] || return 0
   echo "adding the entries that an interrupted fetch has removed from $1"
   if [ -n "$current" ]; then

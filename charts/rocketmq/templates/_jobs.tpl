@@ -1,5 +1,5 @@
 {{/* The data of the ConfigMap that a hook Job reads. $.digests has the digest of each pod template. */}}
-{{- define "rocketmq@0.7.0.hookInput" -}}
+{{- define "rocketmq@0.8.0.hookInput" -}}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
@@ -13,24 +13,24 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.7.0" "release" .Release.Name
+  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" "probesRegistration" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: {{ (print
-        "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.7.0\",\"pullPolicy\":\"IfNotPresent\"}},"
+        "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.8.0\",\"pullPolicy\":\"IfNotPresent\"}},"
         "\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\","
         "\"pullPolicy\":\"IfNotPresent\"}}}") | quote }}
 {{- end }}
 
 {{/* The spec of a Job that runs the hook program. It takes the arguments of hookPod. */}}
-{{- define "rocketmq@0.7.0.hookJob" -}}
+{{- define "rocketmq@0.8.0.hookJob" -}}
 backoffLimit: 3
 {{- if $.placement }}
-activeDeadlineSeconds: {{ ternary (include "rocketmq@0.7.0.deadlineSeconds" .) 360 .midships.isLive }}
+activeDeadlineSeconds: {{ ternary (include "rocketmq@0.8.0.deadlineSeconds" .) 360 .midships.isLive }}
 {{- else }}
-activeDeadlineSeconds: {{ include "rocketmq@0.7.0.deadlineSeconds" . }}
+activeDeadlineSeconds: {{ include "rocketmq@0.8.0.deadlineSeconds" . }}
 {{- end }}
 {{- if not $.isOnDemand }}
 # Helm deletes a successful Job. A failed one is kept for a day.
@@ -49,23 +49,23 @@ podFailurePolicy:
         - type: DisruptionTarget
           status: "True"
 template:
-  {{- include "rocketmq@0.7.0.hookPodMetadata" $ | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookPodMetadata" $ | nindent 2 }}
   spec:
-    {{- include "rocketmq@0.7.0.hookPod" $ | nindent 4 }}
+    {{- include "rocketmq@0.8.0.hookPod" $ | nindent 4 }}
 {{- end }}
 
 {{/* The spec of a pod that runs the hook program with $.args. With $.phase, it reads the values of that ConfigMap. */}}
-{{- define "rocketmq@0.7.0.hookPod" -}}
-{{ include "rocketmq@0.7.0.hookPodStart" $ }}
+{{- define "rocketmq@0.8.0.hookPod" -}}
+{{ include "rocketmq@0.8.0.hookPodStart" $ }}
 {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-{{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+{{- include "rocketmq@0.8.0.resolveSecurity" $security }}
 securityContext:
-  {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 2 }}
-{{- $login := and (hasPrefix "run," $.args) (include "rocketmq@0.7.0.connectionLogin" $) }}
+  {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 2 }}
+{{- $login := and (hasPrefix "run," $.args) (include "rocketmq@0.8.0.connectionLogin" $) }}
 {{- $users := and (hasPrefix "run," $.args) (not $.isOnDemand) $.Values.accessControl.users }}
 containers:
   - name: hook
-    image: {{ include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+    image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
     imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
     args: [{{ $.args }}
       {{- if and $.phase $.Values.accessControl.secretName }}, --credentials, /etc/midships-credentials{{ end }}
@@ -91,9 +91,9 @@ containers:
       {{- end }}
     terminationMessagePolicy: FallbackToLogsOnError
     resources:
-      {{- include "rocketmq@0.7.0.resources" $.Values.hook.resources | nindent 6 }}
+      {{- include "rocketmq@0.8.0.resources" $.Values.hook.resources | nindent 6 }}
     securityContext:
-      {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 6 }}
+      {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 6 }}
 {{- if $.phase }}
     volumeMounts:
       - name: desired
@@ -129,7 +129,7 @@ volumes:
             fieldPath: metadata.annotations['midships/desired']
     {{- else }}
     configMap:
-      name: {{ include "rocketmq@0.7.0.fullName" $ }}-{{ $.phase }}
+      name: {{ include "rocketmq@0.8.0.fullName" $ }}-{{ $.phase }}
     {{- end }}
   {{- with $login }}
   - name: connection
@@ -187,22 +187,22 @@ volumes:
 {{- end }}
 
 {{/* The labels and annotations of a hook Job's pod. */}}
-{{- define "rocketmq@0.7.0.hookPodMetadata" -}}
+{{- define "rocketmq@0.8.0.hookPodMetadata" -}}
 metadata:
   labels:
-    {{- include "rocketmq@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "rocketmq@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with include "rocketmq@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+  {{- with include "rocketmq@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
   annotations:
     {{- . | nindent 4 }}
   {{- end }}
 {{- end }}
 
 {{/* The account and nodes of a pod that runs the hook program. */}}
-{{- define "rocketmq@0.7.0.hookPodStart" -}}
+{{- define "rocketmq@0.8.0.hookPodStart" -}}
 restartPolicy: {{ ternary "Never" "Always" (not $.restarts) }}
 {{- with $.Values.imagePullSecrets }}
 imagePullSecrets:

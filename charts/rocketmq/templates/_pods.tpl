@@ -1,5 +1,5 @@
 {{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
-{{- define "rocketmq@0.7.0.affinity" }}
+{{- define "rocketmq@0.8.0.affinity" }}
       {{- $strict := $.pod.antiAffinity }}
       {{- if $.pod.affinity }}
       affinity:
@@ -12,7 +12,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
                   {{ $.peers }}
 
           {{- else }}
@@ -22,7 +22,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
                     {{ $.peers }}
 
           {{- end }}
@@ -30,14 +30,14 @@
 {{- end }}
 
 {{/* The volumeClaimTemplates of a StatefulSet. */}}
-{{- define "rocketmq@0.7.0.claimTemplates" -}}
+{{- define "rocketmq@0.8.0.claimTemplates" -}}
 volumeClaimTemplates:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
       name: data
       labels:
-        midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+        midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
     spec:
       accessModes:
         - {{ $.accessMode }}
@@ -50,7 +50,7 @@ volumeClaimTemplates:
 {{- end }}
 
 {{/* The data volume of a pod without a PVC. */}}
-{{- define "rocketmq@0.7.0.dataVolume" }}
+{{- define "rocketmq@0.8.0.dataVolume" }}
         {{- if eq $.mode "EmptyDir" }}
         - name: data
           emptyDir:
@@ -64,19 +64,19 @@ volumeClaimTemplates:
 {{- end }}
 
 {{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
-{{- define "rocketmq@0.7.0.disruptionBudget" }}
+{{- define "rocketmq@0.8.0.disruptionBudget" }}
 {{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" $ | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" $ | nindent 2 }}
 spec:
   maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
       midships/component: {{ $.component }}
       {{- range $.labels }}
       {{ . }}
@@ -85,7 +85,7 @@ spec:
 {{- end }}
 
 {{/* The init container that gives a HostPath directory to the user of the server. */}}
-{{- define "rocketmq@0.7.0.ownerContainer" -}}
+{{- define "rocketmq@0.8.0.ownerContainer" -}}
 # The kubelet makes the directory for root; only root may hand it over to the user of the server.
 - name: owner
   image: {{ $.ownerImage | quote }}
@@ -98,7 +98,7 @@ spec:
         fieldRef:
           fieldPath: metadata.name
   resources:
-    {{- include "rocketmq@0.7.0.resources" $.resources | nindent 4 }}
+    {{- include "rocketmq@0.8.0.resources" $.resources | nindent 4 }}
   securityContext:
     runAsNonRoot: false
     runAsUser: 0
@@ -116,14 +116,14 @@ spec:
 {{- end }}
 
 {{/* The account, network and nodes of a pod with the values $.pod. */}}
-{{- define "rocketmq@0.7.0.podAccountAndNodes" }}
+{{- define "rocketmq@0.8.0.podAccountAndNodes" }}
       {{- with $.Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq@0.7.0.fullName" $ }}{{ end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq@0.8.0.fullName" $ }}{{ end }}
       automountServiceAccountToken: {{ not (not $.hasToken) }}
       enableServiceLinks: false
       {{- if $.pod.hostNetwork }}
@@ -143,24 +143,23 @@ spec:
       {{- end }}
 {{- end }}
 
-{{/* The init container that brings the hook program, with which scripts speak TLS. */}}
-{{- define "rocketmq@0.7.0.programContainer" -}}
-# A shell cannot speak TLS.
+{{/* The init container that brings the hook program, which speaks TLS for the scripts, and guards the topics in a failover. */}}
+{{- define "rocketmq@0.8.0.programContainer" -}}
 - name: program
-  image: {{ include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+  image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
   imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
   args: ["place", "/midships"]
   resources:
-    {{- include "rocketmq@0.7.0.resources" $.Values.hook.resources | nindent 4 }}
+    {{- include "rocketmq@0.8.0.resources" $.Values.hook.resources | nindent 4 }}
   securityContext:
-    {{- include "rocketmq@0.7.0.containerSecurityContext" $.security | nindent 4 }}
+    {{- include "rocketmq@0.8.0.containerSecurityContext" $.security | nindent 4 }}
   volumeMounts:
     - name: program
       mountPath: /midships
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
-{{- define "rocketmq@0.7.0.topologySpread" }}
+{{- define "rocketmq@0.8.0.topologySpread" }}
       {{- if or ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
@@ -170,7 +169,7 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel $.copiesLabel | compact }}
               {{ . }}
               {{- end }}
@@ -181,7 +180,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel }}
               {{ . }}
               {{- end }}
@@ -193,7 +192,7 @@ spec:
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
               {{- range $.peers }}
               {{ . }}
               {{- end }}

@@ -1,5 +1,5 @@
 {{/* Binds the Role $.role to the ServiceAccount of the same name. */}}
-{{- define "rocketmq@0.7.0.bindOwnRole" -}}
+{{- define "rocketmq@0.8.0.bindOwnRole" -}}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -11,7 +11,7 @@ subjects:
 {{- end }}
 
 {{/* Every broker that a release can have, as a YAML list. The values alone do not name those that a scale-in removes. */}}
-{{- define "rocketmq@0.7.0.brokerNames" }}
+{{- define "rocketmq@0.8.0.brokerNames" }}
       {{- range $group := until 32 }}
       {{- if $.isElected }}
       {{- range $number := until 5 }}
@@ -27,35 +27,35 @@ subjects:
 {{- end }}
 
 {{/* The Role rules for restarting controllers and name servers. */}}
-{{- define "rocketmq@0.7.0.evictionRules" }}
+{{- define "rocketmq@0.8.0.evictionRules" }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
     verbs: [get]
   {{- end }}
   {{- if eq .Values.nameServers.source "Own" }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
     verbs: [get]
   {{- end }}
 {{- end }}
 
 {{/* The Role rules that the hook program needs in every chart with servers, in $.phase. */}}
-{{- define "rocketmq@0.7.0.hookRules" -}}
+{{- define "rocketmq@0.8.0.hookRules" -}}
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: ["{{ $.name }}-journal", "{{ $.name }}-operations", "{{ $.name }}-logs"]
@@ -118,7 +118,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules of a Job that holds the lease of the release $.target. */}}
-{{- define "rocketmq@0.7.0.leaseRules" -}}
+{{- define "rocketmq@0.8.0.leaseRules" -}}
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: ["{{ $.target }}-journal", "{{ $.target }}-operations"{{ with $.ownJournal }}, "{{ . }}"{{ end }}]
@@ -138,18 +138,18 @@ subjects:
 {{- end }}
 
 {{/* The Role rules for HostPath storage. */}}
-{{- define "rocketmq@0.7.0.pinningRules" }}
+{{- define "rocketmq@0.8.0.pinningRules" }}
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
   # To pin pods to the nodes that hold their HostPath data.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "name" $.name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "name" $.name) $) }}
     verbs: [patch]
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $.name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $.name) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
@@ -162,7 +162,7 @@ subjects:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print $.name "-controller")) $) }}
     verbs: [patch]
   {{- end }}
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
@@ -175,20 +175,20 @@ subjects:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $.name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
 {{- end }}
 
 {{/* The first $.count pods of a StatefulSet, as a YAML list. */}}
-{{- define "rocketmq@0.7.0.podNames" }}
+{{- define "rocketmq@0.8.0.podNames" }}
       {{- range $number := until $.count }}
       - {{ $.stem }}-{{ $number }}
       {{- end }}
 {{- end }}
 
 {{/* The Role rules of a Job that restores the release $.target. */}}
-{{- define "rocketmq@0.7.0.restoreRules" -}}
+{{- define "rocketmq@0.8.0.restoreRules" -}}
 # The record of a finished restore, which lives as long as the PVCs.
 - apiGroups: [""]
   resources: [configmaps]

@@ -1,7 +1,7 @@
 {{/* Security contexts. Without overrides their text must stay as it is, because pod template digests are computed from it. */}}
 
 {{/* Takes a dict of root, overrides, user, group and optionally hasVolumes and keepsIds. Adds pod, container and secretMode to it. */}}
-{{- define "rocketmq@0.7.0.resolveSecurity" -}}
+{{- define "rocketmq@0.8.0.resolveSecurity" -}}
 {{- $container := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 {{- $pod := dict "runAsNonRoot" true "runAsUser" .user "runAsGroup" .group "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- if .hasVolumes }}
@@ -11,8 +11,8 @@
 {{- if and .root.midships.openShift (not .keepsIds) }}
 {{- $pod = omit $pod "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
-{{- include "rocketmq@0.7.0.override" (list $container .root.Values.containerSecurityContext .overrides.containerSecurityContext) }}
-{{- include "rocketmq@0.7.0.override" (list $pod .root.Values.podSecurityContext .overrides.securityContext) }}
+{{- include "rocketmq@0.8.0.override" (list $container .root.Values.containerSecurityContext .overrides.containerSecurityContext) }}
+{{- include "rocketmq@0.8.0.override" (list $pod .root.Values.podSecurityContext .overrides.securityContext) }}
 {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
 {{- if and .hasVolumes (not (or (eq .group (int $pod.runAsGroup) (int $pod.fsGroup)) (hasKey $pod "supplementalGroups"))) }}
 {{- $_ := set $pod "supplementalGroups" (list .group) }}
@@ -23,7 +23,7 @@
 {{- end }}
 
 {{/* A pod's security context, from the result of resolveSecurity. */}}
-{{- define "rocketmq@0.7.0.podSecurityContext" -}}
+{{- define "rocketmq@0.8.0.podSecurityContext" -}}
 {{- if ne (toJson .pod) .defaultPod }}
 {{- toYaml .pod }}
 {{- else -}}
@@ -40,7 +40,7 @@ seccompProfile:
 {{- end }}
 
 {{/* A container's security context, from the result of resolveSecurity. */}}
-{{- define "rocketmq@0.7.0.containerSecurityContext" -}}
+{{- define "rocketmq@0.8.0.containerSecurityContext" -}}
 {{- if ne (toJson .container) .defaultContainer }}
 {{- toYaml .container }}
 {{- else -}}

@@ -1,7 +1,7 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* With outside.advertise LoadBalancer, an init container reads the broker's address from its Service. */}}
 {{/* Only the init container mounts this, so the broker itself has no API token. */}}
-{{- define "rocketmq@0.7.0.addressToken" }}
+{{- define "rocketmq@0.8.0.addressToken" }}
         - name: midships-api-token
           projected:
             sources:
@@ -16,18 +16,18 @@
                         fieldPath: metadata.namespace
 {{- end }}
 {{- if and .Values.brokers.enabled (eq (toString .Values.outside.advertise) "LoadBalancer") }}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [services]
     resourceNames:
       {{- range $group := until (int .Values.brokers.groups) }}
       {{- range $number := until (add1 $.Values.brokers.replicasPerGroup | int) }}
-      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}-outside
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}-outside
       {{- end }}
       {{- end }}
     verbs: [get]
@@ -35,7 +35,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "broker" "name" (print $name "-address")) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -1,4 +1,4 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/*
 Lists the release's objects, so that `doctor` can tell that one was deleted. With access to the cluster, Helm's own record does that.
 The name of this file sorts first, so Helm renders it last, and reports an error in the template that has it.
@@ -21,7 +21,7 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-objects")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-objects")) $) | nindent 2 }}
 data:
   objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
 {{- end }}

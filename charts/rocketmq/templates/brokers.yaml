@@ -1,63 +1,64 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
 {{/* A digest of what a broker's pod is made of, by which the hook program knows whether an upgrade changes it. */}}
-{{- define "rocketmq@0.7.0.brokerTemplateDigest" -}}
-{{- include "rocketmq@0.7.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | sha256sum }}
+{{- define "rocketmq@0.8.0.brokerTemplateDigest" -}}
+{{- include "rocketmq@0.8.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | sha256sum }}
 {{- end }}
 
 {{/* The pod of a broker, as its StatefulSet has it: takes the root with the group and the number in it. */}}
-{{- define "rocketmq@0.7.0.brokerTemplate" -}}
+{{- define "rocketmq@0.8.0.brokerTemplate" -}}
 {{- $group := .group }}
 {{- $number := .number }}
-{{- $service := printf "%s-broker" (include "rocketmq@0.7.0.fullName" .) }}
-{{- $role := include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}
-{{- $label := include "rocketmq@0.7.0.brokerLabel" (dict "root" $ "number" $number) }}
-{{- $port := include "rocketmq@0.7.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
+{{- $service := printf "%s-broker" (include "rocketmq@0.8.0.fullName" .) }}
+{{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
+{{- $label := include "rocketmq@0.8.0.brokerLabel" (dict "root" $ "number" $number) }}
+{{- $port := include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
 {{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (not $.Values.controllers.enabled) }}
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" $ | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" $ | nindent 8 }}
         midships/component: broker
         midships/group: {{ $group | quote }}
         {{ $label }}
         {{- if $.Values.metrics.enabled }}
-        midships/metrics: {{ include "rocketmq@0.7.0.fullName" $ }}
+        midships/metrics: {{ include "rocketmq@0.8.0.fullName" $ }}
         {{- end }}
         {{- with $.Values.brokers.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What brokers read only when they start: a change of it is a change of the pod.
-        midships/configuration: {{ include "rocketmq@0.7.0.brokerConfiguration" (merge (dict "online" false) $) | sha256sum }}
-        {{- with merge (dict) $.Values.brokers.pod.annotations (include "rocketmq@0.7.0.scraped" $ | fromYaml) }}
+        midships/configuration: {{ include "rocketmq@0.8.0.brokerConfiguration" (merge (dict "online" false) $) | sha256sum }}
+        {{- with merge (dict) $.Values.brokers.pod.annotations (include "rocketmq@0.8.0.scraped" $ | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "rocketmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.brokers.pod) $) }}
-      {{- include "rocketmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.brokers.pod.topologySpread
+      {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.brokers.pod) $) }}
+      {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.brokers.pod.topologySpread
               "copiesLabel" (print "midships/group: " ($.group | quote)) "peers" (list "midships/component: broker")
               "spreadLabel" "midships/component: broker") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.brokers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
-      {{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- $owned := eq $.Values.brokers.storage.mode "HostPath" }}
       {{- $balanced := eq (toString $.Values.outside.advertise) "LoadBalancer" }}
-      {{- if or $owned $balanced $.Values.tls.secretName }}
+      {{- $hasProgram := or $.Values.tls.secretName $.Values.controllers.enabled }}
+      {{- if or $owned $balanced $hasProgram }}
       initContainers:
         {{- if $balanced }}
         - name: address
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
           args:
             - service-address
-            - {{ include "rocketmq@0.7.0.fullName" $ }}-broker-{{ $group }}-{{ include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}-outside
+            - {{ include "rocketmq@0.8.0.fullName" $ }}-broker-{{ $group }}-{{ include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}-outside
             - /var/rocketmq/advertised-host
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- include "rocketmq@0.7.0.resources" $.Values.hook.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: home
               mountPath: /var/rocketmq
@@ -66,16 +67,16 @@
               readOnly: true
         {{- end }}
         {{- if $owned }}
-        {{- include "rocketmq@0.7.0.ownerContainer" (merge (dict
-                "ownerImage" (include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.brokers.image))
+        {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
+                "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.brokers.image))
                 "pullPolicy" $.Values.brokers.image.pullPolicy "resources" $.Values.brokers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
         {{- end }}
-        {{- if $.Values.tls.secretName }}
-        {{- include "rocketmq@0.7.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- if $hasProgram }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
         {{- end }}
       {{- end }}
-      {{- if and $.Values.brokers.pod.initContainers (not (or $owned $balanced $.Values.tls.secretName)) }}
+      {{- if and $.Values.brokers.pod.initContainers (not (or $owned $balanced $hasProgram)) }}
       initContainers:
       {{- end }}
         {{- range $.Values.brokers.pod.initContainers }}
@@ -94,7 +95,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
                   midships/component: broker
                   midships/group: {{ $group | quote }}
 
@@ -106,7 +107,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
                     midships/component: broker
                     midships/group: {{ $group | quote }}
 
@@ -116,14 +117,14 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
                     midships/component: broker
 
       {{- end }}
-      terminationGracePeriodSeconds: {{ default (add (include "rocketmq@0.7.0.drainSeconds" $ | int) 90) (int $.Values.brokers.pod.terminationGracePeriodSeconds) }}
+      terminationGracePeriodSeconds: {{ default (add (include "rocketmq@0.8.0.drainSeconds" $ | int) 90) (int $.Values.brokers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: broker
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
           command: ["sh", "/scripts/broker.sh"]
           {{- if or (eq $number 0) $.Values.controllers.enabled }}
@@ -134,9 +135,9 @@
           {{- end }}
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.heap.brokers" $ | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.brokers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.directMemory.brokers" $ | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.brokers" $ | quote }}
             {{- $advertise := $.Values.outside.advertise | default "ClusterDNS" }}
             {{- if eq $advertise "NodeIP" }}
             - name: MIDSHIPS_HOST
@@ -148,21 +149,21 @@
               value: {{ $.Values.outside.host | quote }}
             {{- end }}
             - name: {{ eq $advertise "ClusterDNS" | ternary "MIDSHIPS_HOST" "MIDSHIPS_SERVICE_HOST" }}
-              value: {{ include "rocketmq@0.7.0.brokerHost" (dict "root" $ "group" $group "role" $role) | quote }}
+              value: {{ include "rocketmq@0.8.0.brokerHost" (dict "root" $ "group" $group "role" $role) | quote }}
             {{- if $.Values.outside.nodePorts }}
             - name: MIDSHIPS_PORT
               value: {{ $port | quote }}
             {{- end }}
-            {{- $isNumbered := include "rocketmq@0.7.0.numbersBrokers" $ }}
+            {{- $isNumbered := include "rocketmq@0.8.0.numbersBrokers" $ }}
             {{- if and $.Values.controllers.enabled (not $isNumbered) }}
             # Older hooks would take these brokers for fixed masters and replicas. They refuse a rollback when they see this reference.
             - name: CONTROLLERS_NEED_CHART_0_6_OR_LATER
-              value: {{ include "rocketmq@0.7.0.clusterName" $ | quote }}
+              value: {{ include "rocketmq@0.8.0.clusterName" $ | quote }}
             - name: MIDSHIPS_CLUSTER
               value: $(CONTROLLERS_NEED_CHART_0_6_OR_LATER)
             {{- else }}
             - name: MIDSHIPS_CLUSTER
-              value: {{ include "rocketmq@0.7.0.clusterName" $ | quote }}
+              value: {{ include "rocketmq@0.8.0.clusterName" $ | quote }}
             {{- end }}
             - name: MIDSHIPS_BROKER
               value: {{ printf "%s-%d" ($.Values.brokers.namePrefix | default (printf "%s_%s" $.Release.Namespace $service)) $group | quote }}
@@ -179,7 +180,7 @@
               value: "yes"
             {{- end }}
             - name: MIDSHIPS_DRAIN_SECONDS
-              value: {{ include "rocketmq@0.7.0.drainSeconds" $ | quote }}
+              value: {{ include "rocketmq@0.8.0.drainSeconds" $ | quote }}
             - name: MIDSHIPS_POD_NAME
               valueFrom:
                 fieldRef:
@@ -249,9 +250,9 @@
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "rocketmq@0.7.0.resources" $.Values.brokers.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" $.Values.brokers.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -277,6 +278,8 @@
             - name: certificates
               mountPath: /config/tls
               readOnly: true
+            {{- end }}
+            {{- if or $.Values.tls.secretName $.Values.controllers.enabled }}
             - name: program
               mountPath: /midships
               readOnly: true
@@ -294,12 +297,12 @@
           emptyDir: {}
         - name: scripts
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-scripts
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
         - name: name-servers
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-brokers
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-brokers
         {{- if eq (toString $.Values.outside.advertise) "LoadBalancer" }}
-        {{- include "rocketmq@0.7.0.addressToken" $ }}
+        {{- include "rocketmq@0.8.0.addressToken" $ }}
         {{- end }}
         {{- with $.Values.accessControl.secretName }}
         - name: credentials
@@ -320,27 +323,29 @@
               - key: tls.key
                 path: tls.key
 
+        {{- end }}
+        {{- if or $.Values.tls.secretName $.Values.controllers.enabled }}
         - name: program
           emptyDir:
             sizeLimit: 100Mi
         {{- end }}
-        {{- include "rocketmq@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.brokers.storage.hostPath
+        {{- include "rocketmq@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.brokers.storage.hostPath
                 "mode" $.Values.brokers.storage.mode "size" $.Values.brokers.storage.size) $) }}
         {{- with $.Values.brokers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
 {{- end }}
 {{- if .Values.brokers.enabled }}
-{{- $service := printf "%s-broker" (include "rocketmq@0.7.0.fullName" .) }}
+{{- $service := printf "%s-broker" (include "rocketmq@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "broker" "name" $service) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "broker" "name" $service) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     midships/component: broker
   ports:
     # By their names: with ports of nodes each broker listens at others.
@@ -353,13 +358,13 @@ spec:
     - name: fast
       port: 10909
       targetPort: fast
-{{- include "rocketmq@0.7.0.disruptionBudget" (merge (dict "component" "broker" "name" $service "spare" $.Values.brokers.replicasPerGroup) $) }}
-{{- $digest := include "rocketmq@0.7.0.brokerTemplateDigest" . }}
+{{- include "rocketmq@0.8.0.disruptionBudget" (merge (dict "component" "broker" "name" $service "spare" $.Values.brokers.replicasPerGroup) $) }}
+{{- $digest := include "rocketmq@0.8.0.brokerTemplateDigest" . }}
 {{- range $group := until (int .Values.brokers.groups) }}
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
-{{- $role := include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}
-{{- $label := include "rocketmq@0.7.0.brokerLabel" (dict "root" $ "number" $number) }}
-{{- $port := include "rocketmq@0.7.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
+{{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
+{{- $label := include "rocketmq@0.8.0.brokerLabel" (dict "root" $ "number" $number) }}
+{{- $port := include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
 {{- $name := printf "%s-%d-%s" $service $group $role }}
 ---
 # What the broker registers. Its address stays when the pod gets a new one: clients keep a name's address for 30 s, and
@@ -367,14 +372,14 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "broker"
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "broker"
           "labels" (list (print "midships/group: " ($group | quote)) $label) "name" $name
-          "userAnnotations" (include "rocketmq@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+          "userAnnotations" (include "rocketmq@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   # A broker registers itself before it is ready.
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
     midships/component: broker
     midships/group: {{ $group | quote }}
     {{ $label }}
@@ -392,9 +397,9 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest))
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "annotations" (list (print "midships/template: " $digest))
           "component" "broker" "labels" (list (print "midships/group: " ($group | quote)) $label) "name" $name
-          "userAnnotations" (include "rocketmq@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+          "userAnnotations" (include "rocketmq@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $service }}
   replicas: {{ ternary 0 1 $.Values.stopped }}
@@ -408,14 +413,14 @@ spec:
   {{- end }}
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
       midships/component: broker
       midships/group: {{ $group | quote }}
       {{ $label }}
   template:
-{{- include "rocketmq@0.7.0.brokerTemplate" (merge (dict "group" $group "number" $number) $) }}
+{{- include "rocketmq@0.8.0.brokerTemplate" (merge (dict "group" $group "number" $number) $) }}
   {{- if eq $.Values.brokers.storage.mode "StorageClass" }}
-  {{- include "rocketmq@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.brokers.storage.accessMode
+  {{- include "rocketmq@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.brokers.storage.accessMode
           "className" $.Values.brokers.storage.className "size" $.Values.brokers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}

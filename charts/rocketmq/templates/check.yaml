@@ -1,12 +1,12 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* What `helm test` runs: asks every name server, and sends a message to every master and back. It never asks Kubernetes. */}}
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "rocketmq@0.7.0.fullName" . }}-check
+  name: {{ include "rocketmq@0.8.0.fullName" . }}-check
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- include "rocketmq@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "rocketmq@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
@@ -15,11 +15,11 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with include "rocketmq@0.7.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
-    {{- with include "rocketmq@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+    {{- with include "rocketmq@0.8.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "rocketmq@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
     {{- . | nindent 4 }}
     {{- end }}
 spec:
   activeDeadlineSeconds: 600
-  {{- include "rocketmq@0.7.0.hookPod" (merge (dict "account" (include "rocketmq@0.7.0.fullName" .)
+  {{- include "rocketmq@0.8.0.hookPod" (merge (dict "account" (include "rocketmq@0.8.0.fullName" .)
           "args" "check, --desired, /etc/midships/desired.json" "phase" "after") $) | nindent 2 }}

@@ -1,7 +1,7 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The scripts of the pods, and what brokers read at start. */}}
 {{/* What brokers read at start: takes the root with `online` in it, false to leave out what a running broker takes too. */}}
-{{- define "rocketmq@0.7.0.brokerConfiguration" }}
+{{- define "rocketmq@0.8.0.brokerConfiguration" }}
 {{- $megabytes := int .Values.brokers.commitLogFileMegabytes }}
 {{- $left := ternary list ((print
         "accessMessageInMemoryMaxRatio autoCreateSubscriptionGroup cleanFileForciblyEnable consumerFallbehindThreshold "
@@ -35,10 +35,10 @@ authorizationProvider=org.apache.rocketmq.auth.authorization.provider.DefaultAut
 authorizationMetadataProvider=org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider
 {{- end }}
 {{- if .Values.controllers.enabled }}
-{{- if include "rocketmq@0.7.0.numbersBrokers" . }}
+{{- if include "rocketmq@0.8.0.numbersBrokers" . }}
 enableControllerMode=true
 {{- end }}
-controllerAddr={{ include "rocketmq@0.7.0.controllerList" . }}
+controllerAddr={{ include "rocketmq@0.8.0.controllerList" . }}
 brokerId=-1
 brokerRole=SLAVE
 allAckInSyncStateSet={{ eq .Values.brokers.replication "Synchronous" }}
@@ -64,7 +64,7 @@ shutdownWaitTimeSeconds=2
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-scripts")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-scripts")) $) | nindent 2 }}
 data:
   namespace: {{ .Release.Namespace | quote }}
   absence.sh: |
@@ -130,29 +130,29 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-brokers")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-brokers")) $) | nindent 2 }}
 data:
-  name-servers: {{ include "rocketmq@0.7.0.brokerNameServerList" . | quote }}
+  name-servers: {{ include "rocketmq@0.8.0.brokerNameServerList" . | quote }}
   # The hosts of all that may be masters, with their ports where those are not the usual one: a master is only drained while that of
   # another group takes messages.
   masters: |
     {{- range $group := until (int .Values.brokers.groups) }}
     {{- range $number := until (ternary (add (int $.Values.brokers.replicasPerGroup) 1) 1 $.Values.controllers.enabled | int) }}
-    {{- $role := include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}
-    {{ include "rocketmq@0.7.0.brokerHost" (dict "root" $ "group" $group "role" $role) }}
-    {{- if $.Values.outside.nodePorts }}:{{ include "rocketmq@0.7.0.brokerPort" (dict "root" $ "group" $group "number" $number) }}{{ end }}
+    {{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
+    {{ include "rocketmq@0.8.0.brokerHost" (dict "root" $ "group" $group "role" $role) }}
+    {{- if $.Values.outside.nodePorts }}:{{ include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) }}{{ end }}
     {{- end }}
     {{- end }}
   # The replicas that an empty master asks before it starts.
   replicas: |
-    {{- if not (include "rocketmq@0.7.0.numbersBrokers" .) }}
+    {{- if not (include "rocketmq@0.8.0.numbersBrokers" .) }}
     {{- range $group := until (int .Values.brokers.groups) }}
     {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
-    {{- $role := include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}
-    {{ include "rocketmq@0.7.0.brokerHost" (dict "root" $ "group" $group "role" $role) }}:{{ include "rocketmq@0.7.0.brokerPort" (dict "root" $ "group" $group "number" $number) }}
+    {{- $role := include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}
+    {{ include "rocketmq@0.8.0.brokerHost" (dict "root" $ "group" $group "role" $role) }}:{{ include "rocketmq@0.8.0.brokerPort" (dict "root" $ "group" $group "number" $number) }}
     {{- end }}
     {{- end }}
     {{- end }}
   broker.conf: |
-    {{- include "rocketmq@0.7.0.brokerConfiguration" (merge (dict "online" true) $) | trim | nindent 4 }}
+    {{- include "rocketmq@0.8.0.brokerConfiguration" (merge (dict "online" true) $) | trim | nindent 4 }}
 {{- end }}

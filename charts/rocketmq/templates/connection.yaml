@@ -1,7 +1,7 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
 {{/* The volume with the credentials of the application's user. Empty if the Secret holds the administrator's. */}}
-{{- define "rocketmq@0.7.0.connectionLogin" -}}
+{{- define "rocketmq@0.8.0.connectionLogin" -}}
 {{- if .Values.connectionSecret.enabled }}
 {{- with .Values.connectionSecret.accountSecretName }}
 secretName: {{ quote . }}
@@ -9,9 +9,9 @@ items: [{key: accessKey, path: username}, {key: secretKey, path: password}]
 {{- end }}
 {{- end }}
 {{- end }}
-{{- define "rocketmq@0.7.0.connection" -}}
-{{- $hasLogin := include "rocketmq@0.7.0.connectionLogin" . }}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- define "rocketmq@0.8.0.connection" -}}
+{{- $hasLogin := include "rocketmq@0.8.0.connectionLogin" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 {{- $domain := print .Release.Namespace ".svc" "." .Values.clusterDomain }}
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
@@ -19,7 +19,7 @@ labels: {{ toJson .Values.commonLabels }}
 {{- if .midships.isLive }}
 earlyOwner: {{ $name }}-connection-owner
 {{- end }}
-{{- $list := include "rocketmq@0.7.0.nameServerList" . }}
+{{- $list := include "rocketmq@0.8.0.nameServerList" . }}
 {{- $first := splitList ";" $list | first | splitList ":" }}
 {{- if $hasLogin }}
 files: {username: /etc/midships-connection/username, password: /etc/midships-connection/password}
@@ -32,7 +32,7 @@ data:
   uri: {{ quote $list }}
   nameServerUrls: {{ print "http://" (replace ";" ";http://" $list) | quote }}
   {{- if .Values.proxy.enabled }}
-  proxy: {{ include "rocketmq@0.7.0.proxyHost" . }}:8081
+  proxy: {{ include "rocketmq@0.8.0.proxyHost" . }}:8081
   {{- end }}
   tls: {{ quote $isTls }}
 {{- end }}
@@ -44,16 +44,16 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-connection")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-connection")) $) | nindent 2 }}
 data:
-  {{- (include "rocketmq@0.7.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
+  {{- (include "rocketmq@0.8.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
 {{- if .midships.isLive }}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 ---
 # The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The console: its configuration, a Service and a Deployment. */}}
 {{/* What the console reads at start, over what is in its image. */}}
-{{- define "rocketmq@0.7.0.consoleConfiguration" }}
+{{- define "rocketmq@0.8.0.consoleConfiguration" }}
 server:
   port: 8082
 management:
@@ -21,11 +21,11 @@ spring:
 rocketmq:
   config:
     namesrvAddrs:
-      - {{ include "rocketmq@0.7.0.nameServerList" . | quote }}
+      - {{ include "rocketmq@0.8.0.nameServerList" . | quote }}
     {{- if .Values.proxy.enabled }}
-    proxyAddr: {{ printf "%s:8080" (include "rocketmq@0.7.0.proxyHost" .) | quote }}
+    proxyAddr: {{ printf "%s:8080" (include "rocketmq@0.8.0.proxyHost" .) | quote }}
     proxyAddrs:
-      - {{ printf "%s:8080" (include "rocketmq@0.7.0.proxyHost" .) | quote }}
+      - {{ printf "%s:8080" (include "rocketmq@0.8.0.proxyHost" .) | quote }}
     {{- end }}
     dataPath: /data
     isVIPChannel: "false"
@@ -34,22 +34,22 @@ rocketmq:
     useTLS: {{ not (empty .Values.tls.secretName) }}
 {{- end }}
 {{- if .Values.console.enabled }}
-{{- $name := printf "%s-console" (include "rocketmq@0.7.0.fullName" .) }}
+{{- $name := printf "%s-console" (include "rocketmq@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 data:
   application.yml: |
-    {{- include "rocketmq@0.7.0.consoleConfiguration" . | trim | nindent 4 }}
+    {{- include "rocketmq@0.8.0.consoleConfiguration" . | trim | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     midships/component: console
   ports:
     - name: http
@@ -59,7 +59,7 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   # Who has logged in stands in its memory.
   replicas: {{ ternary 0 1 $.Values.stopped }}
@@ -70,30 +70,30 @@ spec:
       maxUnavailable: 0
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       midships/component: console
   template:
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: console
         {{- with .Values.console.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        midships/configuration: {{ include "rocketmq@0.7.0.consoleConfiguration" . | sha256sum }}
+        midships/configuration: {{ include "rocketmq@0.8.0.consoleConfiguration" . | sha256sum }}
         {{- with .Values.console.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "rocketmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.console.pod) $) }}
-      {{- include "rocketmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.console.pod.topologySpread
+      {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.console.pod) $) }}
+      {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.console.pod.topologySpread
               "isStateless" true "peers" (list "midships/component: console") "spreadLabel" "midships/component: console") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.console.pod "user" 3000 "group" 3000 "hasVolumes" true }}
-      {{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 8 }}
-      {{- include "rocketmq@0.7.0.affinity" (merge (dict "peers" "midships/component: console" "pod" $.Values.console.pod) $) }}
+        {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
+      {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: console" "pod" $.Values.console.pod) $) }}
       terminationGracePeriodSeconds: {{ default 30 (int .Values.console.pod.terminationGracePeriodSeconds) }}
       {{- if $.Values.console.pod.initContainers }}
       initContainers:
@@ -103,15 +103,15 @@ spec:
         {{- end }}
       containers:
         - name: console
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" . "image" .Values.console.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.console.image) | quote }}
           imagePullPolicy: {{ .Values.console.image.pullPolicy }}
           env:
             - name: SPRING_CONFIG_ADDITIONAL_LOCATION
               value: /config/console/
             - name: JAVA_OPTS
               value: >-
-                -Xms{{ include "rocketmq@0.7.0.heap.console" . }}m -Xmx{{ include "rocketmq@0.7.0.heap.console" . }}m
-                -XX:MaxDirectMemorySize={{ include "rocketmq@0.7.0.directMemory.console" . }}m
+                -Xms{{ include "rocketmq@0.8.0.heap.console" . }}m -Xmx{{ include "rocketmq@0.8.0.heap.console" . }}m
+                -XX:MaxDirectMemorySize={{ include "rocketmq@0.8.0.directMemory.console" . }}m
                 -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem
                 -Duser.home=/data -Djava.io.tmpdir=/tmp -Dsun.net.inetaddr.ttl=10
                 {{- if .Values.tls.secretName }}
@@ -153,9 +153,9 @@ spec:
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "rocketmq@0.7.0.resources" .Values.console.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" .Values.console.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data

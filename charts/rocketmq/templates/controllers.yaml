@@ -1,8 +1,8 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The controllers: a Service of each of them, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* What a controller reads at start, but who it is: that its start script knows. */}}
-{{- define "rocketmq@0.7.0.controllerConfiguration" }}
-{{- $set := printf "%s-controller" (include "rocketmq@0.7.0.fullName" .) }}
+{{- define "rocketmq@0.8.0.controllerConfiguration" }}
+{{- $set := printf "%s-controller" (include "rocketmq@0.8.0.fullName" .) }}
 {{- $peers := list }}
 {{- range $number := until (int .Values.controllers.count) }}
 {{- $host := printf "%s-%d.%s.svc.%s" $set $number $.Release.Namespace $.Values.clusterDomain }}
@@ -16,7 +16,7 @@ controllerDLegerPeers={{ join ";" $peers }}
 controllerType=jRaft
 jRaftGroupId={{ $set }}
 jRaftInitConf={{ join "," $peers }}
-jRaftControllerRPCAddr={{ include "rocketmq@0.7.0.controllerList" . | replace ";" "," }}
+jRaftControllerRPCAddr={{ include "rocketmq@0.8.0.controllerList" . | replace ";" "," }}
 {{- end }}
 listenPort=9878
 controllerStorePath=/data/controller
@@ -30,32 +30,32 @@ metricsPromExporterPort=5557
 {{- end }}
 
 {{/* Where brokers find the controllers. */}}
-{{- define "rocketmq@0.7.0.controllerList" -}}
+{{- define "rocketmq@0.8.0.controllerList" -}}
 {{- $addresses := list }}
 {{- range $number := until (int .Values.controllers.count) }}
-{{- $addresses = append $addresses (printf "%s-controller-%d.%s.svc.%s:9878" (include "rocketmq@0.7.0.fullName" $) $number $.Release.Namespace $.Values.clusterDomain) }}
+{{- $addresses = append $addresses (printf "%s-controller-%d.%s.svc.%s:9878" (include "rocketmq@0.8.0.fullName" $) $number $.Release.Namespace $.Values.clusterDomain) }}
 {{- end }}
 {{- join ";" $addresses }}
 {{- end }}
 {{- if .Values.controllers.enabled }}
-{{- $name := printf "%s-controller" (include "rocketmq@0.7.0.fullName" .) }}
+{{- $name := printf "%s-controller" (include "rocketmq@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
 data:
   controller.conf: |
-    {{- include "rocketmq@0.7.0.controllerConfiguration" . | trim | nindent 4 }}
+    {{- include "rocketmq@0.8.0.controllerConfiguration" . | trim | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "controller" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     midships/component: controller
   ports:
     - name: controller
@@ -70,12 +70,12 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "controller" "name" (print $name "-" $number)) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "controller" "name" (print $name "-" $number)) $) | nindent 2 }}
 spec:
   # Controllers find each other before any of them is ready.
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" $ }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" $ }}
     midships/component: controller
     statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $number }}
   ports:
@@ -86,13 +86,13 @@ spec:
       port: 9880
       targetPort: 9880
 {{- end }}
-{{- include "rocketmq@0.7.0.disruptionBudget" (merge (dict "component" "controller" "name" $name "spare" (div (sub $.Values.controllers.count 1) 2)) $) }}
+{{- include "rocketmq@0.8.0.disruptionBudget" (merge (dict "component" "controller" "name" $name "spare" (div (sub $.Values.controllers.count 1) 2)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "controller" "name" $name
-          "userAnnotations" (include "rocketmq@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "controller" "name" $name
+          "userAnnotations" (include "rocketmq@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ ternary 0 (int .Values.controllers.count) $.Values.stopped }}
@@ -109,45 +109,45 @@ spec:
   {{- end }}
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       midships/component: controller
   template:
-{{- include "rocketmq@0.7.0.controllerTemplate" . }}
+{{- include "rocketmq@0.8.0.controllerTemplate" . }}
   {{- if eq $.Values.controllers.storage.mode "StorageClass" }}
-  {{- include "rocketmq@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.controllers.storage.accessMode
+  {{- include "rocketmq@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.controllers.storage.accessMode
           "className" $.Values.controllers.storage.className "size" $.Values.controllers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}
 
 {{- /* The pod template of the controllers. */}}
-{{- define "rocketmq@0.7.0.controllerTemplate" }}
+{{- define "rocketmq@0.8.0.controllerTemplate" }}
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: controller
         {{- if $.Values.metrics.enabled }}
-        midships/metrics: {{ include "rocketmq@0.7.0.fullName" $ }}
+        midships/metrics: {{ include "rocketmq@0.8.0.fullName" $ }}
         {{- end }}
         {{- with .Values.controllers.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        midships/configuration: {{ include "rocketmq@0.7.0.controllerConfiguration" . | sha256sum }}
-        {{- with merge (dict) .Values.controllers.pod.annotations (include "rocketmq@0.7.0.scraped" . | fromYaml) }}
+        midships/configuration: {{ include "rocketmq@0.8.0.controllerConfiguration" . | sha256sum }}
+        {{- with merge (dict) .Values.controllers.pod.annotations (include "rocketmq@0.8.0.scraped" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "rocketmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.controllers.pod) $) }}
-      {{- include "rocketmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.controllers.pod.topologySpread
+      {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.controllers.pod) $) }}
+      {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.controllers.pod.topologySpread
               "peers" (list "midships/component: controller") "spreadLabel" "midships/component: controller") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.controllers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
-      {{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- if eq $.Values.controllers.storage.mode "HostPath" }}
       initContainers:
-        {{- include "rocketmq@0.7.0.ownerContainer" (merge (dict
-                "ownerImage" (include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.controllers.image))
+        {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
+                "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.controllers.image))
                 "pullPolicy" $.Values.controllers.image.pullPolicy "resources" $.Values.controllers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
       {{- end }}
@@ -158,18 +158,18 @@ spec:
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- include "rocketmq@0.7.0.affinity" (merge (dict "peers" "midships/component: controller" "pod" $.Values.controllers.pod) $) }}
+      {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: controller" "pod" $.Values.controllers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.controllers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: controller
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" . "image" .Values.controllers.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.controllers.image) | quote }}
           imagePullPolicy: {{ .Values.controllers.image.pullPolicy }}
           command: ["sh", "/scripts/controller.sh"]
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.heap.controllers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.controllers" . | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.directMemory.controllers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.controllers" . | quote }}
             - name: MIDSHIPS_CONSENSUS
               value: {{ .Values.controllers.consensus }}
             - name: MIDSHIPS_DOMAIN
@@ -227,9 +227,9 @@ spec:
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "rocketmq@0.7.0.resources" .Values.controllers.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" .Values.controllers.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -264,10 +264,10 @@ spec:
           emptyDir: {}
         - name: scripts
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-scripts
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-controller
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-controller
         {{- with $.Values.tls.secretName }}
         - name: certificates
           secret:
@@ -282,7 +282,7 @@ spec:
                 path: tls.key
 
         {{- end }}
-        {{- include "rocketmq@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.controllers.storage.hostPath
+        {{- include "rocketmq@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.controllers.storage.hostPath
                 "mode" $.Values.controllers.storage.mode "size" $.Values.controllers.storage.size) $) }}
         {{- with $.Values.controllers.pod.volumes }}
         {{- toYaml . | nindent 8 }}

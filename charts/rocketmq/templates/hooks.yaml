@@ -1,8 +1,8 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 {{- if and .Values.brokers.enabled (or .midships.hasOlderHook (has .midships.hookVersion (list "0.3" "0.4" "0.5"))) }}
-{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq@0.7.0.numbersBrokers" .))) }}
+{{- if or .Values.accessControl.users (and .Values.controllers.enabled (not (include "rocketmq@0.8.0.numbersBrokers" .))) }}
 {{- fail (print
       "hook.image.tag: the hook image is too old for brokers.naming and accessControl.users. Upgrade with "
       "--reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
@@ -11,34 +11,34 @@
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- $_ := set $pods "nameServer" (or $pods.nameServer (include "rocketmq@0.7.0.nameServerTemplate" .)) }}
+{{- $_ := set $pods "nameServer" (or $pods.nameServer (include "rocketmq@0.8.0.nameServerTemplate" .)) }}
 {{- $_ := set $templates "nameServer" (sha256sum $pods.nameServer) }}
 {{- end }}
 {{- if .Values.brokers.enabled }}
-{{- $_ := set $pods "broker" (or $pods.broker (include "rocketmq@0.7.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .))) }}
+{{- $_ := set $pods "broker" (or $pods.broker (include "rocketmq@0.8.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .))) }}
 {{- $_ := set $templates "broker" (sha256sum $pods.broker) }}
 {{- end }}
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
-{{- $_ := set $pods "controller" (or $pods.controller (include "rocketmq@0.7.0.controllerTemplate" .)) }}
+{{- $_ := set $pods "controller" (or $pods.controller (include "rocketmq@0.8.0.controllerTemplate" .)) }}
 {{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -48,21 +48,21 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "rocketmq@0.7.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-brokers"]
@@ -71,39 +71,39 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   # To copy and compare the files of brokers, and to find deleted ones before a stop. WebSocket requests need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get, create]
   {{- end }}
-  {{- include "rocketmq@0.7.0.evictionRules" (merge (dict "name" $name) $) }}
+  {{- include "rocketmq@0.8.0.evictionRules" (merge (dict "name" $name) $) }}
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -114,14 +114,14 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-name-server"]
     verbs: [delete]
   {{- end }}
-  {{- include "rocketmq@0.7.0.pinningRules" (merge (dict "name" $name) $) }}
+  {{- include "rocketmq@0.8.0.pinningRules" (merge (dict "name" $name) $) }}
   # A broker can be drained only through its Service.
   - apiGroups: [""]
     resources: [services]
@@ -129,8 +129,8 @@ rules:
   - apiGroups: [""]
     resources: [services]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- $replaces := false }}
   {{- $labels := false }}
@@ -163,9 +163,9 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -189,8 +189,8 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -271,8 +271,8 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
       {{- if ne $.Values.nameServers.source "Own" }}
       - {{ $name }}-name-server
       {{- end }}
@@ -293,25 +293,25 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "rocketmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "rocketmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "rocketmq@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "rocketmq@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "rocketmq@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "rocketmq@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
 spec:
-  {{- include "rocketmq@0.7.0.hookJob" (merge (dict "account" (print (include "rocketmq@0.7.0.fullName" .) "-before")
+  {{- include "rocketmq@0.8.0.hookJob" (merge (dict "account" (print (include "rocketmq@0.8.0.fullName" .) "-before")
           "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true
           "phase" "before") $) | nindent 2 }}

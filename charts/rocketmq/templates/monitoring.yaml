@@ -1,6 +1,6 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* Alert rules and the Grafana dashboard. */}}
-{{- define "rocketmq@0.7.0.alertParameters" -}}
+{{- define "rocketmq@0.8.0.alertParameters" -}}
 {{- $groups := ternary (int .Values.brokers.groups) 0 .Values.brokers.enabled }}
 {{- $brokers := mul $groups (add1 .Values.brokers.replicasPerGroup) }}
 {{- $nameServers := ternary 0 (int .Values.nameServers.count) (has .Values.nameServers.source (list "Addresses" "Release")) }}
@@ -15,7 +15,7 @@ features:
 sizes:
   groupCount: {{ $groups }}
   {{- /* Alerts about masters skip the pods that can only be replicas. Any pod can be elected, and none has the ordinal 1. */}}
-  fixedReplicaOrdinal: {{ ternary 1 0 (and (gt $controllers 0) (not (include "rocketmq@0.7.0.numbersBrokers" .))) }}
+  fixedReplicaOrdinal: {{ ternary 1 0 (and (gt $controllers 0) (not (include "rocketmq@0.8.0.numbersBrokers" .))) }}
   serverCount: {{ $brokers }}
   nameServerCount: {{ $nameServers }}
   controllerCount: {{ $controllers }}
@@ -23,11 +23,11 @@ sizes:
   {{- $full := ternary (get .Values.brokers.configuration "diskSpaceWarningLevelRatio") "" .Values.brokers.enabled }}
   reservedPercent: {{ sub 100 (int $full | default 90 | min 90) }}
   podCount: {{ add $brokers $nameServers $controllers $proxies }}
-  memoryLimitMebibytes: {{ ternary (include "rocketmq@0.7.0.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
+  memoryLimitMebibytes: {{ ternary (include "rocketmq@0.8.0.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
 {{- end }}
 
 {{/* Prometheus expands labels and annotations as templates. Escapes a map's values so that they stay text. */}}
-{{- define "rocketmq@0.7.0.alertText" -}}
+{{- define "rocketmq@0.8.0.alertText" -}}
 {{- $escaped := dict }}
 {{- range $key, $text := . }}
 {{- $_ := set $escaped $key (replace "{{" `{{ "{{" }}` $text) }}
@@ -36,24 +36,24 @@ sizes:
 {{- end }}
 
 {{/* The release's Prometheus rule file. */}}
-{{- define "rocketmq@0.7.0.alertRules" -}}
+{{- define "rocketmq@0.8.0.alertRules" -}}
 {{- $alerts := .Values.alerts }}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
-{{- $parameters := include "rocketmq@0.7.0.alertParameters" . | fromYaml }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
+{{- $parameters := include "rocketmq@0.8.0.alertParameters" . | fromYaml }}
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "recorder" (and $backup.enabled (dig "continuous" "enabled" false $backup)) }}
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
-{{- $_ := set $features "certificate" (include "rocketmq@0.7.0.watchesCertificate" .) }}
+{{- $_ := set $features "certificate" (include "rocketmq@0.8.0.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}
 {{- $scope := dict "namespace" .Release.Namespace "release" .Release.Name "chart" "rocketmq" "midships_cluster" $name }}
-{{- $labels := include "rocketmq@0.7.0.alertText" $alerts.labels | fromJson }}
-{{- $annotations := include "rocketmq@0.7.0.alertText" $alerts.annotations | fromJson }}
-{{- $runbook := (include "rocketmq@0.7.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
+{{- $labels := include "rocketmq@0.8.0.alertText" $alerts.labels | fromJson }}
+{{- $annotations := include "rocketmq@0.8.0.alertText" $alerts.annotations | fromJson }}
+{{- $runbook := (include "rocketmq@0.8.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
 groups:
   - name: {{ print .Release.Namespace "/" $name | quote }}
     rules:
@@ -78,7 +78,7 @@ groups:
       {{- end }}
 {{- end }}
 
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 {{- if .Values.alerts.enabled }}
 {{- $operator := eq .Values.alerts.format "PrometheusRule" }}
 ---
@@ -89,7 +89,7 @@ metadata:
   name: {{ $name }}-synced
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rocketmq@0.7.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rocketmq@0.8.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -101,18 +101,18 @@ metadata:
   name: {{ $name }}-alerts
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rocketmq@0.7.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rocketmq@0.8.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- if $operator }}
 spec:
-  {{- include "rocketmq@0.7.0.alertRules" . | trim | nindent 2 }}
+  {{- include "rocketmq@0.8.0.alertRules" . | trim | nindent 2 }}
 {{- else }}
 data:
   {{ .Release.Namespace }}_{{ $name }}.rules.yaml: |
-    {{- include "rocketmq@0.7.0.alertRules" . | trim | nindent 4 }}
+    {{- include "rocketmq@0.8.0.alertRules" . | trim | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
@@ -133,7 +133,7 @@ metadata:
   name: {{ $name }}-grafana
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rocketmq@0.7.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rocketmq@0.8.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
   {{- with merge (dict) .Values.grafanaDashboard.annotations $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -1,10 +1,10 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The name servers: a headless Service, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* The pod of a name server, as its StatefulSet has it. */}}
-{{- define "rocketmq@0.7.0.nameServerTemplate" }}
+{{- define "rocketmq@0.8.0.nameServerTemplate" }}
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: name-server
         {{- with .Values.nameServers.pod.labels }}
         {{- toYaml . | nindent 8 }}
@@ -14,17 +14,17 @@
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- include "rocketmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.nameServers.pod) $) }}
-      {{- include "rocketmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.nameServers.pod.topologySpread
+      {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.nameServers.pod) $) }}
+      {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.nameServers.pod.topologySpread
               "peers" (list "midships/component: name-server") "spreadLabel" "midships/component: name-server") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.nameServers.pod "user" 3000 "group" 3000 "hasVolumes" true }}
-      {{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- if eq $.Values.nameServers.storage.mode "HostPath" }}
       initContainers:
-        {{- include "rocketmq@0.7.0.ownerContainer" (merge (dict
-                "ownerImage" (include "rocketmq@0.7.0.image" (dict "root" $ "image" $.Values.nameServers.image))
+        {{- include "rocketmq@0.8.0.ownerContainer" (merge (dict
+                "ownerImage" (include "rocketmq@0.8.0.image" (dict "root" $ "image" $.Values.nameServers.image))
                 "pullPolicy" $.Values.nameServers.image.pullPolicy "resources" $.Values.nameServers.resources "user" 3000
                 "security" $security) $) | nindent 8 }}
       {{- end }}
@@ -35,18 +35,18 @@
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- include "rocketmq@0.7.0.affinity" (merge (dict "peers" "midships/component: name-server" "pod" $.Values.nameServers.pod) $) }}
+      {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: name-server" "pod" $.Values.nameServers.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.nameServers.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: name-server
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" . "image" .Values.nameServers.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.nameServers.image) | quote }}
           imagePullPolicy: {{ .Values.nameServers.image.pullPolicy }}
           command: ["sh", "/scripts/name-server.sh"]
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.heap.nameServers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.nameServers" . | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.directMemory.nameServers" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.nameServers" . | quote }}
             {{- with .Values.nameServers.configuration }}
             {{- $lines := list }}
             {{- range $key, $value := . }}
@@ -102,9 +102,9 @@
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "rocketmq@0.7.0.resources" .Values.nameServers.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" .Values.nameServers.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -136,7 +136,7 @@
           emptyDir: {}
         - name: scripts
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-scripts
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
         {{- with $.Values.tls.secretName }}
         - name: certificates
           secret:
@@ -151,37 +151,37 @@
                 path: tls.key
 
         {{- end }}
-        {{- include "rocketmq@0.7.0.dataVolume" (merge (dict "hostPath" $.Values.nameServers.storage.hostPath
+        {{- include "rocketmq@0.8.0.dataVolume" (merge (dict "hostPath" $.Values.nameServers.storage.hostPath
                 "mode" $.Values.nameServers.storage.mode "size" $.Values.nameServers.storage.size) $) }}
         {{- with $.Values.nameServers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
 {{- end }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- $name := printf "%s-name-server" (include "rocketmq@0.7.0.fullName" .) }}
+{{- $name := printf "%s-name-server" (include "rocketmq@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "name-server" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "name-server" "name" $name) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Brokers and clients keep a server's name over its restarts.
   publishNotReadyAddresses: true
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     midships/component: name-server
   ports:
     - name: name-server
       port: 9876
       targetPort: 9876
-{{- include "rocketmq@0.7.0.disruptionBudget" (merge (dict "component" "name-server" "name" $name "spare" (sub $.Values.nameServers.count 1)) $) }}
+{{- include "rocketmq@0.8.0.disruptionBudget" (merge (dict "component" "name-server" "name" $name "spare" (sub $.Values.nameServers.count 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict
-          "annotations" (list (print "midships/template: " (include "rocketmq@0.7.0.nameServerTemplate" . | sha256sum)))
-          "component" "name-server" "name" $name "userAnnotations" (include "rocketmq@0.7.0.protectedAnnotations" $ | fromJson)) $)
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict
+          "annotations" (list (print "midships/template: " (include "rocketmq@0.8.0.nameServerTemplate" . | sha256sum)))
+          "component" "name-server" "name" $name "userAnnotations" (include "rocketmq@0.8.0.protectedAnnotations" $ | fromJson)) $)
       | nindent 2 }}
 spec:
   serviceName: {{ $name }}
@@ -197,12 +197,12 @@ spec:
   {{- end }}
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       midships/component: name-server
   template:
-{{- include "rocketmq@0.7.0.nameServerTemplate" . }}
+{{- include "rocketmq@0.8.0.nameServerTemplate" . }}
   {{- if eq $.Values.nameServers.storage.mode "StorageClass" }}
-  {{- include "rocketmq@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.nameServers.storage.accessMode
+  {{- include "rocketmq@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.nameServers.storage.accessMode
           "className" $.Values.nameServers.storage.className "size" $.Values.nameServers.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- end }}

@@ -1,15 +1,15 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* Who may connect: clients to the ports for clients, other releases to name servers, the release's own pods to all, and nobody
      to the pods of the hook program. */}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (include "rocketmq@0.7.0.fullName" $)) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (include "rocketmq@0.8.0.fullName" $)) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     matchExpressions:
       - key: midships/component
         operator: In
@@ -24,7 +24,7 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       ports:
         - port: 9876
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
@@ -37,11 +37,11 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+              midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
               midships/component: broker
         - podSelector:
             matchLabels:
-              midships/metrics: {{ include "rocketmq@0.7.0.fullName" . }}-recorder
+              midships/metrics: {{ include "rocketmq@0.8.0.fullName" . }}-recorder
       ports:
         - port: {{ ternary "replication" 10912 $.Values.outside.nodePorts }}
     # Brokers, proxies, consoles and hook Jobs of other releases, which may share the name servers, whatever the clients are.
@@ -72,7 +72,7 @@ spec:
                   - proxy
       ports:
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
-    {{- include "rocketmq@0.7.0.allowedClients" $ | nindent 4 }}
+    {{- include "rocketmq@0.8.0.allowedClients" $ | nindent 4 }}
       ports:
         - port: 9876
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
@@ -85,11 +85,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-proxy")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-proxy")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       midships/component: proxy
   policyTypes:
     - Ingress
@@ -104,11 +104,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-outside")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-outside")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     matchExpressions:
       - key: midships/component
         operator: In
@@ -129,11 +129,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-metrics")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-metrics")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/metrics: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/metrics: {{ include "rocketmq@0.8.0.fullName" . }}
   policyTypes:
     - Ingress
   ingress:
@@ -148,11 +148,11 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "name" (print (include "rocketmq@0.7.0.fullName" $) "-hook")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "name" (print (include "rocketmq@0.8.0.fullName" $) "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     matchExpressions:
       - key: midships/component
         operator: In
@@ -163,6 +163,6 @@ spec:
     - Ingress
   {{- if .midships.serviceMesh }}
   ingress:
-    {{- include "rocketmq@0.7.0.meshProbes" $ | nindent 4 }}
+    {{- include "rocketmq@0.8.0.meshProbes" $ | nindent 4 }}
   {{- end }}
 {{- end }}

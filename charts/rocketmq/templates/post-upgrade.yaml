@@ -1,22 +1,22 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "rocketmq@0.7.0.fullName" . }}
+{{- $name := include "rocketmq@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- $_ := set $pods "nameServer" (or $pods.nameServer (include "rocketmq@0.7.0.nameServerTemplate" .)) }}
+{{- $_ := set $pods "nameServer" (or $pods.nameServer (include "rocketmq@0.8.0.nameServerTemplate" .)) }}
 {{- $_ := set $templates "nameServer" (sha256sum $pods.nameServer) }}
 {{- end }}
 {{- if .Values.brokers.enabled }}
-{{- $_ := set $pods "broker" (or $pods.broker (include "rocketmq@0.7.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .))) }}
+{{- $_ := set $pods "broker" (or $pods.broker (include "rocketmq@0.8.0.brokerTemplate" (merge (dict "group" 0 "number" 0) .))) }}
 {{- $_ := set $templates "broker" (sha256sum $pods.broker) }}
 {{- end }}
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
-{{- $_ := set $pods "controller" (or $pods.controller (include "rocketmq@0.7.0.controllerTemplate" .)) }}
+{{- $_ := set $pods "controller" (or $pods.controller (include "rocketmq@0.8.0.controllerTemplate" .)) }}
 {{- end }}
-{{- define "rocketmq@0.7.0.afterJob" -}}
+{{- define "rocketmq@0.8.0.afterJob" -}}
 spec:
-  {{- include "rocketmq@0.7.0.hookJob" (merge (dict "account" (print (include "rocketmq@0.7.0.fullName" .) "-after")
+  {{- include "rocketmq@0.8.0.hookJob" (merge (dict "account" (print (include "rocketmq@0.8.0.fullName" .) "-after")
           "args" "run, --phase, after, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "after")
         $) | nindent 2 }}
 {{- end }}
@@ -24,15 +24,15 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  {{- include "rocketmq@0.7.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-brokers"]
@@ -41,12 +41,12 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [create]
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
     verbs: [get]
   # To copy and compare the files of brokers, and to find deleted ones before a stop. WebSocket requests need both verbs.
   - apiGroups: [""]
@@ -54,18 +54,18 @@ rules:
     resourceNames:
       {{- range $group := until (int $.Values.brokers.groups) }}
       {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
-      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq@0.7.0.brokerRole" (dict "root" $ "number" $number) }}-0
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq@0.8.0.brokerRole" (dict "root" $ "number" $number) }}-0
       {{- end }}
       {{- end }}
     verbs: [get, create]
   {{- end }}
-  {{- include "rocketmq@0.7.0.evictionRules" (merge (dict "name" $name) $) }}
+  {{- include "rocketmq@0.8.0.evictionRules" (merge (dict "name" $name) $) }}
   {{- if $.Values.brokers.enabled }}
   # Helm does not delete a StatefulSet that only a failed revision created.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "name" $name) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and $.Values.tls.secretName ($.Values.selfHealing).enabled ($.Values.selfHealing).restarts }}
@@ -88,9 +88,9 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete, patch]
   {{- if $.Values.checkReplacements }}
   # To check with a dry run that a new PVC would be admitted.
@@ -104,17 +104,17 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
     verbs: [delete]
   {{- end }}
   {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "StorageClass") (eq $.Values.controllers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: [delete]
   {{- end }}
-  {{- include "rocketmq@0.7.0.pinningRules" (merge (dict "name" $name) $) }}
+  {{- include "rocketmq@0.8.0.pinningRules" (merge (dict "name" $name) $) }}
   # A broker can be drained only through its Service.
   - apiGroups: [""]
     resources: [services]
@@ -122,8 +122,8 @@ rules:
   - apiGroups: [""]
     resources: [services]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" true "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" false "name" $name) $) }}
     verbs: [patch, delete]
   {{- $replaces := false }}
   {{- $labels := false }}
@@ -144,9 +144,9 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "prefix" "data-" "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print "data-" $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print "data-" $name "-controller")) $) }}
     verbs: {{ toJson . }}
   {{- end }}
   {{- if and $replaces $.Values.checkReplacements }}
@@ -161,9 +161,9 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 7 "stem" (print $name "-controller")) $) }}
     verbs: [get, create]
   {{- end }}
 
@@ -183,8 +183,8 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
-      {{- include "rocketmq@0.7.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "suffix" "-0" "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.podNames" (merge (dict "count" 9 "stem" (print $name "-name-server")) $) }}
     verbs: [patch]
   {{- end }}
   {{- $chartPods := dict }}
@@ -233,7 +233,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- include "rocketmq@0.7.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.7.0.numbersBrokers" $) "name" $name) $) }}
+      {{- include "rocketmq@0.8.0.brokerNames" (merge (dict "isElected" (include "rocketmq@0.8.0.numbersBrokers" $) "name" $name) $) }}
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- if $.midships.isLive }}
   {{- $_ := set $rendering "owners" (list (print $name "-broker") (print $name "-brokers")) }}
@@ -263,21 +263,21 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "rocketmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "rocketmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "rocketmq@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "rocketmq@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "rocketmq@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "rocketmq@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rocketmq@0.7.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
+  {{- include "rocketmq@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
           "hookName" (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "rocketmq@0.7.0.afterJob" . }}
+{{ include "rocketmq@0.8.0.afterJob" . }}

@@ -1,13 +1,13 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The proxies: their configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What a proxy reads at start. */}}
-{{- define "rocketmq@0.7.0.proxyConfiguration" }}
-{{- $cluster := include "rocketmq@0.7.0.clusterName" . }}
+{{- define "rocketmq@0.8.0.proxyConfiguration" }}
+{{- $cluster := include "rocketmq@0.8.0.clusterName" . }}
 {{- $own := dict "rocketMQClusterName" $cluster "heartbeatSyncerTopicClusterName" $cluster
-    "proxyClusterName" (printf "%s-proxy" (include "rocketmq@0.7.0.fullName" .)) "proxyMode" "CLUSTER"
-    "namesrvAddr" (include "rocketmq@0.7.0.nameServerList" .) "grpcServerPort" 8081 "grpcShutdownTimeSeconds" 30
+    "proxyClusterName" (printf "%s-proxy" (include "rocketmq@0.8.0.fullName" .)) "proxyMode" "CLUSTER"
+    "namesrvAddr" (include "rocketmq@0.8.0.nameServerList" .) "grpcServerPort" 8081 "grpcShutdownTimeSeconds" 30
     "useEndpointPortFromRequest" true "remotingListenPort" 8080
-    "remotingAccessAddr" (default (include "rocketmq@0.7.0.proxyHost" .) .Values.proxy.remotingHost) }}
+    "remotingAccessAddr" (default (include "rocketmq@0.8.0.proxyHost" .) .Values.proxy.remotingHost) }}
 {{- if .Values.metrics.enabled }}
 {{- $own = merge $own (dict "metricsExporterType" "PROM" "metricsPromExporterHost" "0.0.0.0" "metricsPromExporterPort" 5557) }}
 {{- end }}
@@ -26,20 +26,20 @@
 {{- merge $own .Values.proxy.configuration $defaults | toPrettyJson }}
 {{- end }}
 {{- if .Values.proxy.enabled }}
-{{- $name := printf "%s-proxy" (include "rocketmq@0.7.0.fullName" .) }}
+{{- $name := printf "%s-proxy" (include "rocketmq@0.8.0.fullName" .) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
 data:
-  name-servers: {{ include "rocketmq@0.7.0.nameServerList" . | quote }}
+  name-servers: {{ include "rocketmq@0.8.0.nameServerList" . | quote }}
   rmq-proxy.json: |
-    {{- include "rocketmq@0.7.0.proxyConfiguration" . | nindent 4 }}
+    {{- include "rocketmq@0.8.0.proxyConfiguration" . | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "proxy" "name" $name
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "proxy" "name" $name
           "userAnnotations" (merge (dict) $.Values.proxy.service.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.proxy.service.type }}
@@ -49,7 +49,7 @@ spec:
   {{- end }}
   {{- end }}
   selector:
-    midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+    midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
     midships/component: proxy
   ports:
     - name: grpc
@@ -61,12 +61,12 @@ spec:
     - name: remoting
       port: 8080
       targetPort: 8080
-{{- include "rocketmq@0.7.0.disruptionBudget" (merge (dict "component" "proxy" "name" $name "spare" (sub $.Values.proxy.replicas 1)) $) }}
+{{- include "rocketmq@0.8.0.disruptionBudget" (merge (dict "component" "proxy" "name" $name "spare" (sub $.Values.proxy.replicas 1)) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "proxy" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 (int .Values.proxy.replicas) $.Values.stopped }}
   # A proxy goes when another one has come.
@@ -77,36 +77,36 @@ spec:
       maxUnavailable: 0
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq@0.7.0.fullName" . }}
+      midships/cluster: {{ include "rocketmq@0.8.0.fullName" . }}
       midships/component: proxy
   template:
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: proxy
         {{- if $.Values.metrics.enabled }}
-        midships/metrics: {{ include "rocketmq@0.7.0.fullName" $ }}
+        midships/metrics: {{ include "rocketmq@0.8.0.fullName" $ }}
         {{- end }}
         {{- with .Values.proxy.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # Proxies read their configuration only when they start: a change of it is a change of the pod.
-        midships/configuration: {{ include "rocketmq@0.7.0.proxyConfiguration" . | sha256sum }}
-        {{- with merge (dict) .Values.proxy.pod.annotations (include "rocketmq@0.7.0.scraped" . | fromYaml) }}
+        midships/configuration: {{ include "rocketmq@0.8.0.proxyConfiguration" . | sha256sum }}
+        {{- with merge (dict) .Values.proxy.pod.annotations (include "rocketmq@0.8.0.scraped" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "rocketmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.proxy.pod) $) }}
-      {{- include "rocketmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.proxy.pod.topologySpread "isStateless" true
+      {{- include "rocketmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.proxy.pod) $) }}
+      {{- include "rocketmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.proxy.pod.topologySpread "isStateless" true
               "peers" (list "midships/component: proxy") "spreadLabel" "midships/component: proxy") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.proxy.pod "user" 3000 "group" 3000 "hasVolumes" true }}
-      {{- include "rocketmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rocketmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rocketmq@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podSecurityContext" $security | nindent 8 }}
       {{- if $.Values.tls.secretName }}
       initContainers:
-        {{- include "rocketmq@0.7.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
+        {{- include "rocketmq@0.8.0.programContainer" (merge (dict "security" $security) $) | nindent 8 }}
       {{- end }}
       {{- if and $.Values.proxy.pod.initContainers (not $.Values.tls.secretName) }}
       initContainers:
@@ -115,11 +115,11 @@ spec:
         {{- set (omit . "securityContext") "securityContext" (default $security.container .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
 
-      {{- include "rocketmq@0.7.0.affinity" (merge (dict "peers" "midships/component: proxy" "pod" $.Values.proxy.pod) $) }}
+      {{- include "rocketmq@0.8.0.affinity" (merge (dict "peers" "midships/component: proxy" "pod" $.Values.proxy.pod) $) }}
       terminationGracePeriodSeconds: {{ default 60 (int .Values.proxy.pod.terminationGracePeriodSeconds) }}
       containers:
         - name: proxy
-          image: {{ include "rocketmq@0.7.0.image" (dict "root" . "image" .Values.proxy.image) | quote }}
+          image: {{ include "rocketmq@0.8.0.image" (dict "root" . "image" .Values.proxy.image) | quote }}
           imagePullPolicy: {{ .Values.proxy.image.pullPolicy }}
           command: ["sh", "/scripts/proxy.sh"]
           lifecycle:
@@ -129,11 +129,11 @@ spec:
                 command: ["sleep", "10"]
           env:
             - name: MIDSHIPS_HEAP_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.heap.proxy" . | quote }}
+              value: {{ include "rocketmq@0.8.0.heap.proxy" . | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
-              value: {{ include "rocketmq@0.7.0.directMemory.proxy" . | quote }}
+              value: {{ include "rocketmq@0.8.0.directMemory.proxy" . | quote }}
             - name: MIDSHIPS_CLUSTER
-              value: {{ include "rocketmq@0.7.0.clusterName" . | quote }}
+              value: {{ include "rocketmq@0.8.0.clusterName" . | quote }}
             - name: MIDSHIPS_PATIENCE_SECONDS
               value: {{ div (int .Values.proxy.pod.startupSeconds) 2 | quote }}
             - name: MIDSHIPS_POD_NAME
@@ -189,9 +189,9 @@ spec:
             failureThreshold: 6
             {{- end }}
           resources:
-            {{- include "rocketmq@0.7.0.resources" .Values.proxy.resources | nindent 12 }}
+            {{- include "rocketmq@0.8.0.resources" .Values.proxy.resources | nindent 12 }}
           securityContext:
-            {{- include "rocketmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rocketmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: home
               mountPath: /var/rocketmq
@@ -212,6 +212,8 @@ spec:
             - name: certificates
               mountPath: /config/tls
               readOnly: true
+            {{- end }}
+            {{- if $.Values.tls.secretName }}
             - name: program
               mountPath: /midships
               readOnly: true
@@ -229,10 +231,10 @@ spec:
           emptyDir: {}
         - name: scripts
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-scripts
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-scripts
         - name: configuration
           configMap:
-            name: {{ include "rocketmq@0.7.0.fullName" $ }}-proxy
+            name: {{ include "rocketmq@0.8.0.fullName" $ }}-proxy
         {{- with $.Values.accessControl.secretName }}
         - name: credentials
           secret:
@@ -261,6 +263,8 @@ spec:
               - key: tls.key
                 path: tls.key
 
+        {{- end }}
+        {{- if $.Values.tls.secretName }}
         - name: program
           emptyDir:
             sizeLimit: 100Mi

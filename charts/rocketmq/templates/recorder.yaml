@@ -1,4 +1,4 @@
-{{- include "rocketmq@0.7.0.prepare" . -}}
+{{- include "rocketmq@0.8.0.prepare" . -}}
 {{/* The recorder for point-in-time recovery. It is not a sidecar, so that enabling it restarts no server. */}}
 {{- if and .Values.backup.enabled .Values.backup.continuous.enabled }}
 {{- if or (has .midships.hookVersion (list "0.3" "0.4")) .midships.hasOlderHook }}
@@ -17,31 +17,31 @@
       "backup.continuous: the hook image is too old for intervalSeconds and writeOnce. Upgrade with --reset-then-reuse-values "
       "instead of --reuse-values, and remove hook.image.tag if you set it.") }}
 {{- end }}
-{{- $fullName := include "rocketmq@0.7.0.fullName" . }}
+{{- $fullName := include "rocketmq@0.8.0.fullName" . }}
 {{- $name := print $fullName "-recorder" }}
 {{- $record := dict "root" $ "command" "record" "flags" (list "--port" "5557") "account" $name
     "desired" (print $fullName "-after") "location" .Values.backup.destination "minutes" 0 }}
-{{- $pod := set (include "rocketmq@0.7.0.storeJob" $record | fromYaml).template.spec "restartPolicy" "Always" }}
+{{- $pod := set (include "rocketmq@0.8.0.storeJob" $record | fromYaml).template.spec "restartPolicy" "Always" }}
 {{- $hook := set (first $pod.containers) "ports" (list (dict "name" "metrics" "containerPort" 5557)) }}
 {{- $_ := set $hook "readinessProbe" (dict "tcpSocket" (dict "port" "metrics")) }}
 # The recorder publishes its status here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge
-        (dict "component" "hook" "name" $name "userAnnotations" (include "rocketmq@0.7.0.serviceAccountAnnotations" $ | fromJson))
+  {{- include "rocketmq@0.8.0.metadata" (merge
+        (dict "component" "hook" "name" $name "userAnnotations" (include "rocketmq@0.8.0.serviceAccountAnnotations" $ | fromJson))
         $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -61,13 +61,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
-{{ include "rocketmq@0.7.0.bindOwnRole" (merge (dict "role" $name) $) }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+{{ include "rocketmq@0.8.0.bindOwnRole" (merge (dict "role" $name) $) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "rocketmq@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "rocketmq@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   # A chain has one writer.
@@ -79,7 +79,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "rocketmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rocketmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: hook
         midships/metrics: {{ $name }}
         {{- with .Values.hook.labels }}
@@ -97,8 +97,8 @@ spec:
         {{- merge (dict "midships/configuration" (toJson $settings | sha256sum)) .Values.hook.annotations | toYaml | nindent 8 }}
     spec:
       {{- toYaml $pod | nindent 6 }}
-{{- include "rocketmq@0.7.0.exporterPolicy" (merge (dict "name" $name) $) }}
+{{- include "rocketmq@0.8.0.exporterPolicy" (merge (dict "name" $name) $) }}
 ---
-{{- $name := printf "%s-recorder" (include "rocketmq@0.7.0.fullName" .) }}
-{{ include "rocketmq@0.7.0.metricsService" (merge (dict "target" (print (include "rocketmq@0.7.0.fullName" $) "-recorder") "name" $name) $) }}
+{{- $name := printf "%s-recorder" (include "rocketmq@0.8.0.fullName" .) }}
+{{ include "rocketmq@0.8.0.metricsService" (merge (dict "target" (print (include "rocketmq@0.8.0.fullName" $) "-recorder") "name" $name) $) }}
 {{- end }}

@@ -1,7 +1,7 @@
 //! Backs up and restores RocketMQ topics, consumer groups, name server key-value configuration,
 //! users and ACLs.
 
-mod accounts;
+pub mod accounts;
 mod snapshot;
 pub mod users;
 

@@ -11,7 +11,7 @@
 //!
 //! Invariant: a topic becomes writable on a new group only after every subscription group exists
 //! there and has an offset for each queue. No message is skipped, even by consumers that are
-//! offline. The order is therefore: subscription groups, read-only topics, offsets, and finally
+//! offline. The order is therefore: users, subscription groups, read-only topics, offsets, and finally
 //! write permission. That last step checks everything again, and copies anything created in the
 //! meantime.
 //!
@@ -36,7 +36,7 @@ use crate::health::{self, ReleaseHealth};
 use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
 use crate::scene::PlanContext;
-use crate::steps::addition::{agreed_order, copied_topics, version};
+use crate::steps::addition::{agreed_order, copied_topics, missing_users, user_queries, version};
 use crate::steps::key_values::order_queries;
 use crate::steps::{DeletedBrokers, RocketmqStep, ScaleOutCopy, ScaleOutStepKind};
 use crate::survey::{self, nothing, wait_for_unresponsive};
@@ -279,7 +279,7 @@ impl AddBrokers {
         } else {
             source
         };
-        let targets = found
+        let targets: Vec<Broker> = found
             .iter()
             .filter(|(master, state)| *state != MasterState::Used && master.name != source.name)
             .filter(|(master, state)| {
@@ -288,7 +288,20 @@ impl AddBrokers {
             .filter(|(master, _)| lost_volumes::only_copy(master, &self.desired, view).is_none())
             .map(|(master, _)| master.clone())
             .collect();
+        // A repair must not wait for a replica that is down.
+        let is_new = |broker: &&Broker| {
+            targets
+                .iter()
+                .any(|it| it.name == broker.name && it.pod != broker.pod)
+        };
+        let replicas = self
+            .desired
+            .brokers
+            .iter()
+            .filter(is_new)
+            .filter(|_| !self.only_repairs);
         let addition = ScaleOutCopy {
+            replicas: replicas.cloned().collect(),
             source: source.clone(),
             targets,
             name_servers: self.desired.name_servers.clone(),
@@ -330,7 +343,13 @@ impl AddBrokers {
         }
         let topics = copied_topics(&addition, view)?;
         let has_marks = found.iter().any(|(_, state)| *state == MasterState::Marked);
-        if topics.is_empty() && user_groups(source, view)?.is_empty() && !has_marks {
+        let has_users =
+            |target| missing_users(&addition, target, view).is_ok_and(|it| it.is_empty());
+        if topics.is_empty()
+            && user_groups(source, view)?.is_empty()
+            && !has_marks
+            && addition.targets.iter().all(has_users)
+        {
             return nothing(format!(
                 "{} groups are new, and group {} has no topics or subscription groups to copy",
                 addition.targets.len(),
@@ -488,6 +507,12 @@ impl Operation for AddBrokers {
                 && !addition.targets.is_empty()
             {
                 wanted.extend(order_queries(&self.desired.name_servers));
+                wanted.extend(
+                    addition
+                        .targets
+                        .iter()
+                        .flat_map(|target| user_queries(&addition, target, view)),
+                );
             }
         }
         view.unasked(wanted)

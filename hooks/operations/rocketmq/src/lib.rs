@@ -14,6 +14,7 @@
 //! group* is a broker's record of a consumer group. A *mark* is a placeholder subscription group
 //! that records an unfinished operation on the broker itself.
 
+pub mod accounts;
 pub mod add_brokers;
 pub mod change_name_servers;
 pub mod copies;

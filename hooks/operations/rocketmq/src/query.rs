@@ -11,6 +11,8 @@ pub enum Query {
     Kubernetes(kubernetes::Query),
     /// The inventory of the release with this full name.
     Inventory(String),
+    /// The users of the broker at this address.
+    Accounts(String),
     /// A query to a broker, a name server or a controller.
     Rocketmq {
         /// Its address, `host:port`.
@@ -27,6 +29,8 @@ pub enum Answer {
     Kubernetes(kubernetes::Answer),
     /// The inventory of a release.
     Inventory(ReleaseInventory),
+    /// The users of a broker.
+    Accounts(crate::accounts::AccountTable),
     /// A response from a broker, a name server or a controller.
     Rocketmq(rocketmq::Answer),
 }
@@ -80,7 +84,7 @@ impl Query {
         match self {
             Self::Kubernetes(query) => format!("Kubernetes API ({query:?})"),
             Self::Inventory(cluster) => format!("Kubernetes API (objects of {cluster})"),
-            Self::Rocketmq { address, .. } => address.clone(),
+            Self::Accounts(address) | Self::Rocketmq { address, .. } => address.clone(),
         }
     }
 }

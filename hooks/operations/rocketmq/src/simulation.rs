@@ -9,6 +9,7 @@
 //! - A name server drops a broker immediately when its process ends, and after 120 s when it only
 //!   stops registering.
 
+pub mod accounts;
 mod elections;
 mod groups;
 mod inventory;
@@ -168,6 +169,8 @@ pub struct SimulatedCluster {
     /// A topic and a subscription group that a simulated user creates during a scale-out, on the
     /// broker group being copied from, once a new broker group has its first offset.
     latecomers: Option<(TopicConfiguration, SubscriptionGroup)>,
+    /// The users of the brokers.
+    pub accounts: accounts::SimulatedAccounts,
     breach: Option<String>,
 }
 

@@ -19,6 +19,7 @@ pub use self::queries::{
     ask_stateful_sets, settings_query,
 };
 use self::queries::{ask_election, log_end_request};
+use crate::accounts::AccountTable;
 use crate::desired::Broker;
 use crate::query::{Answer, Query};
 
@@ -189,6 +190,15 @@ impl<'a> ObservationReader<'a> {
         match self.answer(query)? {
             Answer::Kubernetes(answer) => Ok(answer),
             _ => Err(another_kind(query)),
+        }
+    }
+
+    /// The users of a broker.
+    pub(crate) fn accounts(self, broker: &str) -> Result<&'a AccountTable, Unanswered> {
+        let query = Query::Accounts(broker.to_owned());
+        match self.answer(&query)? {
+            Answer::Accounts(table) => Ok(table),
+            _ => Err(another_kind(&query)),
         }
     }
 

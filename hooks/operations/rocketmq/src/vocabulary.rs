@@ -21,6 +21,8 @@ pub enum Command {
     MakeRoom(OrphanPermit),
     /// Change a StatefulSet, a pod or a PVC.
     Change(Box<Change>),
+    /// Copy a user between two brokers. Only the adapter sees its secret key.
+    CopyUser(crate::accounts::UserCopy),
     /// Send a request to a broker, a name server or a controller.
     Rocketmq {
         /// Its address, `host:port`.

@@ -40,6 +40,7 @@ pub(super) const ENTRY: ChartEntry = ChartEntry {
     ),
     read_by_the_hook: &[
         "afterwards",
+        "clientsHaveAccess",
         "clusterDomain",
         "consumers.broadcasting",
         "consumers.pop",

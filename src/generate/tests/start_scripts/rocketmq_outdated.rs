@@ -57,3 +57,30 @@ fn a_repeated_start_does_not_make_a_volume_current() {
     let commands = "ended 7200; end=300; connected 3000; note_last_run; pause_retention >&2";
     assert_eq!(outcome(commands).trim(), "have");
 }
+
+#[test]
+fn an_in_sync_broker_waits_only_for_the_other_in_sync_brokers() {
+    // Brokers 1 and 2 of three are in sync. `$noted` has the other brokers that have returned.
+    let group = r#"
+MIDSHIPS_BROKER_ID='' MIDSHIPS_BROKER=g MIDSHIPS_GROUP_HOSTS=b- MIDSHIPS_HOST=b-1.ns end=''
+printf 'b-%s.ns\n' 1 2 3 >masters; echo names >name-servers; echo 'c#g#1' >data/store/brokerIdentity
+ended 3600
+member() { printf '{"alive":false,"brokerAddress":"%s:1","brokerId":%s}' "$(printf "$address" "$1")" "$1"; }
+await_leader() { elections="{\"inSyncReplicas\":[$(member 1),$(member 2)],\"notInSyncReplicas\":[$(member 3)]}"; }
+can_ask_controllers() { :; }
+is_leaderless() { :; }
+ask() { for peer in $noted; do echo "{\"$peer\":\"$ended/$(date +%s)\",}"; done; }
+is_given_up() { echo "$1"; exit; }"#;
+    for (commands, expected) in [
+        ("address=b-%s.ns noted=b-2.ns", "starts"),
+        ("address=b-%s.ns noted=", "b-2-0"),
+        ("address=192.0.2.%s noted=b-2.ns", "starts"),
+        ("address=192.0.2.%s noted=", "b-2-0 b-3-0"),
+    ] {
+        assert_eq!(
+            outcome(&format!("{group}\n{commands}")).trim(),
+            expected,
+            "{commands}"
+        );
+    }
+}

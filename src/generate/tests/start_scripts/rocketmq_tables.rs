@@ -32,6 +32,13 @@ fn after(commands: &str) -> String {
 }
 
 #[test]
+fn host_path_storage_does_not_change_what_a_table_has() {
+    let commands = "MIDSHIPS_DATA_NODES=p=n MIDSHIPS_POD_NAME=p MIDSHIPS_NODE=n; require_data_node brokers
+        table a b c d e >$topics; start; table a b c >$topics.bak; table a b >$topics; keep_table topics.json || true";
+    assert_eq!(after(commands), "abcde");
+}
+
+#[test]
 fn a_start_completes_a_table_from_any_moment_of_a_fetch() {
     for interruption in [
         "table b c >$topics",

@@ -18,7 +18,23 @@ use crate::rocketmq::names::{ReleaseObjectNames, full_name};
 
 /// The chart's name.
 pub const CHART: &str = "rocketmq-topic-transfer";
-pub(crate) const DEFINITION: ChartDefinition = ChartDefinition::of_operation(CHART);
+pub(crate) const DEFINITION: ChartDefinition = ChartDefinition {
+    extensions: || {
+        (ChartDefinition::of_operation(CHART).extensions)().add::<ClientAccessField>(&[""])
+    },
+    ..ChartDefinition::of_operation(CHART)
+};
+
+/// The top-level field that replaces the check of the clients' rights.
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ClientAccessField {
+    /// Confirm that the topic's clients have keys that the target accepts. When false, the transfer is refused if the target enforces
+    /// access control and the users cannot be copied to it.
+    #[schemars(title = "Clients have access to the target")]
+    #[schemars(extend("x-title-zh" = "客户端可访问目标端", "x-help-zh" = "确认该主题的客户端持有目标端接受的密钥。关闭时，若目标端强制访问控制且无法复制用户，迁移会被拒绝。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.8.0"))]
+    pub clients_have_access: bool,
+}
 /// Matches a user topic's name. Brokers accept at most 127 of these characters; names with `%` are reserved for RocketMQ's own topics.
 pub const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
 /// Matches `RELEASE` or `RELEASE/FULLNAME`, or the empty string.

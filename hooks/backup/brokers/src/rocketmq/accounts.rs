@@ -6,8 +6,9 @@ use midships_backup::Result;
 use midships_client_rocketmq::answer::DONE;
 use midships_client_rocketmq::{Client, Credentials, Frame};
 use midships_engine::step::Problem;
+use midships_operations_rocketmq::accounts::{AccountTable, UserCopy, policies};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The request codes for users or for ACLs, and the JSON field that identifies a record.
 struct AccountRecordKind {
@@ -27,6 +28,9 @@ const ACLS: AccountRecordKind = AccountRecordKind {
     key: "subject",
 };
 
+/// The request code that creates an ACL if necessary, and replaces only the entries in the request.
+pub(super) const UPDATE_ACL: i32 = 3007;
+
 /// Users by name and ACLs by subject, in the JSON form that brokers report.
 #[derive(Default, Deserialize, Serialize)]
 pub(super) struct Accounts {
@@ -41,15 +45,50 @@ impl Accounts {
 }
 
 /// Reads and writes the users and ACLs of one broker, with an administrator's credentials.
-pub(super) struct AccountStore<'a> {
+pub struct AccountStore<'a> {
+    /// The client that reaches the broker.
     pub client: &'a Client,
+    /// The administrator's credentials.
     pub credentials: &'a Credentials,
+    /// The broker's address.
     pub address: &'a str,
 }
 
 impl AccountStore<'_> {
+    /// Lists the users with their rights, without their secret keys.
+    ///
+    /// # Errors
+    /// When the broker does not respond, or rejects the request.
+    pub async fn table(&self) -> Result<AccountTable> {
+        Ok(AccountTable::of(
+            &self.list(&USERS).await?,
+            &self.list(&ACLS).await?,
+        ))
+    }
+
+    /// Copies a user from `source` to this broker.
+    ///
+    /// # Errors
+    /// When a broker does not respond, or rejects a request.
+    pub async fn receive(&self, source: &AccountStore<'_>, copy: &UserCopy) -> Result<()> {
+        let Some(mut user) = source.list(&USERS).await?.remove(&copy.user) else {
+            return Ok(());
+        };
+        if !self.list(&USERS).await?.contains_key(&copy.user) {
+            user["userType"] = if copy.is_super { "Super" } else { "Normal" }.into();
+            self.send(USERS.create, &[(USERS.key, &copy.user)], &user)
+                .await?;
+        }
+        if copy.acl.is_empty() {
+            return Ok(());
+        }
+        let subject = format!("User:{}", copy.user);
+        let acl = json!({"subject": subject, "policies": policies(&copy.acl)});
+        self.send(UPDATE_ACL, &[(ACLS.key, &subject)], &acl).await
+    }
+
     /// Adds the broker's records that `accounts` lacks.
-    pub async fn export(&self, accounts: &mut Accounts) -> Result<()> {
+    pub(super) async fn export(&self, accounts: &mut Accounts) -> Result<()> {
         for (kind, records) in [(USERS, &mut accounts.users), (ACLS, &mut accounts.acls)] {
             for (name, record) in self.list(&kind).await? {
                 records.entry(name).or_insert(record);
@@ -59,7 +98,7 @@ impl AccountStore<'_> {
     }
 
     /// Creates the records that the broker lacks, and returns their user names and subjects.
-    pub async fn import(&self, accounts: &Accounts) -> Result<Vec<String>> {
+    pub(super) async fn import(&self, accounts: &Accounts) -> Result<Vec<String>> {
         let mut created = Vec::new();
         for (kind, records) in [(USERS, &accounts.users), (ACLS, &accounts.acls)] {
             let existing = self.list(&kind).await?;
@@ -75,7 +114,12 @@ impl AccountStore<'_> {
     }
 
     /// Sends a request with the given header fields. `record` is the body, unless it is null.
-    pub async fn send(&self, code: i32, fields: &[(&str, &str)], record: &Value) -> Result<()> {
+    pub(super) async fn send(
+        &self,
+        code: i32,
+        fields: &[(&str, &str)],
+        record: &Value,
+    ) -> Result<()> {
         let mut frame = Frame::request(code, 1);
         for (key, value) in fields {
             frame.fields.insert((*key).to_owned(), (*value).to_owned());

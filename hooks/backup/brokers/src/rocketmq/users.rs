@@ -13,17 +13,14 @@ use midships_model::manifest::values::DeclaredUser;
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
-use super::accounts::{AccountStore, Accounts};
+use super::accounts::{AccountStore, Accounts, UPDATE_ACL};
+use midships_operations_rocketmq::accounts::DECLARED_MARK;
 
 const CREATE_USER: i32 = 3001;
 const UPDATE_USER: i32 = 3002;
 const DELETE_USER: i32 = 3003;
-/// The request code that creates an ACL if necessary, and replaces only the entries in the request.
-const UPDATE_ACL: i32 = 3007;
 const DELETE_ACL: i32 = 3008;
 const POLICY: &str = "Custom";
-/// The prefix of the ACL resource that marks a user as declared by a release.
-const MARK: &str = "Topic:midships-declared-by-";
 
 /// A user from `accessControl.users`, with its secret key and permissions.
 pub struct User {
@@ -88,7 +85,7 @@ fn entries(acl: Option<&Value>) -> impl Iterator<Item = (&str, &Value)> {
 fn is_declared(accounts: &Accounts, name: &str) -> bool {
     entries(accounts.acls.get(&format!("User:{name}")))
         .filter_map(|(_, entry)| entry["resource"].as_str())
-        .any(|resource| resource.starts_with(MARK))
+        .any(|resource| resource.starts_with(DECLARED_MARK))
 }
 
 /// Returns a warning for the restore summary, or an empty string. It lists those `created` users
@@ -131,7 +128,7 @@ impl DeclaredUsers {
     #[must_use]
     pub fn new(owner: &str, users: Vec<User>) -> Self {
         Self {
-            mark: format!("{MARK}{owner}"),
+            mark: format!("{DECLARED_MARK}{owner}"),
             users,
             kept: Vec::new(),
         }

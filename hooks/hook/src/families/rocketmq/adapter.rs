@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::join_all;
+use midships_backup_brokers::rocketmq::accounts::AccountStore;
 use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
 use midships_engine::step::{Problem, Unanswered};
@@ -130,6 +131,21 @@ impl RocketmqAdapter {
         self.credentials.as_ref()
     }
 
+    fn accounts<'a>(&'a self, address: &'a str) -> Result<AccountStore<'a>, Problem> {
+        let credentials = self.credentials.as_ref().ok_or_else(|| {
+            Problem::new(
+                address,
+                "its users cannot be listed without an administrator's keys",
+                "set accessControl.secretName",
+            )
+        })?;
+        Ok(AccountStore {
+            client: &self.client,
+            credentials,
+            address,
+        })
+    }
+
     /// The client of brokers and name servers.
     pub fn client(&self) -> &client::Client {
         &self.client
@@ -247,6 +263,19 @@ impl RocketmqAdapter {
     }
 }
 
+fn unanswered(
+    Problem {
+        object,
+        why,
+        remedy,
+    }: Problem,
+) -> Unanswered {
+    Unanswered {
+        object,
+        why: format!("{why}; {remedy}"),
+    }
+}
+
 impl Adapter for RocketmqAdapter {
     type Query = Query;
     type Answer = Answer;
@@ -268,6 +297,10 @@ impl Adapter for RocketmqAdapter {
                 .await
                 .map(Answer::Inventory)
                 .map_err(|error| error.unanswered()),
+            Query::Accounts(address) => {
+                let table = async { self.accounts(address)?.table().await };
+                table.await.map(Answer::Accounts).map_err(unanswered)
+            }
             Query::Rocketmq { address, .. } if let Some((topic, queue)) = query.as_queue_end() => {
                 let end = self.bound(address, topic, queue, true).await?;
                 Ok(Answer::Rocketmq(client::Answer {
@@ -312,6 +345,16 @@ impl Adapter for RocketmqAdapter {
         match command {
             Command::Restart(clearance) => {
                 adapter::evict(kubernetes, clearance.pod(), clearance.uid()).await
+            }
+            Command::CopyUser(copy) => {
+                let copied = async {
+                    self.accounts(&copy.to)?
+                        .receive(&self.accounts(&copy.from)?, copy)
+                        .await
+                };
+                copied
+                    .await
+                    .map_err(|problem| CommandFault::Unanswered(unanswered(problem)))
             }
             Command::Change(change) => kubernetes.change(change).await,
             Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,

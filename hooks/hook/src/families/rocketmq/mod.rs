@@ -19,6 +19,7 @@ pub mod restore;
 mod scripts;
 mod service_address;
 pub mod store;
+mod tables;
 mod tls;
 mod users;
 pub mod wanted;
@@ -83,6 +84,9 @@ pub enum RocketmqCommand {
     /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
     #[command(hide = true)]
     Encrypted(scripts::AwaitTlsArguments),
+    /// Keep a failover from losing topics (used by the pod scripts of brokers that controllers elect).
+    #[command(hide = true)]
+    Tables(tables::TablesArguments),
     /// Write the load balancer address of a Service to a file (used before brokers start).
     #[command(hide = true)]
     ServiceAddress(service_address::ServiceAddressArguments),
@@ -95,6 +99,7 @@ impl FamilyCommand for RocketmqCommand {
             Self::Rocketmq(arguments) => queries::ask(&arguments),
             Self::Send(arguments) => scripts::send(&arguments),
             Self::Encrypted(arguments) => scripts::encrypted(&arguments),
+            Self::Tables(arguments) => arguments.run(),
             Self::ServiceAddress(arguments) => arguments.run(),
         }
     }

@@ -252,6 +252,7 @@ impl Release for DesiredRelease {
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
         let consents_to_loss = context.given_up.is_some();
+        let clients_have_access = context.manifest.clients.clients_have_access;
         let stores = store_operations(&desired, family.clone(), Some(context));
         let users = match &desired {
             DesiredRelease::Rocketmq { file } if context.is_run && !is_delete => {
@@ -263,7 +264,7 @@ impl Release for DesiredRelease {
             block_on(users.check())??;
         }
         let session = context.session((&namespace, &full_name), family, move |phase| {
-            work(&desired, phase, consents_to_loss)
+            work(&desired, phase, consents_to_loss, clients_have_access)
         })?;
         Ok(match stores {
             Some(stores) => Box::new(SessionWithStoreRepairs {
@@ -328,6 +329,7 @@ fn work(
     wanted: &DesiredRelease,
     phase: Phase,
     consents_to_loss: bool,
+    clients_have_access: bool,
 ) -> PhaseOperations<RocketmqStep> {
     let mut work = PhaseOperations {
         operations: Vec::new(),
@@ -363,11 +365,12 @@ fn work(
             if wishes.len() > 1 {
                 work.surveys = PlanningTime::First;
             }
-            work.operations.extend(
-                wishes
-                    .into_iter()
-                    .map(|wish| Box::new(TransferTopic::new(wish)) as _),
-            );
+            work.operations.extend(wishes.into_iter().map(|wish| {
+                Box::new(TransferTopic::new(TransferRequest {
+                    clients_have_access,
+                    ..wish
+                })) as _
+            }));
         }
         _ => {}
     }
@@ -436,7 +439,7 @@ mod tests {
         let transfer =
             DesiredRelease::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
-            let operations = work(wanted, phase, false).operations;
+            let operations = work(wanted, phase, false, false).operations;
             operations
                 .iter()
                 .map(|operation| operation.name())
@@ -450,7 +453,7 @@ mod tests {
             assert_eq!(names(&transfer, phase), ["transfer_topic"]);
         }
         let prints = [Phase::After, Phase::Delete].map(|phase| {
-            let operations = work(&transfer, phase, false).operations;
+            let operations = work(&transfer, phase, false, false).operations;
             operations[0].fingerprint()
         });
         assert_ne!(prints[0], prints[1], "the end of a release takes back");

@@ -181,7 +181,7 @@ async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<St
 }
 
 /// Creates a client from the mounted Secrets, and runs `work` with it.
-fn with_client(
+pub(super) fn with_client(
     access: &SecretMounts,
     only_tls: bool,
     work: impl AsyncFnOnce(&Client) -> Exit,

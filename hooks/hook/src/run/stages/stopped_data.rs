@@ -231,6 +231,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn released_stop_counts_open() {
+        let releases = std::fs::read_dir("tests/released").unwrap().flatten();
+        let leases = releases.flat_map(|it| std::fs::read_dir(it.path().join("leases")));
+        let paths: Vec<_> = (leases.flatten().flatten().map(|it| it.path()))
+            .filter(|path| path.to_string_lossy().ends_with("-stopped.json"))
+            .collect();
+        assert!(!paths.is_empty());
+        for path in paths {
+            let lease: serde_json::Value =
+                serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+            let text = lease["data"][COUNTS].as_str().unwrap();
+            let opened: DataCountsAtStop = serde_json::from_str(text).unwrap();
+            let stored: serde_json::Value = serde_json::from_str(text).unwrap();
+            assert_eq!(json!(opened.seconds), stored["seconds"]);
+            assert_eq!(json!(opened.floors), stored["floors"]);
+        }
+    }
+
+    #[test]
     fn a_server_that_has_served_and_then_restarted_is_not_compared() {
         let pod = |(uid, ready, restarts): (&str, &str, u32)| -> Pod {
             let container = json!({"name": "a", "restartCount": restarts, "ready": true, "image": "", "imageID": ""});

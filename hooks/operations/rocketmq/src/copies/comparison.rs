@@ -33,6 +33,8 @@ pub struct ReplicaComparison {
     found: BTreeMap<(bool, ReplicaMismatchKind), (String, usize)>,
     /// The directories of the [`ReplicaMismatchKind::Leftover`] queues, as `TOPIC/ID`.
     pub leftovers: BTreeSet<String>,
+    /// The users that only the replica has, or for which only it has an ACL.
+    pub extra_users: BTreeSet<String>,
     /// Why the volumes could not be listed, so that only the brokers' responses were compared.
     pub unlisted: Option<String>,
     /// Whether the volumes could not be listed because `pods/exec` is forbidden.

@@ -38,6 +38,7 @@ impl SimulatedCluster {
             brokers: Vec::new(),
             source: None,
             latecomers: None,
+            accounts: <_>::default(),
             breach: None,
         };
         cluster.add_name_servers(desired, now);

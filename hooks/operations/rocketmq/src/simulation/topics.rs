@@ -137,6 +137,8 @@ pub struct TopicTransferSimulation {
     consumers: Vec<Consumer>,
     /// A name server, and a master that it does not list.
     unlisted: Option<(String, String)>,
+    /// The users of the brokers.
+    pub accounts: super::accounts::SimulatedAccounts,
     breach: Option<String>,
 }
 
@@ -186,6 +188,7 @@ impl TopicTransferSimulation {
             sends: false,
             consumers: Vec::new(),
             unlisted: None,
+            accounts: <_>::default(),
             breach: None,
         }
     }
@@ -864,6 +867,9 @@ impl Simulation for TopicTransferSimulation {
 
     fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
         self.advance(now);
+        if let Query::Accounts(address) = query {
+            return Ok(Answer::Accounts(self.accounts.table(address)));
+        }
         let Query::Rocketmq { address, request } = query else {
             return Err(Unanswered {
                 object: query.object(),
@@ -871,7 +877,7 @@ impl Simulation for TopicTransferSimulation {
             });
         };
         let at = |master: &SimulatedMaster| master.identity.address == *address;
-        let reply = if self.servers.contains_key(address) {
+        let mut reply = if self.servers.contains_key(address) {
             self.serve_as_name_server(address, request)
         } else if let Some((topic, _)) = query.as_queue_end() {
             // Report a non-empty queue only for a replica that still has the topic's queues. In
@@ -888,10 +894,17 @@ impl Simulation for TopicTransferSimulation {
             let master = masters.find(|it| it.replica().as_ref() == Some(address));
             master.and_then(|it| it.serve_as_replica(request, self.version))
         };
+        if let Some(Reply::Configuration(settings)) = &mut reply {
+            settings.extend(self.accounts.settings(address));
+        }
         over_the_wire(address, request, self.version, reply)
     }
 
     fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
+        if let Command::CopyUser(copy) = command {
+            self.accounts.copy(copy);
+            return Ok(());
+        }
         let Command::Rocketmq { address, request } = command else {
             return Err(CommandFault::Declined(Unanswered {
                 object: format!("{command:?}"),
@@ -926,6 +939,12 @@ impl Simulation for TopicTransferSimulation {
     }
 
     fn invariant(&self) -> Result<(), String> {
-        self.breach.clone().map_or(Ok(()), Err)
+        let mut masters = self.masters.iter();
+        let locked = masters.find(|it| {
+            it.metadata.topics.contains_key(TOPIC) && self.accounts.locks_out(&it.identity.address)
+        });
+        let locked =
+            locked.map(|it| format!("{} has the topic, but not its user", it.identity.name));
+        self.breach.clone().or(locked).map_or(Ok(()), Err)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use midships_client_rocketmq::{self as rocketmq, Reply};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
@@ -111,8 +112,19 @@ impl Simulation for SimulatedCluster {
         self.advance(now);
         match query {
             Query::Kubernetes(query) => Ok(Answer::Kubernetes(self.ask_kubernetes(query))),
+            Query::Accounts(address) => Ok(Answer::Accounts(self.accounts.table(address))),
             Query::Inventory(_) => Ok(Answer::Inventory(self.inventory())),
-            Query::Rocketmq { address, request } => self.exchange(address, request),
+            Query::Rocketmq { address, request } => {
+                let mut answer = self.exchange(address, request)?;
+                if let Answer::Rocketmq(rocketmq::Answer {
+                    reply: Reply::Configuration(settings),
+                    ..
+                }) = &mut answer
+                {
+                    settings.extend(self.accounts.settings(address));
+                }
+                Ok(answer)
+            }
         }
     }
 
@@ -121,6 +133,10 @@ impl Simulation for SimulatedCluster {
         match command {
             Command::Restart(clearance) => self.evict(clearance.pod(), clearance.uid()),
             Command::GrowClaim(claim) => self.grow(&claim.name, claim.mebibytes),
+            Command::CopyUser(copy) => {
+                self.accounts.copy(copy);
+                Ok(())
+            }
             Command::Change(change) => {
                 self.change(change);
                 Ok(())
@@ -158,6 +174,19 @@ impl Simulation for SimulatedCluster {
     }
 
     fn invariant(&self) -> Result<(), String> {
-        self.breach.clone().map_or(Ok(()), Err)
+        let has_topics = |name: &String| {
+            let mut group = self.brokers.iter().filter(|it| it.identity.name == *name);
+            group.any(|it| it.metadata.user_topics(&it.identity).next().is_some())
+        };
+        let mut brokers = self.brokers.iter().map(|it| &it.identity);
+        let locked =
+            brokers.find(|it| self.accounts.locks_out(&it.address) && has_topics(&it.name));
+        let locked = locked.map(|it| {
+            format!(
+                "the group of {} has topics, but that broker lacks their user",
+                it.pod
+            )
+        });
+        self.breach.clone().or(locked).map_or(Ok(()), Err)
     }
 }

@@ -27,6 +27,9 @@ pub struct ScaleOutCopy {
     pub source: Broker,
     /// The masters of the new groups.
     pub targets: Vec<Broker>,
+    /// The replicas of the new groups. Only the users are copied to them.
+    #[serde(default)]
+    pub replicas: Vec<Broker>,
     /// The name servers that keep the order configuration.
     pub name_servers: Vec<String>,
     /// Whether ordered topics are copied as well.
@@ -41,7 +44,7 @@ pub enum ScaleOutStepKind {
     /// The empty masters of these groups have the placeholder subscription group that marks an
     /// unfinished scale-out.
     GroupsMarked(Vec<String>),
-    /// The new master of this group has the subscription groups.
+    /// The brokers of this group have the users, and its master has the subscription groups.
     SubscriptionGroupsCopied(String),
     /// The new master of this group has the topics. Those that it lacked are read-only.
     TopicsCopied(String),
@@ -76,10 +79,11 @@ impl ScaleOutStepKind {
     /// The stages of the copy that this part covers.
     fn stages(&self) -> &'static [CopyStage] {
         match self {
-            Self::SubscriptionGroupsCopied(_) => &[CopyStage::Groups],
+            Self::SubscriptionGroupsCopied(_) => &[CopyStage::Users, CopyStage::Groups],
             Self::TopicsCopied(_) => &[CopyStage::Topics],
             Self::OffsetsBegun(_) => &[CopyStage::Offsets],
             Self::TopicsEqual => &[
+                CopyStage::Users,
                 CopyStage::Groups,
                 CopyStage::Topics,
                 CopyStage::Offsets,
@@ -106,9 +110,10 @@ impl ScaleOutStepKind {
 }
 
 /// The stages of the copy, in order. A topic becomes writable only after its consumers have
-/// offsets.
+/// users and offsets.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum CopyStage {
+    Users,
     Groups,
     Topics,
     Offsets,
@@ -118,6 +123,7 @@ enum CopyStage {
 impl CopyStage {
     fn unit(self) -> &'static str {
         match self {
+            Self::Users => "users",
             Self::Groups => "subscription groups",
             Self::Topics => "topics",
             Self::Offsets => "offsets",
@@ -139,7 +145,7 @@ impl StepBehavior for ScaleOutCopyStep<'_> {
         900
     }
 
-    fn queries(&self, _: bool, _: ObservationReader<'_>) -> Vec<Query> {
+    fn queries(&self, _: bool, view: ObservationReader<'_>) -> Vec<Query> {
         let Self { addition, part } = *self;
         let targets = part.targets(addition);
         let ask = |broker: &Broker, request: Request| Query::rocketmq(&broker.address, request);
@@ -160,9 +166,16 @@ impl StepBehavior for ScaleOutCopyStep<'_> {
             targets
         };
         let mut wanted = Vec::new();
+        if stages.contains(&CopyStage::Users) {
+            wanted.extend(
+                targets
+                    .iter()
+                    .flat_map(|target| user_queries(addition, target, view)),
+            );
+        }
         for broker in targets.into_iter().chain([&addition.source]) {
             wanted.push(settings_query(broker));
-            if stages != [CopyStage::Groups] {
+            if stages != [CopyStage::Users, CopyStage::Groups] {
                 wanted.push(ask(broker, Request::TopicConfigurations));
             }
             if stages.contains(&CopyStage::Groups) || stages.contains(&CopyStage::Offsets) {
@@ -172,7 +185,7 @@ impl StepBehavior for ScaleOutCopyStep<'_> {
                 wanted.push(ask(broker, Request::ConsumerOffsets));
             }
         }
-        if stages != [CopyStage::Groups] {
+        if stages != [CopyStage::Users, CopyStage::Groups] {
             wanted.extend(order_queries(&addition.name_servers));
         }
         wanted
@@ -272,6 +285,56 @@ fn copied(
     Ok((commands, unit))
 }
 
+/// The brokers of a new group, if it and the source both store users.
+fn user_stores<'a>(
+    addition: &'a ScaleOutCopy,
+    target: &'a Broker,
+    view: ObservationReader<'_>,
+) -> Vec<&'a Broker> {
+    let stores_users = |master: &Broker| {
+        view.settings(&master.address)
+            .is_ok_and(|it| it.stores_users())
+    };
+    if !stores_users(&addition.source) || !stores_users(target) {
+        return Vec::new();
+    }
+    let replicas = addition
+        .replicas
+        .iter()
+        .filter(|it| it.name == target.name && it.pod != target.pod);
+    replicas.chain([target]).collect()
+}
+
+/// The queries that [`missing_users`] needs, once the settings of both masters are known.
+pub(crate) fn user_queries(
+    addition: &ScaleOutCopy,
+    target: &Broker,
+    view: ObservationReader<'_>,
+) -> Vec<Query> {
+    let pairs = user_stores(addition, target, view)
+        .into_iter()
+        .flat_map(|it| [&addition.source, it]);
+    pairs
+        .map(|broker| Query::Accounts(broker.address.clone()))
+        .collect()
+}
+
+/// The commands that give the brokers of a new group the source's users.
+pub(crate) fn missing_users(
+    addition: &ScaleOutCopy,
+    target: &Broker,
+    view: ObservationReader<'_>,
+) -> Result<Vec<Command>, Unanswered> {
+    let (from, mut commands) = (addition.source.address.as_str(), Vec::new());
+    for broker in user_stores(addition, target, view) {
+        commands.extend(
+            view.accounts(from)?
+                .copies(view.accounts(&broker.address)?, [from, &broker.address]),
+        );
+    }
+    Ok(commands)
+}
+
 fn missing(
     addition: &ScaleOutCopy,
     target: &Broker,
@@ -281,6 +344,7 @@ fn missing(
     let source = &addition.source;
     let (from, to) = (version(source, view)?, version(target, view)?);
     let requests: Vec<Request> = match stage {
+        CopyStage::Users => return missing_users(addition, target, view),
         CopyStage::Groups => {
             let found = view.subscription_groups(&target.address)?;
             user_groups(source, view)?

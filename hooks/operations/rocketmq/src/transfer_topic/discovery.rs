@@ -136,6 +136,7 @@ impl TransferTopic {
         }
         let (refresh, drain) = (self.wish.route_refresh_seconds, self.wish.drain_seconds);
         Ok(own.map(|transfer| TopicTransferPlan {
+            clients_have_access: self.wish.clients_have_access,
             unread: self.unread(),
             ..transfer.with_budgets(refresh, drain)
         }))

@@ -11,6 +11,7 @@ use super::refusal::{CheckResult, EarlyPlanningOutcome, abbreviated_list, refuse
 use super::wish::masters;
 use super::{TransferTopic, stale_queues};
 use crate::desired::{Broker, Phase};
+use crate::steps::transfer::users;
 use crate::steps::transfer::{held_claim, makes_groups};
 use crate::steps::{RocketmqStep, TopicTransferPlan, TransferStepKind};
 use crate::view::ObservationReader;
@@ -70,9 +71,13 @@ impl TransferTopic {
             entry,
             messages: self.wish.messages,
             unread: self.unread(),
+            clients_have_access: self.wish.clients_have_access,
             route_refresh_seconds: self.wish.route_refresh_seconds,
             drain_seconds: self.wish.drain_seconds,
         };
+        if let Err(problem) = users::copies(&transfer, view)? {
+            return Err(PlanningOutcome::Refused(problem).into());
+        }
         Ok(self.steps(&transfer))
     }
 

@@ -40,6 +40,13 @@ impl TransferTopic {
                 .map(|request| Query::rocketmq(&master.address, request)),
             );
         }
+        let stores_users =
+            |it: &&Broker| view.settings(&it.address).is_ok_and(|it| it.stores_users());
+        wanted.extend(
+            both.iter()
+                .filter(stores_users)
+                .map(|it| Query::Accounts(it.address.clone())),
+        );
         let servers = self.name_servers(&both, view);
         wanted.extend(lists(&servers));
         wanted.extend(servers.iter().map(|server| claim_query(server)));

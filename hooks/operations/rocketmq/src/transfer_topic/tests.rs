@@ -40,6 +40,26 @@ fn a_group_that_differs_between_the_brokers_of_the_source_is_refused() {
     );
 }
 
+#[test]
+fn a_target_that_could_reject_the_clients_is_refused() {
+    let mut open_source = standing();
+    open_source.accounts = open_source.accounts.enforcing("new-0:10911");
+    is_refused(
+        open_source.clone(),
+        values(),
+        &["cannot be copied from old-0", "clientsHaveAccess"],
+    );
+    let mut same_name = open_source;
+    for (broker, key) in [
+        ("old-0:10911", "key"),
+        ("old-1:10911", "key"),
+        ("new-0:10911", "other"),
+    ] {
+        same_name.accounts = same_name.accounts.with_user(broker, ["shop", key], &["*"]);
+    }
+    is_refused(same_name, values(), &["user shop with another secret key"]);
+}
+
 /// What is planned, with every question answered.
 fn planned(
     world: TopicTransferSimulation,

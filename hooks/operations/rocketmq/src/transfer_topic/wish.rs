@@ -32,6 +32,8 @@ pub struct TransferRequest {
     pub keeps_source: bool,
     /// Whether messages that no connected consumer is reading may be deleted with the source topic.
     pub discard_unread: bool,
+    /// Whether the user has confirmed that the target accepts the topic's clients.
+    pub clients_have_access: bool,
     /// The policy for an ordered topic.
     pub ordered: OrderedTopicPolicy,
     /// The policies for delayed, transactional, retry and dead-letter messages.
@@ -208,6 +210,7 @@ impl TransferRequest {
             name_servers: values.name_server_addresses(&file.namespace),
             action,
             keeps_source: values.afterwards == SourceTopicPolicy::KeepReadOnly,
+            clients_have_access: false,
             ordered: values.ordered_topics,
             messages: values.messages,
             consumers: values.consumers,

@@ -59,6 +59,29 @@ fn two_new_groups_get_all_that_the_first_one_knows() {
 }
 
 #[test]
+fn every_broker_of_a_new_group_has_the_users_before_the_topics() {
+    let after = desired(1, 2, 1, true);
+    let mut start =
+        SimulatedCluster::standing(&desired(1, 1, 1, true), version("5.4.0")).applied(&after);
+    for broker in &after.brokers {
+        start.accounts = start.accounts.enforcing(&broker.address);
+        if broker.name == after.source_group {
+            start.accounts =
+                start
+                    .accounts
+                    .with_user(&broker.address, ["shop", "key"], &["Topic:orders"]);
+        }
+    }
+    let start = start.with_consumer(SOURCE, "billing", "orders", 7);
+    try_out(
+        "group-users",
+        start,
+        &AddBrokers::new(after, Phase::After),
+        COPYING,
+    );
+}
+
+#[test]
 fn ordered_topics_are_spread_where_that_is_wanted() {
     let mut after = desired(2, 2, 0, true);
     after.ordered_topics = OrderedTopicPolicy::Spread;

@@ -44,10 +44,12 @@ fn standing(release: &str, masters: &[(&str, &str)]) -> TopicTransferSimulation 
 
 #[test]
 fn a_topic_goes_to_another_cluster() {
-    let start = standing("5.5.0", &[("new-0", "new"), ("old-0", "old")])
+    let mut start = standing("5.5.0", &[("new-0", "new"), ("old-0", "old")])
         .with_delayed("old-0", 4)
         .with_replicas()
         .at_work();
+    start.accounts =
+        (start.accounts.enforcing("new-0:10911")).with_user("old-0:10911", ["shop", "key"], &["*"]);
     let counts = try_out("transfer", start, &operation(values()), STEPS);
     assert_eq!(counts.steps.len(), 9);
 }

@@ -127,6 +127,18 @@ pub(super) fn examine(
             comparison.describe(Mismatch::Surplus),
             comparison.repairable(false),
         ) {
+            // The replica may be a former master, and have the only copy of these users.
+            (Some(_), _) if !comparison.extra_users.is_empty() => (
+                FindingKind::ReplicaInconsistent,
+                format!(
+                    "has users that the master lacks, so their clients are rejected: {}",
+                    Vec::from_iter(comparison.extra_users).join(", ")
+                ),
+                seen.reconcile(
+                    "Give every broker the declared users. Copy any other user from the replica with `mqadmin copyUser` and `copyAcl`, or \
+                     delete it there if it was revoked.",
+                ),
+            ),
             (Some(text), None) => {
                 has_intact_copy = true;
                 let advice =

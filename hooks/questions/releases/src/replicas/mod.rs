@@ -331,6 +331,7 @@ pub async fn compare(
             found.add(Mismatch::Surplus, text.clone());
         }
         found.add(Mismatch::Stale, text);
+        found.extra_users.insert(user.clone());
     }
     let now = jiff::Timestamp::now().as_millisecond().unsigned_abs();
     found.is_fetching = found.describe(Mismatch::Lagging).is_some() && now < log.boot + FIRST_FETCH;

@@ -11,10 +11,10 @@ exposed:
   - path: brokers.image.tag
     title: Broker version
     titleZh: Broker 版本
-    help: The proxy and metrics need version 5. Avoid 5.5.0, with which consumers can miss messages. Before you choose 5.5.1, check that its image exists.
-    helpZh: Proxy 和监控指标需要 5.x 版本。请勿选择 5.5.0，该版本可能导致消费者漏收消息。选择 5.5.1 之前，请先确认其镜像存在。
-    # Values that have 5.5.0 or 5.5.1 must stay valid.
-    choices: [4.9.7, 5.4.0, 5.5.1, 5.5.0]
+    help: The proxy and metrics need version 5. Avoid 5.5.0, with which consumers can miss messages.
+    helpZh: Proxy 和监控指标需要 5.x 版本。请勿选择 5.5.0，该版本可能导致消费者漏收消息。
+    # Values that have 5.5.0 must stay valid.
+    choices: [4.9.7, 5.4.0, 5.5.0]
   - path: brokers.groups
     title: Broker groups
     titleZh: Broker 组数

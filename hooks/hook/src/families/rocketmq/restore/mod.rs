@@ -27,6 +27,7 @@ use midships_operations_rocketmq::{Broker, Desired, Phase, release};
 use self::adapter::RestoreAdapter;
 use self::copies::ReplicaRepairAdapter;
 use super::adapter::RocketmqAdapter;
+use super::handover::SwitchoverTracker;
 use super::users::DeclaredUsers;
 use crate::engine::adapter::{Adapter, PhaseOperations};
 use crate::engine::execution::PhaseExecution;
@@ -286,6 +287,23 @@ impl StoreOperations {
         })
     }
 
+    /// Waits until the replicas have fetched the declared topics and groups, which a failover would otherwise lose.
+    async fn await_declared(&self) {
+        let (desired, tracker) = (
+            &self.restores.desired,
+            SwitchoverTracker::new(self.servers.clone()),
+        );
+        if desired.declared.topics.is_empty() && desired.declared.groups.is_empty() {
+            return;
+        }
+        for broker in &desired.brokers {
+            let master = self.servers.master(&desired.brokers, &broker.name).await;
+            if let Some(master) = master.filter(|master| master.pod != broker.pod) {
+                tracker.await_tables([broker, master]).await;
+            }
+        }
+    }
+
     /// Repairs the replicas that this phase may elect.
     fn prepare_elections(
         &self,
@@ -481,6 +499,9 @@ impl ReleaseSession for SessionWithStoreRepairs {
         self.session.run(execution)?;
         if execution.phase != arguments::Phase::After {
             return Ok(());
+        }
+        if may_switch {
+            block_on(stores.await_declared())?;
         }
         // Report a failure to apply the users only at the end, so that it does not prevent the data
         // repairs.

@@ -143,6 +143,8 @@ first_stored() {
 
 # The termination message tells a diagnosis that this is not a crash.
 restart() {
+  # The next start acts on what the Job has left here, even after a power loss.
+  sync
   echo 'restarted by a midships Job' 2>/dev/null >/dev/termination-log || true
   kill 1
 }
@@ -407,9 +409,11 @@ case "$command" in
     # Staged queues are those of the lost master.
     rm -rf "$data/restore" "$data/seed"
     : >"$data/stale-queues"
+    sync
     ;;
   hold) # NOTE
     echo "$1" >"$data/hold.new"
+    sync
     mv "$data/hold.new" "$data/hold"
     restart
     ;;
@@ -430,6 +434,7 @@ case "$command" in
     is_held || exit 0
     : >"$data/discard-store"
     convert
+    sync
     rm "$data/held"
     ;;
   clear)

@@ -4,6 +4,7 @@
 //!
 //! - The topic is always writable on some group.
 //! - It is writable only where each of its consumer groups has an offset for every queue.
+//! - It is writable on the target only once its users exist there.
 //! - It is deleted only where it has no undelivered messages.
 //!
 //! The state found during planning is stored in the plan. The transfer lock on the name servers
@@ -17,6 +18,7 @@ mod fallback;
 mod plan;
 mod routes;
 mod topics;
+pub(crate) mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
@@ -93,6 +95,9 @@ impl StepBehavior for TopicTransferStep<'_> {
             )
         {
             wanted.extend(claim::queries(transfer));
+        }
+        if !undoing && part.needs_users() {
+            wanted.extend(users::queries(transfer, view));
         }
         if !undoing && fallback::applies(part) {
             wanted.extend(fallback::queries(transfer));
@@ -192,6 +197,15 @@ impl StepBehavior for TopicTransferStep<'_> {
         ) && let Some(verdict) = fallback::reclosing(transfer, seen)?
         {
             return Ok(verdict);
+        }
+        if part.needs_users() {
+            match users::copies(transfer, view)? {
+                Ok(commands) if commands.is_empty() => {}
+                Ok(commands) => {
+                    return Ok(acting(commands, "users need to be copied to the target"));
+                }
+                Err(problem) => return Ok(Verdict::Fail(problem)),
+            }
         }
         match part {
             TransferStepKind::TopicClaimed => Ok(Verdict::Done),

@@ -61,6 +61,9 @@ pub struct TopicTransferPlan {
     /// The policy for messages that no consumer is reading.
     #[serde(default)]
     pub unread: UnreadMessagePolicy,
+    /// Whether the user has confirmed that the target accepts the topic's clients.
+    #[serde(default)]
+    pub clients_have_access: bool,
 }
 
 /// The policy for messages that no consumer is reading.
@@ -172,6 +175,14 @@ impl TransferStepKind {
         !matches!(
             self,
             Self::TopicDeleted | Self::GroupsDeleted | Self::ClaimReleased
+        )
+    }
+
+    /// Whether the target must have the topic's users. That is checked again until the source is deleted, because users can be added.
+    pub(super) fn needs_users(self) -> bool {
+        matches!(
+            self,
+            Self::GroupsInTarget | Self::TopicInTarget | Self::SourceClosed | Self::SourceDrained
         )
     }
 

@@ -49,6 +49,15 @@ ask_with_tool() (
   esac
 )
 
+# Runs the hook program's command `tables` for this pod's broker. A pod of the previous chart may lack the program.
+hook_tables() {
+  [ -x /midships/midships-hook ] || return 0
+  [ -z "${MIDSHIPS_TLS:-}" ] || set -- "$@" --tls /config/tls
+  [ "${MIDSHIPS_TLS:-}" != enforcing ] || set -- "$@" --only-tls
+  [ ! -d /config/credentials ] || set -- "$@" --credentials /config/credentials
+  /midships/midships-hook tables "$@" --broker "$own"
+}
+
 # Tells this pod's broker what it may do: 6 to take and to give messages, 4 to give them only.
 permit() {
   ask "$own" 25 "brokerPermission=$1" | grep -a -q '"code":0'

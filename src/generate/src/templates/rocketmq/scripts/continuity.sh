@@ -1,11 +1,11 @@
 # Keeps evidence that the restarts of a master without controllers have lost no message. A replica that is down then has nothing that
-# the master lacks. Sourced by broker.sh and drain.sh, which have asking.sh and empty-master.sh, and by the hook.
+# the master lacks. Sourced by broker.sh and drain.sh, which have asking.sh, store.sh and empty-master.sh, and by the hook.
 # shellcheck shell=sh
 # shellcheck disable=SC2154,SC3013
 
 # Prints since when the commit log has only grown, in Unix seconds. The word "first" follows if the store was empty then.
 intact_since() {
-  if [ /data/intact-since -nt /data/store/lock ]; then
+  if [ -s /data/intact-since ] && [ /data/intact-since -nt /data/store/lock ]; then
     cat /data/intact-since
   else
     date -r /data/store/lock +%s
@@ -15,7 +15,7 @@ intact_since() {
 # Notes where the log ends, before a stop.
 record_stop() {
   [ "${MIDSHIPS_BROKER_ID:-}" = 0 ] && stop_end="$(log_end "$own")" && [ -n "$stop_end" ] || return 0
-  echo "$stop_end $(intact_since)" >/data/last-stop || true
+  write_record /data/last-stop "$stop_end $(intact_since)" || true
 }
 
 # Extends the evidence in the background, if the broker has shut down cleanly and starts with its whole log. $1 is a file of this start.
@@ -35,6 +35,6 @@ watch_start() {
     until [ "$stop_end" = 0 ] || { start_end="$(log_end "$own")" && [ -n "$start_end" ]; }; do sleep 1; done
     # Some shells compare file times in seconds.
     sleep 1
-    [ "$start_end" -lt "$stop_end" ] || echo "$evidence" >/data/intact-since
+    [ "$start_end" -lt "$stop_end" ] || write_record /data/intact-since "$evidence"
   } &
 }

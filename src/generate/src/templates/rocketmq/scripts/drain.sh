@@ -45,6 +45,9 @@ if [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ]; then
       exit 0
       ;;
   esac
+  replicas="$(grep "^$MIDSHIPS_GROUP_HOSTS" /config/brokers/masters | grep -v -F "$MIDSHIPS_HOST" | sed '/:/!s/$/:<< brokerPort >>/')"
+  # shellcheck disable=SC2086
+  trap 'hook_tables hand-over $replicas >&2; keep_tables' EXIT
 fi
 
 case "$(permission "$own")" in

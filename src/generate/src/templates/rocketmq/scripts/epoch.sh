@@ -61,7 +61,7 @@ hold_empty_member() {
     has_history "$peer" || continue
     await_leader "$MIDSHIPS_BROKER"
     if ! echo "$elections" | grep -q inSyncReplicas; then
-      echo '0 0 0' >/data/hold
+      write_record /data/hold '0 0 0'
       mkdir -p /data/store/commitlog
     fi
     return 0
