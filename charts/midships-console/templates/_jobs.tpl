@@ -1,5 +1,5 @@
 {{/* The data of the ConfigMap that a hook Job reads. $.digests has the digest of each pod template. */}}
-{{- define "midships-console@0.7.0.hookInput" -}}
+{{- define "midships-console@0.8.0.hookInput" -}}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
@@ -13,10 +13,10 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.7.0" "release" .Release.Name
+  desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: {{ "{\"console\":{\"image\":{\"repository\":\"midships/console\",\"tag\":\"0.7.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
+  defaults.json: {{ "{\"console\":{\"image\":{\"repository\":\"midships/console\",\"tag\":\"0.8.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
 {{- end }}

@@ -1,11 +1,11 @@
 {{/* The metadata of an object. $.labels and $.annotations are lines, and $.userAnnotations replaces commonAnnotations. */}}
-{{- define "midships-console@0.7.0.metadata" -}}
+{{- define "midships-console@0.8.0.metadata" -}}
 name: {{ $.name }}
 {{- if not $.isClusterScoped }}
 namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 labels:
-  {{- include "midships-console@0.7.0.labels" $ | nindent 2 }}
+  {{- include "midships-console@0.8.0.labels" $ | nindent 2 }}
   {{- with $.component }}
   midships/component: {{ . }}
   {{- end }}

@@ -1,34 +1,34 @@
 {{/* Names, labels and sizes that several templates share. */}}
 
 {{/* The name from which all others are made. The chart's name is written out: as a subchart it may have an alias. */}}
-{{- define "midships-console@0.7.0.fullName" -}}
+{{- define "midships-console@0.8.0.fullName" -}}
 {{- $name := default "midships-console" .Values.nameOverride }}
 {{- .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $name) (contains $name .Release.Name)) }}
 {{- end }}
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
-{{- define "midships-console@0.7.0.podLabels" -}}
+{{- define "midships-console@0.8.0.podLabels" -}}
 app.kubernetes.io/name: midships-console
-{{ include "midships-console@0.7.0.releaseLabels" . }}
+{{ include "midships-console@0.8.0.releaseLabels" . }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.releaseLabels" -}}
+{{- define "midships-console@0.8.0.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-midships/cluster: {{ include "midships-console@0.7.0.fullName" . }}
+midships/cluster: {{ include "midships-console@0.8.0.fullName" . }}
 {{- end }}
 
 {{/* Labels of objects. */}}
-{{- define "midships-console@0.7.0.labels" -}}
+{{- define "midships-console@0.8.0.labels" -}}
 app.kubernetes.io/name: midships-console
-{{ include "midships-console@0.7.0.releaseLabels" . }}
+{{ include "midships-console@0.8.0.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}
 
 {{/* An image: takes a dict of the root and the image's values. A repository that names its registry stands as it is. */}}
-{{- define "midships-console@0.7.0.image" -}}
+{{- define "midships-console@0.8.0.image" -}}
 {{- $first := .image.repository | splitList "/" | first }}
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
 {{- if $named }}
@@ -38,7 +38,7 @@ app.kubernetes.io/name: midships-console
 {{- end }}
 
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
-{{- define "midships-console@0.7.0.resources" -}}
+{{- define "midships-console@0.8.0.resources" -}}
 requests:
   {{- with .requests.cpu }}
   cpu: {{ . | quote }}
@@ -58,24 +58,24 @@ limits:
 {{- end }}
 
 {{/* A Kubernetes quantity as a number, capped at 2^63. */}}
-{{- define "midships-console@0.7.0.quantity" -}}
+{{- define "midships-console@0.8.0.quantity" -}}
 {{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
 {{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
 {{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix) | minf 0x1p63 }}
 {{- end }}
 
 {{/* An amount of memory in mebibytes, rounded down. */}}
-{{- define "midships-console@0.7.0.mebibytes" -}}
-{{- divf (include "midships-console@0.7.0.quantity" .) 1048576 | int64 }}
+{{- define "midships-console@0.8.0.mebibytes" -}}
+{{- divf (include "midships-console@0.8.0.quantity" .) 1048576 | int64 }}
 {{- end }}
 
 {{/* An amount of CPU in thousandths of a core. */}}
-{{- define "midships-console@0.7.0.thousandths" -}}
-{{- mulf (include "midships-console@0.7.0.quantity" .) 1000 | ceil | int64 }}
+{{- define "midships-console@0.8.0.thousandths" -}}
+{{- mulf (include "midships-console@0.8.0.quantity" .) 1000 | ceil | int64 }}
 {{- end }}
 
 {{/* What the server is told. */}}
-{{- define "midships-console@0.7.0.configuration" -}}
+{{- define "midships-console@0.8.0.configuration" -}}
 {{- $console := .Values.console }}
 {{- $limits := $console.limits }}
 {{- $configuration := dict "pathPrefix" $console.pathPrefix "namespaces" $console.namespaces "tokenHeader" $console.tokenHeader
@@ -105,7 +105,7 @@ limits:
 {{- end }}
 
 {{/* The clusters that the server shows. */}}
-{{- define "midships-console@0.7.0.fleet" -}}
+{{- define "midships-console@0.8.0.fleet" -}}
 {{- $clusters := list }}
 {{- range $index, $given := .Values.fleet.clusters }}
 {{- $cluster := pick $given "name" "site" "apiServer" "caCertificate" "shareSignIn" }}
@@ -125,7 +125,7 @@ limits:
 {{- end }}
 
 {{/* The sources of a projected volume with the files that the clusters' Prometheus servers need. */}}
-{{- define "midships-console@0.7.0.fleetSecrets" -}}
+{{- define "midships-console@0.8.0.fleetSecrets" -}}
 {{- range $index, $cluster := .Values.fleet.clusters }}
 {{- range $key, $secret := dict "token" .prometheusTokenSecretName "ca.crt" .prometheusCaSecretName }}
 {{- if and $cluster.prometheusUrl $secret }}

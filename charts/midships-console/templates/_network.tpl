@@ -1,5 +1,5 @@
 {{/* The start of a NetworkPolicy rule that admits networkPolicy.clients. */}}
-{{- define "midships-console@0.7.0.allowedClients" -}}
+{{- define "midships-console@0.8.0.allowedClients" -}}
 - from:
     {{- range .Values.networkPolicy.clients }}
     {{- with .cidr }}
@@ -25,7 +25,7 @@
 {{- end }}
 
 {{/* The egress rule for the API server. */}}
-{{- define "midships-console@0.7.0.apiServerRule" }}
+{{- define "midships-console@0.8.0.apiServerRule" }}
     {{- range .Values.networkPolicy.egress.apiServerCidrs }}
     - to:
         - ipBlock:
@@ -36,7 +36,7 @@
 {{- end }}
 
 {{/* The pods of an egress policy, and what all of them may reach. */}}
-{{- define "midships-console@0.7.0.egressRules" -}}
+{{- define "midships-console@0.8.0.egressRules" -}}
 policyTypes:
   - Egress
 podSelector:
@@ -66,7 +66,7 @@ egress:
 {{- end }}
 
 {{/* The NetworkPolicy rule for kubelet probes in a service mesh. */}}
-{{- define "midships-console@0.7.0.meshProbes" -}}
+{{- define "midships-console@0.8.0.meshProbes" -}}
 # Istio ambient mode rewrites the source of kubelet probes to these addresses.
 - from:
     - ipBlock:

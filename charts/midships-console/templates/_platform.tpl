@@ -1,8 +1,8 @@
 {{/* Decisions that depend on the cluster, the installed release and the other charts of an umbrella release. */}}
 
 {{/* Resolves each `platform` field to a boolean in .midships. */}}
-{{- define "midships-console@0.7.0.detectPlatform" -}}
-{{- $name := include "midships-console@0.7.0.fullName" . }}
+{{- define "midships-console@0.8.0.detectPlatform" -}}
+{{- $name := include "midships-console@0.8.0.fullName" . }}
 {{- $installed := or (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-after")) (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-desired")) (dict) }}
 {{- /* With a cluster, a list is never empty, even if it has no items. */}}
 {{- $all := dict }}
@@ -39,9 +39,9 @@
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
-{{- define "midships-console@0.7.0.guardPlaceholder" -}}
+{{- define "midships-console@0.8.0.guardPlaceholder" -}}
 {{- $image := .Values.console.image }}
-{{- $reference := include "midships-console@0.7.0.image" (dict "root" . "image" $image) }}
+{{- $reference := include "midships-console@0.8.0.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/console:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
   {{- $message := printf (print
@@ -59,8 +59,8 @@
 {{- end }}
 
 {{/* Records this chart's name prefix in .Release, the only state that all subcharts share, and fails if it is taken. */}}
-{{- define "midships-console@0.7.0.registerName" -}}
-{{- $name := include "midships-console@0.7.0.fullName" . }}
+{{- define "midships-console@0.8.0.registerName" -}}
+{{- $name := include "midships-console@0.8.0.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
 {{- fail (printf (print
@@ -72,8 +72,8 @@
 {{- end }}
 
 {{/* A new name prefix or another chart would make Helm delete the servers and start empty ones. */}}
-{{- define "midships-console@0.7.0.refuseRename" -}}
-{{- $own := include "midships-console@0.7.0.fullName" . }}
+{{- define "midships-console@0.8.0.refuseRename" -}}
+{{- $own := include "midships-console@0.8.0.fullName" . }}
 {{- $empty := "because Helm would delete the existing objects and start empty ones" }}
 {{- $uninstall := "To start empty, uninstall the release or remove the subchart first." }}
 {{- $migrate := print "Install this chart under another release name. " $uninstall }}
@@ -98,7 +98,7 @@
 {{- end }}
 
 {{/* Replaces keys of the first mapping in a list with those of the others. A null removes the key. */}}
-{{- define "midships-console@0.7.0.override" -}}
+{{- define "midships-console@0.8.0.override" -}}
 {{- range rest . }}
 {{- range $key, $value := . }}
 {{- $_ := set (first $) $key $value }}
@@ -108,7 +108,7 @@
 {{- end }}
 
 {{/* The annotations of a hook pod. Karpenter must not evict it. An injected proxy must be a native sidecar, or it never completes. */}}
-{{- define "midships-console@0.7.0.jobAnnotations" -}}
+{{- define "midships-console@0.8.0.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
 {{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
@@ -117,12 +117,12 @@
 {{- mergeOverwrite (dict "karpenter.sh/do-not-disrupt" "true") $annotations .annotations | toYaml }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.serviceAccountAnnotations" -}}
+{{- define "midships-console@0.8.0.serviceAccountAnnotations" -}}
 {{- mergeOverwrite (dict) .Values.commonAnnotations .Values.serviceAccount.annotations | toJson }}
 {{- end }}
 
 {{/* The common annotations, with the sync option that keeps Argo CD from pruning an object. */}}
-{{- define "midships-console@0.7.0.protectedAnnotations" -}}
+{{- define "midships-console@0.8.0.protectedAnnotations" -}}
 {{- $key := "argocd.argoproj.io/sync-options" }}
 {{- $options := append (get .Values.commonAnnotations $key | splitList "," | compact) "Prune=false" | uniq | join "," }}
 {{- merge (dict $key $options) .Values.commonAnnotations | toJson }}

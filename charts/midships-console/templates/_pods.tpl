@@ -1,5 +1,5 @@
 {{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
-{{- define "midships-console@0.7.0.affinity" }}
+{{- define "midships-console@0.8.0.affinity" }}
       {{- $strict := $.pod.antiAffinity }}
       {{- if $.pod.affinity }}
       affinity:
@@ -12,7 +12,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "midships-console@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "midships-console@0.8.0.fullName" $ }}
                   {{ $.peers }}
 
           {{- else }}
@@ -22,7 +22,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "midships-console@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "midships-console@0.8.0.fullName" $ }}
                     {{ $.peers }}
 
           {{- end }}
@@ -30,14 +30,14 @@
 {{- end }}
 
 {{/* The account, network and nodes of a pod with the values $.pod. */}}
-{{- define "midships-console@0.7.0.podAccountAndNodes" }}
+{{- define "midships-console@0.8.0.podAccountAndNodes" }}
       {{- with $.Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "midships-console@0.7.0.fullName" $ }}
+      serviceAccountName: {{ include "midships-console@0.8.0.fullName" $ }}
       automountServiceAccountToken: {{ not (not $.hasToken) }}
       enableServiceLinks: false
       {{- if $.pod.hostNetwork }}
@@ -58,7 +58,7 @@
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
-{{- define "midships-console@0.7.0.topologySpread" }}
+{{- define "midships-console@0.8.0.topologySpread" }}
       {{- if $.constraints }}
       topologySpreadConstraints:
         {{- range $.constraints }}
@@ -67,7 +67,7 @@
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "midships-console@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "midships-console@0.8.0.fullName" $ }}
               {{- range $.peers }}
               {{ . }}
               {{- end }}

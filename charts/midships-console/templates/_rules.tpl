@@ -3,25 +3,25 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "midships-console@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "midships-console@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.console.resources }}
-{{- if gt (include "midships-console@0.7.0.mebibytes" $resources.requests.memory | int) (include "midships-console@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "midships-console@0.8.0.mebibytes" $resources.requests.memory | int) (include "midships-console@0.8.0.mebibytes" $resources.limits.memory | int) }}
 console.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "midships-console@0.7.0.quantity" $request | float64) (include "midships-console@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "midships-console@0.8.0.quantity" $request | float64) (include "midships-console@0.8.0.quantity" $limit | float64)) }}
 console.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "midships-console@0.7.0.thousandths" $resources.requests.cpu | int) (include "midships-console@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "midships-console@0.8.0.thousandths" $resources.requests.cpu | int) (include "midships-console@0.8.0.thousandths" $resources.limits.cpu | int) }}
 console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "midships-console@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -29,7 +29,7 @@ console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- end }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "midships-console@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -37,17 +37,17 @@ console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- end }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.names-fit" -}}
-{{- if gt (len (include "midships-console@0.7.0.fullName" $)) 63 }}
-Release.Name|{{ printf "%v with %v characters" (include "midships-console@0.7.0.fullName" $) (len (include "midships-console@0.7.0.fullName" $)) }}
+{{- define "midships-console@0.8.0.rule.names-fit" -}}
+{{- if gt (len (include "midships-console@0.8.0.fullName" $)) 63 }}
+Release.Name|{{ printf "%v with %v characters" (include "midships-console@0.8.0.fullName" $) (len (include "midships-console@0.8.0.fullName" $)) }}
 {{- end }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.text-is-printable" -}}
-{{- include "midships-console@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "midships-console@0.8.0.rule.text-is-printable" -}}
+{{- include "midships-console@0.8.0.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.cluster-names-are-distinct" -}}
+{{- define "midships-console@0.8.0.rule.cluster-names-are-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.fleet.clusters }}
 {{- $identity := default "" $item.name | toString }}
@@ -58,7 +58,7 @@ fleet.clusters[{{ $index }}].name|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "midships-console@0.7.0.rule.clusters-have-their-own-prometheus" -}}
+{{- define "midships-console@0.8.0.rule.clusters-have-their-own-prometheus" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.fleet.clusters }}
 {{- $identity := printf "%v %v" (regexReplaceAll "/+$" (default "" $item.prometheusUrl | toString) "") (default "" $item.prometheusTokenSecretName | toString) }}
@@ -73,7 +73,7 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "midships-console@0.7.0.violations" -}}
+{{- define "midships-console@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -81,7 +81,7 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "midships-console@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "midships-console@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -99,21 +99,21 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "midships-console@0.7.0.valueAt" -}}
+{{- define "midships-console@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "midships-console@0.7.0.unmet" -}}
+{{- define "midships-console@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "midships-console@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "midships-console@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "midships-console@0.7.0.unprintable" -}}
+{{- define "midships-console@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -124,27 +124,27 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "midships-console@0.7.0.unprintable" (list $path $key) }}
-{{- include "midships-console@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "midships-console@0.8.0.unprintable" (list $path $key) }}
+{{- include "midships-console@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "midships-console@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "midships-console@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "midships-console@0.7.0.refuse" -}}
+{{- define "midships-console@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "midships-console@0.7.0.unmet" (list $ .when))) (has (include "midships-console@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "midships-console@0.8.0.unmet" (list $ .when))) (has (include "midships-console@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "midships-console@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "midships-console@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "midships-console@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "midships-console@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -158,7 +158,7 @@ fleet.clusters[{{ $index }}].prometheusUrl|{{ default "" $item.prometheusUrl | t
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "midships-console@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "midships-console@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}

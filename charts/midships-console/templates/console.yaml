@@ -1,29 +1,29 @@
-{{- include "midships-console@0.7.0.prepare" . -}}
+{{- include "midships-console@0.8.0.prepare" . -}}
 {{/* The server: its configuration, an account that may do nothing, a Service, a PodDisruptionBudget and a Deployment. */}}
-{{- $name := include "midships-console@0.7.0.fullName" . }}
-{{- $fleetSecrets := include "midships-console@0.7.0.fleetSecrets" . | trim }}
+{{- $name := include "midships-console@0.8.0.fullName" . }}
+{{- $fleetSecrets := include "midships-console@0.8.0.fleetSecrets" . | trim }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "midships-console@0.7.0.metadata"
-      (merge (dict "name" $name "userAnnotations" (include "midships-console@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) |
+  {{- include "midships-console@0.8.0.metadata"
+      (merge (dict "name" $name "userAnnotations" (include "midships-console@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) |
       nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 data:
-  configuration.json: {{ include "midships-console@0.7.0.configuration" . | quote }}
+  configuration.json: {{ include "midships-console@0.8.0.configuration" . | quote }}
   {{- if .Values.fleet.clusters }}
-  fleet.json: {{ include "midships-console@0.7.0.fleet" . | quote }}
+  fleet.json: {{ include "midships-console@0.8.0.fleet" . | quote }}
   {{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
   selector:
@@ -43,7 +43,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -55,7 +55,7 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "component" "console" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ int .Values.console.replicas }}
   strategy:
@@ -70,28 +70,28 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "midships-console@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "midships-console@0.8.0.podLabels" . | nindent 8 }}
         midships/component: console
         {{- with .Values.console.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # The server reads its configuration when it starts.
-        midships/configuration: {{ include "midships-console@0.7.0.configuration" . | sha256sum }}
+        midships/configuration: {{ include "midships-console@0.8.0.configuration" . | sha256sum }}
         {{- if .Values.fleet.clusters }}
-        midships/fleet: {{ include "midships-console@0.7.0.fleet" . | sha256sum | quote }}
+        midships/fleet: {{ include "midships-console@0.8.0.fleet" . | sha256sum | quote }}
         {{- end }}
         {{- with .Values.console.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "midships-console@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.console.pod) $) }}
-      {{- include "midships-console@0.7.0.topologySpread" (merge (dict "constraints" $.Values.console.pod.topologySpread "peers" (list "midships/component: console")) $) }}
+      {{- include "midships-console@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.console.pod) $) }}
+      {{- include "midships-console@0.8.0.topologySpread" (merge (dict "constraints" $.Values.console.pod.topologySpread "peers" (list "midships/component: console")) $) }}
       {{- $security := dict "root" $ "overrides" $.Values.console.pod "user" 65532 "group" 65532 "hasVolumes" true }}
-      {{- include "midships-console@0.7.0.resolveSecurity" $security }}
+      {{- include "midships-console@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "midships-console@0.7.0.podSecurityContext" $security | nindent 8 }}
-      {{- include "midships-console@0.7.0.affinity" (merge (dict "peers" "midships/component: console" "pod" $.Values.console.pod) $) }}
+        {{- include "midships-console@0.8.0.podSecurityContext" $security | nindent 8 }}
+      {{- include "midships-console@0.8.0.affinity" (merge (dict "peers" "midships/component: console" "pod" $.Values.console.pod) $) }}
       # Requests that run come to their end first.
       terminationGracePeriodSeconds: 30
       {{- if $.Values.console.pod.initContainers }}
@@ -102,7 +102,7 @@ spec:
         {{- end }}
       containers:
         - name: console
-          image: {{ include "midships-console@0.7.0.image" (dict "root" . "image" .Values.console.image) | quote }}
+          image: {{ include "midships-console@0.8.0.image" (dict "root" . "image" .Values.console.image) | quote }}
           imagePullPolicy: {{ .Values.console.image.pullPolicy }}
           args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.fleet.clusters }}, --fleet, /etc/midships/fleet.json{{ end }}{{ if
               .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if
@@ -131,9 +131,9 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 6
           resources:
-            {{- include "midships-console@0.7.0.resources" .Values.console.resources | nindent 12 }}
+            {{- include "midships-console@0.8.0.resources" .Values.console.resources | nindent 12 }}
           securityContext:
-            {{- include "midships-console@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "midships-console@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: configuration
               mountPath: /etc/midships

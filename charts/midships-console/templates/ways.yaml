@@ -1,6 +1,6 @@
-{{- include "midships-console@0.7.0.prepare" . -}}
+{{- include "midships-console@0.8.0.prepare" . -}}
 {{/* The ways to the server from outside: an Ingress and the route of a Gateway. */}}
-{{- $name := include "midships-console@0.7.0.fullName" . }}
+{{- $name := include "midships-console@0.8.0.fullName" . }}
 {{- $prefix := default "/" .Values.console.pathPrefix }}
 {{- with .Values.ingress }}
 {{- if .enabled }}
@@ -8,7 +8,7 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "name" $name "userAnnotations" $annotations) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "name" $name "userAnnotations" $annotations) $) | nindent 2 }}
 spec:
   {{- with .className }}
   ingressClassName: {{ . | quote }}
@@ -36,7 +36,7 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  {{- include "midships-console@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "midships-console@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   parentRefs:
     - name: {{ .gateway | quote }}

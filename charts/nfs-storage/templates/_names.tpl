@@ -1,34 +1,34 @@
 {{/* Names, labels and sizes that several templates share. */}}
 
 {{/* The name from which all others are made. The chart's name is written out: as a subchart it may have an alias. */}}
-{{- define "nfs-storage@0.7.0.fullName" -}}
+{{- define "nfs-storage@0.8.0.fullName" -}}
 {{- $name := default "nfs-storage" .Values.nameOverride }}
 {{- .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $name) (contains $name .Release.Name)) }}
 {{- end }}
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
-{{- define "nfs-storage@0.7.0.podLabels" -}}
+{{- define "nfs-storage@0.8.0.podLabels" -}}
 app.kubernetes.io/name: nfs-storage
-{{ include "nfs-storage@0.7.0.releaseLabels" . }}
+{{ include "nfs-storage@0.8.0.releaseLabels" . }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.releaseLabels" -}}
+{{- define "nfs-storage@0.8.0.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-midships/cluster: {{ include "nfs-storage@0.7.0.fullName" . }}
+midships/cluster: {{ include "nfs-storage@0.8.0.fullName" . }}
 {{- end }}
 
 {{/* Labels of objects. */}}
-{{- define "nfs-storage@0.7.0.labels" -}}
+{{- define "nfs-storage@0.8.0.labels" -}}
 app.kubernetes.io/name: nfs-storage
-{{ include "nfs-storage@0.7.0.releaseLabels" . }}
+{{ include "nfs-storage@0.8.0.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}
 
 {{/* An image: takes a dict of the root and the image's values. A repository that names its registry stands as it is. */}}
-{{- define "nfs-storage@0.7.0.image" -}}
+{{- define "nfs-storage@0.8.0.image" -}}
 {{- $first := .image.repository | splitList "/" | first }}
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
 {{- if $named }}
@@ -38,7 +38,7 @@ app.kubernetes.io/name: nfs-storage
 {{- end }}
 
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
-{{- define "nfs-storage@0.7.0.resources" -}}
+{{- define "nfs-storage@0.8.0.resources" -}}
 requests:
   {{- with .requests.cpu }}
   cpu: {{ . | quote }}
@@ -58,39 +58,39 @@ limits:
 {{- end }}
 
 {{/* A Kubernetes quantity as a number, capped at 2^63. */}}
-{{- define "nfs-storage@0.7.0.quantity" -}}
+{{- define "nfs-storage@0.8.0.quantity" -}}
 {{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
 {{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
 {{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix) | minf 0x1p63 }}
 {{- end }}
 
 {{/* An amount of memory in mebibytes, rounded down. */}}
-{{- define "nfs-storage@0.7.0.mebibytes" -}}
-{{- divf (include "nfs-storage@0.7.0.quantity" .) 1048576 | int64 }}
+{{- define "nfs-storage@0.8.0.mebibytes" -}}
+{{- divf (include "nfs-storage@0.8.0.quantity" .) 1048576 | int64 }}
 {{- end }}
 
 {{/* An amount of CPU in thousandths of a core. */}}
-{{- define "nfs-storage@0.7.0.thousandths" -}}
-{{- mulf (include "nfs-storage@0.7.0.quantity" .) 1000 | ceil | int64 }}
+{{- define "nfs-storage@0.8.0.thousandths" -}}
+{{- mulf (include "nfs-storage@0.8.0.quantity" .) 1000 | ceil | int64 }}
 {{- end }}
 
 {{/* The name of objects of the whole cluster, of which two releases in different namespaces have one each. */}}
-{{- define "nfs-storage@0.7.0.clusterName" -}}
-{{ .Release.Namespace }}-{{ include "nfs-storage@0.7.0.fullName" . }}
+{{- define "nfs-storage@0.8.0.clusterName" -}}
+{{ .Release.Namespace }}-{{ include "nfs-storage@0.8.0.fullName" . }}
 {{- end }}
 
 {{/* The name of the storage class. */}}
-{{- define "nfs-storage@0.7.0.className" -}}
-{{ default (include "nfs-storage@0.7.0.fullName" .) .Values.storageClass.name }}
+{{- define "nfs-storage@0.8.0.className" -}}
+{{ default (include "nfs-storage@0.8.0.fullName" .) .Values.storageClass.name }}
 {{- end }}
 
 {{/* The name by which the storage class names its provisioner: of this release, and of no other one in the cluster. It is short,
      because the name of the lock is made of it, which has to be that of a Service. */}}
-{{- define "nfs-storage@0.7.0.provisionerName" -}}
-nfs-storage/{{ printf "%s/%s" .Release.Namespace (include "nfs-storage@0.7.0.fullName" .) | sha256sum | trunc 16 }}
+{{- define "nfs-storage@0.8.0.provisionerName" -}}
+nfs-storage/{{ printf "%s/%s" .Release.Namespace (include "nfs-storage@0.8.0.fullName" .) | sha256sum | trunc 16 }}
 {{- end }}
 
 {{/* The name of the lock, as the provisioner makes it of its own name. */}}
-{{- define "nfs-storage@0.7.0.lockName" -}}
-{{ include "nfs-storage@0.7.0.provisionerName" . | replace "/" "-" }}
+{{- define "nfs-storage@0.8.0.lockName" -}}
+{{ include "nfs-storage@0.8.0.provisionerName" . | replace "/" "-" }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{/* The egress rule for the API server. */}}
-{{- define "nfs-storage@0.7.0.apiServerRule" }}
+{{- define "nfs-storage@0.8.0.apiServerRule" }}
     {{- range .Values.networkPolicy.egress.apiServerCidrs }}
     - to:
         - ipBlock:
@@ -10,7 +10,7 @@
 {{- end }}
 
 {{/* The pods of an egress policy, and what all of them may reach. */}}
-{{- define "nfs-storage@0.7.0.egressRules" -}}
+{{- define "nfs-storage@0.8.0.egressRules" -}}
 policyTypes:
   - Egress
 podSelector:

@@ -3,7 +3,7 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "nfs-storage@0.7.0.rule.mount-options-are-distinct" -}}
+{{- define "nfs-storage@0.8.0.rule.mount-options-are-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.nfs.mountOptions }}
 {{- $identity := splitList "=" (default "" $item | toString) | first }}
@@ -14,37 +14,37 @@ nfs.mountOptions[{{ $index }}]|{{ default "" $item | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.nested-directories-are-not-deleted" -}}
+{{- define "nfs-storage@0.8.0.rule.nested-directories-are-not-deleted" -}}
 {{- if and (eq $.Values.storageClass.reclaimPolicy "Delete") (eq $.Values.storageClass.onDelete "Delete") (contains "/" $.Values.storageClass.pathPattern) }}
 storageClass.pathPattern|{{ $.Values.storageClass.pathPattern }}
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.archives-have-names-of-their-own" -}}
+{{- define "nfs-storage@0.8.0.rule.archives-have-names-of-their-own" -}}
 {{- if and (eq $.Values.storageClass.reclaimPolicy "Delete") (eq $.Values.storageClass.onDelete "Archive") $.Values.storageClass.pathPattern }}
 storageClass.pathPattern|{{ $.Values.storageClass.pathPattern }}
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "nfs-storage@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := .Values.provisioner.resources }}
-{{- if gt (include "nfs-storage@0.7.0.mebibytes" $resources.requests.memory | int) (include "nfs-storage@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "nfs-storage@0.8.0.mebibytes" $resources.requests.memory | int) (include "nfs-storage@0.8.0.mebibytes" $resources.limits.memory | int) }}
 provisioner.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "nfs-storage@0.7.0.quantity" $request | float64) (include "nfs-storage@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "nfs-storage@0.8.0.quantity" $request | float64) (include "nfs-storage@0.8.0.quantity" $limit | float64)) }}
 provisioner.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "nfs-storage@0.7.0.thousandths" $resources.requests.cpu | int) (include "nfs-storage@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "nfs-storage@0.8.0.thousandths" $resources.requests.cpu | int) (include "nfs-storage@0.8.0.thousandths" $resources.limits.cpu | int) }}
 provisioner.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "nfs-storage@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -52,7 +52,7 @@ provisioner.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "nfs-storage@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -60,18 +60,18 @@ provisioner.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.names-fit" -}}
-{{- if gt (len (include "nfs-storage@0.7.0.fullName" $)) 63 }}
-Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.7.0.fullName" $) (len (include "nfs-storage@0.7.0.fullName" $)) }}
+{{- define "nfs-storage@0.8.0.rule.names-fit" -}}
+{{- if gt (len (include "nfs-storage@0.8.0.fullName" $)) 63 }}
+Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.8.0.fullName" $) (len (include "nfs-storage@0.8.0.fullName" $)) }}
 {{- end }}
 {{- end }}
 
-{{- define "nfs-storage@0.7.0.rule.text-is-printable" -}}
-{{- include "nfs-storage@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "nfs-storage@0.8.0.rule.text-is-printable" -}}
+{{- include "nfs-storage@0.8.0.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "nfs-storage@0.7.0.violations" -}}
+{{- define "nfs-storage@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -79,7 +79,7 @@ Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.7.0.fullN
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "nfs-storage@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "nfs-storage@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -97,21 +97,21 @@ Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.7.0.fullN
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "nfs-storage@0.7.0.valueAt" -}}
+{{- define "nfs-storage@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "nfs-storage@0.7.0.unmet" -}}
+{{- define "nfs-storage@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "nfs-storage@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "nfs-storage@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "nfs-storage@0.7.0.unprintable" -}}
+{{- define "nfs-storage@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -122,27 +122,27 @@ Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.7.0.fullN
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "nfs-storage@0.7.0.unprintable" (list $path $key) }}
-{{- include "nfs-storage@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "nfs-storage@0.8.0.unprintable" (list $path $key) }}
+{{- include "nfs-storage@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "nfs-storage@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "nfs-storage@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "nfs-storage@0.7.0.refuse" -}}
+{{- define "nfs-storage@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "nfs-storage@0.7.0.unmet" (list $ .when))) (has (include "nfs-storage@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "nfs-storage@0.8.0.unmet" (list $ .when))) (has (include "nfs-storage@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "nfs-storage@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "nfs-storage@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "nfs-storage@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "nfs-storage@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -156,7 +156,7 @@ Release.Name|{{ printf "%v with %v characters" (include "nfs-storage@0.7.0.fullN
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "nfs-storage@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "nfs-storage@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}

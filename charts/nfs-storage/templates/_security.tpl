@@ -1,7 +1,7 @@
 {{/* Security contexts. Without overrides their text must stay as it is, because pod template digests are computed from it. */}}
 
 {{/* Takes a dict of root, overrides, user, group and optionally hasVolumes and keepsIds. Adds pod, container and secretMode to it. */}}
-{{- define "nfs-storage@0.7.0.resolveSecurity" -}}
+{{- define "nfs-storage@0.8.0.resolveSecurity" -}}
 {{- $container := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 {{- $pod := dict "runAsNonRoot" true "runAsUser" .user "runAsGroup" .group "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- if .hasVolumes }}
@@ -11,15 +11,15 @@
 {{- if and .root.midships.openShift (not .keepsIds) }}
 {{- $pod = omit $pod "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
-{{- include "nfs-storage@0.7.0.override" (list $container .root.Values.containerSecurityContext .overrides.containerSecurityContext) }}
-{{- include "nfs-storage@0.7.0.override" (list $pod .root.Values.podSecurityContext .overrides.securityContext) }}
+{{- include "nfs-storage@0.8.0.override" (list $container .root.Values.containerSecurityContext .overrides.containerSecurityContext) }}
+{{- include "nfs-storage@0.8.0.override" (list $pod .root.Values.podSecurityContext .overrides.securityContext) }}
 {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
 {{- $_ := set . "secretMode" (ternary "0440" "0444" (or .root.midships.openShift (hasKey $pod "fsGroup"))) }}
 {{- $_ := set (set . "pod" $pod) "container" $container }}
 {{- end }}
 
 {{/* A pod's security context, from the result of resolveSecurity. */}}
-{{- define "nfs-storage@0.7.0.podSecurityContext" -}}
+{{- define "nfs-storage@0.8.0.podSecurityContext" -}}
 {{- if ne (toJson .pod) .defaultPod }}
 {{- toYaml .pod }}
 {{- else -}}
@@ -36,7 +36,7 @@ seccompProfile:
 {{- end }}
 
 {{/* A container's security context, from the result of resolveSecurity. */}}
-{{- define "nfs-storage@0.7.0.containerSecurityContext" -}}
+{{- define "nfs-storage@0.8.0.containerSecurityContext" -}}
 {{- if ne (toJson .container) .defaultContainer }}
 {{- toYaml .container }}
 {{- else -}}

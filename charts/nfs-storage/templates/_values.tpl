@@ -1,22 +1,22 @@
 {{/* Normalizes .Values in place, as fields.json describes, so that other templates see one spelling of each value. */}}
 
 {{/* Every template includes this first. It runs once and leaves its results in .midships. */}}
-{{- define "nfs-storage@0.7.0.prepare" -}}
+{{- define "nfs-storage@0.8.0.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
 {{- $_ := set . "midships" (dict "absent" (list) "warnings" (list) "includes" $fields.includes "pods" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
-{{- include "nfs-storage@0.7.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
-{{- include "nfs-storage@0.7.0.detectPlatform" . }}
+{{- include "nfs-storage@0.8.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
+{{- include "nfs-storage@0.8.0.detectPlatform" . }}
 {{- range $fields.globals }}
-{{- include "nfs-storage@0.7.0.applyGlobal" (list $ .) }}
+{{- include "nfs-storage@0.8.0.applyGlobal" (list $ .) }}
 {{- end }}
-{{- include "nfs-storage@0.7.0.splitValues" (list . $fields.manifest) }}
-{{- include "nfs-storage@0.7.0.guardPlaceholder" . }}
+{{- include "nfs-storage@0.8.0.splitValues" (list . $fields.manifest) }}
+{{- include "nfs-storage@0.8.0.guardPlaceholder" . }}
 {{- end }}
 {{- end }}
 
 {{/* Replaces .value with its canonical form. With .isNew, the whole group was absent. */}}
-{{- define "nfs-storage@0.7.0.normalize" -}}
+{{- define "nfs-storage@0.8.0.normalize" -}}
 {{- $value := .value }}
 {{- $shape := .shape }}
 {{- $kind := get $shape "kind" }}
@@ -52,7 +52,7 @@
         {{- $_ := unset $value $key }}
       {{- else if or $inner.kind $inner.fields (and $member (hasKey $inner "each")) }}
         {{- $call := dict "value" $member "shape" $inner "path" (print $.path $key ".") "state" $.state "isNew" (hasKey $added $key) }}
-        {{- include "nfs-storage@0.7.0.normalize" $call }}
+        {{- include "nfs-storage@0.8.0.normalize" $call }}
         {{- $_ := set $value $key $call.value }}
       {{- end }}
     {{- end }}
@@ -65,7 +65,7 @@
   {{- $_ := set . "value" (uniq $names) }}
 {{- else if and (kindIs "slice" $value) $shape.each }}
   {{- range $value }}
-    {{- include "nfs-storage@0.7.0.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
+    {{- include "nfs-storage@0.8.0.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
   {{- end }}
 {{- else if and (eq $kind "text") (not (kindIs "string" $value)) }}
   {{- $_ := set . "value" (toJson $value) }}
@@ -85,7 +85,7 @@
 {{- end }}
 
 {{/* Copies a global value into a field that still has its default. Pull Secrets are added to the field's own. */}}
-{{- define "nfs-storage@0.7.0.applyGlobal" -}}
+{{- define "nfs-storage@0.8.0.applyGlobal" -}}
 {{- $root := first . }}
 {{- $target := last . }}
 {{- $given := get $root.Values "global" }}
@@ -136,7 +136,7 @@
 Splits the values into those that the hook reads and those that only templates read. Keys that were absent stay absent for the hook,
 because `--reuse-values` also keeps the older hook image, which would reject them.
 */}}
-{{- define "nfs-storage@0.7.0.splitValues" -}}
+{{- define "nfs-storage@0.8.0.splitValues" -}}
 {{- $root := first . }}
 {{- $hook := omit $root.Values "global" "enabled" | toJson | fromJson }}
 {{- $changed := dict }}

@@ -1,11 +1,11 @@
-{{- include "nfs-storage@0.7.0.prepare" . -}}
+{{- include "nfs-storage@0.8.0.prepare" . -}}
 {{/* The exported directory, for the provisioner itself. An NFS volume in the pod would be a volume that the pod security standard
      `restricted` forbids, and could have no mount options. */}}
-{{- $name := include "nfs-storage@0.7.0.fullName" . }}
+{{- $name := include "nfs-storage@0.8.0.fullName" . }}
 apiVersion: v1
 kind: PersistentVolume
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.7.0.clusterName" $)) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.8.0.clusterName" $)) $) | nindent 2 }}
 spec:
   # A claim has to ask for something; nothing measures it.
   capacity:
@@ -32,12 +32,12 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   accessModes:
     - ReadWriteMany
   storageClassName: ""
-  volumeName: {{ include "nfs-storage@0.7.0.clusterName" . }}
+  volumeName: {{ include "nfs-storage@0.8.0.clusterName" . }}
   resources:
     requests:
       storage: 1Mi

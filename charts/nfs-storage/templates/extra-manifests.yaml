@@ -1,4 +1,4 @@
-{{- include "nfs-storage@0.7.0.prepare" . -}}
+{{- include "nfs-storage@0.8.0.prepare" . -}}
 {{/* Only strings are templates, so that braces in an object, such as those of a Prometheus rule, stay text. */}}
 {{- range .Values.extraManifests }}
 ---

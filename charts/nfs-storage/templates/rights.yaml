@@ -1,18 +1,18 @@
-{{- include "nfs-storage@0.7.0.prepare" . -}}
+{{- include "nfs-storage@0.8.0.prepare" . -}}
 {{/* The provisioner's account, and exactly what it may do. */}}
-{{- $name := include "nfs-storage@0.7.0.fullName" . }}
-{{- $lock := include "nfs-storage@0.7.0.lockName" . }}
+{{- $name := include "nfs-storage@0.8.0.fullName" . }}
+{{- $lock := include "nfs-storage@0.8.0.lockName" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "name" $name "userAnnotations" (include "nfs-storage@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "name" $name "userAnnotations" (include "nfs-storage@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 # Claims, and events about them, are in any namespace; volumes and classes are in none.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.7.0.clusterName" $)) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.8.0.clusterName" $)) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -36,11 +36,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.7.0.clusterName" $)) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "isClusterScoped" true "name" (include "nfs-storage@0.8.0.clusterName" $)) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ include "nfs-storage@0.7.0.clusterName" . }}
+  name: {{ include "nfs-storage@0.8.0.clusterName" . }}
 subjects:
   - kind: ServiceAccount
     name: {{ $name }}
@@ -50,7 +50,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [endpoints]
@@ -64,7 +64,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "nfs-storage@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -1,14 +1,14 @@
-{{- include "nfs-storage@0.7.0.prepare" . -}}
+{{- include "nfs-storage@0.8.0.prepare" . -}}
 {{/* The storage class that claims name. */}}
 {{- $class := .Values.storageClass }}
 {{- $annotations := merge (dict "storageclass.kubernetes.io/is-default-class" (toString $class.isDefault)) .Values.commonAnnotations }}
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
-  {{- include "nfs-storage@0.7.0.metadata" (merge
-        (dict "isClusterScoped" true "name" (include "nfs-storage@0.7.0.className" $ | quote) "userAnnotations" $annotations) $) |
+  {{- include "nfs-storage@0.8.0.metadata" (merge
+        (dict "isClusterScoped" true "name" (include "nfs-storage@0.8.0.className" $ | quote) "userAnnotations" $annotations) $) |
       nindent 2 }}
-provisioner: {{ include "nfs-storage@0.7.0.provisionerName" . }}
+provisioner: {{ include "nfs-storage@0.8.0.provisionerName" . }}
 reclaimPolicy: {{ $class.reclaimPolicy }}
 volumeBindingMode: {{ $class.volumeBindingMode }}
 allowVolumeExpansion: {{ $class.allowVolumeExpansion }}

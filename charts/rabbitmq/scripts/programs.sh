@@ -35,7 +35,7 @@ case "$1" in
     ;;
   sentinel)
     required mkfifo rm sed
-    needed_to 'find and remember the master' cut date grep mkdir mv sha1sum stat touch tr wc
+    needed_to 'find and remember the master' cut date grep mkdir mv sha1sum stat sync touch tr wc
     needed_to 'apply passwords' sha256sum
     needed_to 'reload certificates' readlink
     ;;

@@ -1,5 +1,5 @@
 {{/* The data of the ConfigMap that a hook Job reads. $.digests has the digest of each pod template. */}}
-{{- define "rabbitmq@0.7.0.hookInput" -}}
+{{- define "rabbitmq@0.8.0.hookInput" -}}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
@@ -13,21 +13,21 @@ data:
   connection.json: {{ toJson . | quote }}
   {{- end }}
   {{- end }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.7.0" "release" .Release.Name
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.8.0" "release" .Release.Name
       "namespace" .Release.Namespace "fullName" $.name "templates" $.digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ pick .midships "allowsScaleDown" "legacyDefaults" "fastStartup" | merge (dict "values" .midships.manifestValues) | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.7.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
+  defaults.json: {{ "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.8.0\",\"pullPolicy\":\"IfNotPresent\"}}}" | quote }}
 {{- end }}
 
 {{/* The spec of a Job that runs the hook program. It takes the arguments of hookPod. */}}
-{{- define "rabbitmq@0.7.0.hookJob" -}}
+{{- define "rabbitmq@0.8.0.hookJob" -}}
 backoffLimit: 3
 {{- if $.placement }}
-activeDeadlineSeconds: {{ ternary (include "rabbitmq@0.7.0.deadlineSeconds" .) 360 .midships.isLive }}
+activeDeadlineSeconds: {{ ternary (include "rabbitmq@0.8.0.deadlineSeconds" .) 360 .midships.isLive }}
 {{- else }}
-activeDeadlineSeconds: {{ include "rabbitmq@0.7.0.deadlineSeconds" . }}
+activeDeadlineSeconds: {{ include "rabbitmq@0.8.0.deadlineSeconds" . }}
 {{- end }}
 {{- if not $.isOnDemand }}
 # Helm deletes a successful Job. A failed one is kept for a day.
@@ -46,22 +46,22 @@ podFailurePolicy:
         - type: DisruptionTarget
           status: "True"
 template:
-  {{- include "rabbitmq@0.7.0.hookPodMetadata" $ | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookPodMetadata" $ | nindent 2 }}
   spec:
-    {{- include "rabbitmq@0.7.0.hookPod" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.hookPod" $ | nindent 4 }}
 {{- end }}
 
 {{/* The spec of a pod that runs the hook program with $.args. With $.phase, it reads the values of that ConfigMap. */}}
-{{- define "rabbitmq@0.7.0.hookPod" -}}
-{{ include "rabbitmq@0.7.0.hookPodStart" $ }}
+{{- define "rabbitmq@0.8.0.hookPod" -}}
+{{ include "rabbitmq@0.8.0.hookPodStart" $ }}
 {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-{{- include "rabbitmq@0.7.0.resolveSecurity" $security }}
+{{- include "rabbitmq@0.8.0.resolveSecurity" $security }}
 securityContext:
-  {{- include "rabbitmq@0.7.0.podSecurityContext" $security | nindent 2 }}
-{{- $login := and (hasPrefix "run," $.args) (include "rabbitmq@0.7.0.connectionLogin" $) }}
+  {{- include "rabbitmq@0.8.0.podSecurityContext" $security | nindent 2 }}
+{{- $login := and (hasPrefix "run," $.args) (include "rabbitmq@0.8.0.connectionLogin" $) }}
 containers:
   - name: hook
-    image: {{ include "rabbitmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+    image: {{ include "rabbitmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
     imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
     args: [{{ $.args }}
       {{- if $.phase }}, --credentials, /etc/midships-credentials{{ end }}
@@ -87,9 +87,9 @@ containers:
       {{- end }}
     terminationMessagePolicy: FallbackToLogsOnError
     resources:
-      {{- include "rabbitmq@0.7.0.resources" $.Values.hook.resources | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.resources" $.Values.hook.resources | nindent 6 }}
     securityContext:
-      {{- include "rabbitmq@0.7.0.containerSecurityContext" $security | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 6 }}
 {{- if $.phase }}
     volumeMounts:
       - name: desired
@@ -108,7 +108,7 @@ containers:
         mountPath: /etc/midships-connection
         readOnly: true
       {{- end }}
-      {{- $secrets := and (eq $.phase "before") (include "rabbitmq@0.7.0.hookSecrets" $ | fromJson) | default (dict) }}
+      {{- $secrets := and (eq $.phase "before") (include "rabbitmq@0.8.0.hookSecrets" $ | fromJson) | default (dict) }}
       {{- range $file, $_ := $secrets }}
       - name: secret-{{ $file }}
         mountPath: /etc/midships-secrets/{{ $file }}
@@ -123,7 +123,7 @@ volumes:
   {{- end }}
   - name: desired
     configMap:
-      name: {{ include "rabbitmq@0.7.0.fullName" $ }}-{{ $.phase }}
+      name: {{ include "rabbitmq@0.8.0.fullName" $ }}-{{ $.phase }}
   {{- with $login }}
   - name: connection
     secret:
@@ -132,7 +132,7 @@ volumes:
   {{- with true }}
   # Optional, so that the hook starts and reports a missing Secret.
   - name: credentials
-    {{- include "rabbitmq@0.7.0.hookCredentials" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.hookCredentials" $ | nindent 4 }}
   {{- end }}
   {{- with $.Values.tls.secretName }}
   - name: certificates
@@ -154,22 +154,22 @@ volumes:
 {{- end }}
 
 {{/* The labels and annotations of a hook Job's pod. */}}
-{{- define "rabbitmq@0.7.0.hookPodMetadata" -}}
+{{- define "rabbitmq@0.8.0.hookPodMetadata" -}}
 metadata:
   labels:
-    {{- include "rabbitmq@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with include "rabbitmq@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+  {{- with include "rabbitmq@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
   annotations:
     {{- . | nindent 4 }}
   {{- end }}
 {{- end }}
 
 {{/* The account and nodes of a pod that runs the hook program. */}}
-{{- define "rabbitmq@0.7.0.hookPodStart" -}}
+{{- define "rabbitmq@0.8.0.hookPodStart" -}}
 restartPolicy: {{ ternary "Never" "Always" (not $.restarts) }}
 {{- with $.Values.imagePullSecrets }}
 imagePullSecrets:

@@ -1,5 +1,5 @@
 {{/* The start of a NetworkPolicy rule that admits networkPolicy.clients. */}}
-{{- define "rabbitmq@0.7.0.allowedClients" -}}
+{{- define "rabbitmq@0.8.0.allowedClients" -}}
 - from:
     {{- range .Values.networkPolicy.clients }}
     {{- with .cidr }}
@@ -25,7 +25,7 @@
 {{- end }}
 
 {{/* The egress rule for the API server. */}}
-{{- define "rabbitmq@0.7.0.apiServerRule" }}
+{{- define "rabbitmq@0.8.0.apiServerRule" }}
     {{- range .Values.networkPolicy.egress.apiServerCidrs }}
     - to:
         - ipBlock:
@@ -36,7 +36,7 @@
 {{- end }}
 
 {{/* The pods of an egress policy, and what all of them may reach. */}}
-{{- define "rabbitmq@0.7.0.egressRules" -}}
+{{- define "rabbitmq@0.8.0.egressRules" -}}
 policyTypes:
   - Egress
 podSelector:
@@ -68,13 +68,13 @@ egress:
 {{- end }}
 
 {{/* The NetworkPolicy that admits Prometheus to the separate exporter $.name. */}}
-{{- define "rabbitmq@0.7.0.exporterPolicy" }}
+{{- define "rabbitmq@0.8.0.exporterPolicy" }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" $.name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" $.name) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -89,13 +89,13 @@ spec:
     {{- if .midships.serviceMesh }}
         - port: 15008
         - port: 4143
-    {{- include "rabbitmq@0.7.0.meshProbes" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.meshProbes" $ | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* The NetworkPolicy rule for kubelet probes in a service mesh. */}}
-{{- define "rabbitmq@0.7.0.meshProbes" -}}
+{{- define "rabbitmq@0.8.0.meshProbes" -}}
 # Istio ambient mode rewrites the source of kubelet probes to these addresses.
 - from:
     - ipBlock:
@@ -105,11 +105,11 @@ spec:
 {{- end }}
 
 {{/* The headless Service $.name of the pods with the metrics label $.target, and its ServiceMonitor. */}}
-{{- define "rabbitmq@0.7.0.metricsService" -}}
+{{- define "rabbitmq@0.8.0.metricsService" -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "labels" (list (print "midships/metrics: " $.target)) "name" $.name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "labels" (list (print "midships/metrics: " $.target)) "name" $.name) $) | nindent 2 }}
 spec:
   clusterIP: None
   selector:
@@ -126,7 +126,7 @@ metadata:
   name: {{ $.name }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "rabbitmq@0.7.0.labels" . | fromYaml) | toYaml | nindent 4 }}
+    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "rabbitmq@0.8.0.labels" . | fromYaml) | toYaml | nindent 4 }}
   {{- with .Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -1,8 +1,8 @@
 {{/* Decisions that depend on the cluster, the installed release and the other charts of an umbrella release. */}}
 
 {{/* Resolves each `platform` field to a boolean in .midships. */}}
-{{- define "rabbitmq@0.7.0.detectPlatform" -}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- define "rabbitmq@0.8.0.detectPlatform" -}}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $installed := or (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-after")) (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-desired")) (dict) }}
 {{- /* With a cluster, a list is never empty, even if it has no items. */}}
 {{- $all := dict }}
@@ -39,11 +39,11 @@
 {{- end }}
 
 {{/* Raises each PVC's size to minimumVolumeSize. The rules and the hook see only the result. */}}
-{{- define "rabbitmq@0.7.0.raiseVolumeSizes" -}}
+{{- define "rabbitmq@0.8.0.raiseVolumeSizes" -}}
 {{- range $section := omit .Values "global" }}
 {{- $storage := and (kindIs "map" $section) (get $section "storage") }}
 {{- if and (kindIs "map" $storage) (eq (toString $storage.mode) "StorageClass") }}
-{{- if lt (include "rabbitmq@0.7.0.quantity" $storage.size | float64) (include "rabbitmq@0.7.0.quantity" $.Values.minimumVolumeSize | float64) }}
+{{- if lt (include "rabbitmq@0.8.0.quantity" $storage.size | float64) (include "rabbitmq@0.8.0.quantity" $.Values.minimumVolumeSize | float64) }}
 {{- $_ := set $storage "size" $.Values.minimumVolumeSize }}
 {{- end }}
 {{- end }}
@@ -52,7 +52,7 @@
 
 {{/* Tells Cluster Autoscaler which emptyDir volumes hold no data. A release keeps the choice of its install, because a change
      would restart its pods. */}}
-{{- define "rabbitmq@0.7.0.allowScaleDown" -}}
+{{- define "rabbitmq@0.8.0.allowScaleDown" -}}
 {{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
 {{- $isDefault := false }}
 {{- if .midships.installed }}
@@ -60,7 +60,7 @@
 {{- else if .midships.isLive }}
   {{- $isDefault = true }}
   {{- range ternary (lookup "apps/v1" "StatefulSet" .Release.Namespace "") (dict) .Release.IsUpgrade | default (dict) | dig "items" (list) }}
-  {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) (include "rabbitmq@0.7.0.fullName" $) }}
+  {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) (include "rabbitmq@0.8.0.fullName" $) }}
   {{- $isDefault = and $isDefault (ne (dig "spec" "template" "metadata" "annotations" $key "" .) "") }}
   {{- end }}
   {{- end }}
@@ -80,8 +80,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
   beforeEvents     the hook events of the pre-upgrade Job, with pre-install only if it has something to do then
   initsPassword    an ordinary Job creates the generated Secrets while the pods start, instead of a hook before them
 */}}
-{{- define "rabbitmq@0.7.0.planFirstInstall" -}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- define "rabbitmq@0.8.0.planFirstInstall" -}}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $claims := list }}
 {{- if and .midships.isLive (or .Values.stopped (not .midships.installed)) }}
 {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
@@ -106,15 +106,15 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- $needsThemFirst := or .Values.connectionSecret.enabled .Values.extraManifests (contains "/charts/" .Template.BasePath) }}
 {{- $_ := set .midships "initsPassword" (and $isFirst .midships.hasCurrentHook (not $needsThemFirst) (not .Values.stopped)) }}
 {{- /* Whether the pre-install Job has something of the user's to check, such as a Secret. */}}
-{{- $hasOwnSecrets := gt (len (include "rabbitmq@0.7.0.hookSecrets" . | fromJson)) (len (include "rabbitmq@0.7.0.generatedSecrets" . | fromJsonArray)) }}
+{{- $hasOwnSecrets := gt (len (include "rabbitmq@0.8.0.hookSecrets" . | fromJson)) (len (include "rabbitmq@0.8.0.generatedSecrets" . | fromJsonArray)) }}
 {{- $checks := or (not .midships.initsPassword) $hasOwnSecrets .Values.tls.secretName .Values.topology.definitions.configMapName }}
 {{- $_ := set .midships "beforeEvents" (print (ternary "" "pre-install," (not (or $prepares $checks))) "pre-upgrade,pre-rollback") }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
-{{- define "rabbitmq@0.7.0.guardPlaceholder" -}}
+{{- define "rabbitmq@0.8.0.guardPlaceholder" -}}
 {{- $image := .Values.hook.image }}
-{{- $reference := include "rabbitmq@0.7.0.image" (dict "root" . "image" $image) }}
+{{- $reference := include "rabbitmq@0.8.0.image" (dict "root" . "image" $image) }}
 {{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
   {{- $_ := set $image "pullPolicy" "Never" }}
   {{- $message := printf (print
@@ -132,8 +132,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* Records this chart's name prefix in .Release, the only state that all subcharts share, and fails if it is taken. */}}
-{{- define "rabbitmq@0.7.0.registerName" -}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- define "rabbitmq@0.8.0.registerName" -}}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $taken := default (dict) .Release.midshipsNames }}
 {{- with get $taken $name }}
 {{- fail (printf (print
@@ -145,8 +145,8 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* A new name prefix or another chart would make Helm delete the servers and start empty ones. */}}
-{{- define "rabbitmq@0.7.0.refuseRename" -}}
-{{- $own := include "rabbitmq@0.7.0.fullName" . }}
+{{- define "rabbitmq@0.8.0.refuseRename" -}}
+{{- $own := include "rabbitmq@0.8.0.fullName" . }}
 {{- $empty := "because Helm would delete the existing objects and start empty ones" }}
 {{- $uninstall := "To start empty, uninstall the release or remove the subchart first." }}
 {{- $migrate := print "Install this chart under another release name, and migrate the data to it (docs/rabbitmq/migrate.md). " $uninstall }}
@@ -184,7 +184,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* Replaces keys of the first mapping in a list with those of the others. A null removes the key. */}}
-{{- define "rabbitmq@0.7.0.override" -}}
+{{- define "rabbitmq@0.8.0.override" -}}
 {{- range rest . }}
 {{- range $key, $value := . }}
 {{- $_ := set (first $) $key $value }}
@@ -194,7 +194,7 @@ Decides which Jobs an install runs, because each costs seconds. The post-install
 {{- end }}
 
 {{/* The annotation that makes Helm print a hook's log. It crashes Flux's helm-controller 1.4 to 1.6, so Auto omits it there. */}}
-{{- define "rabbitmq@0.7.0.logPolicy" -}}
+{{- define "rabbitmq@0.8.0.logPolicy" -}}
 {{- $logs := .Values.hook.outputLogs | default "Auto" }}
 {{- if eq $logs "Always" -}}
 helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
@@ -204,7 +204,7 @@ helm.sh/hook-output-log-policy: {{ if .Values.stopped }}hook-succeeded,{{ end }}
 {{- end }}
 
 {{/* The annotations of a hook pod. Karpenter must not evict it. An injected proxy must be a native sidecar, or it never completes. */}}
-{{- define "rabbitmq@0.7.0.jobAnnotations" -}}
+{{- define "rabbitmq@0.8.0.jobAnnotations" -}}
 {{- $annotations := dict }}
 {{- if .root.midships.serviceMesh }}
 {{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
@@ -213,12 +213,12 @@ helm.sh/hook-output-log-policy: {{ if .Values.stopped }}hook-succeeded,{{ end }}
 {{- mergeOverwrite (dict "karpenter.sh/do-not-disrupt" "true") $annotations .annotations | toYaml }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.serviceAccountAnnotations" -}}
+{{- define "rabbitmq@0.8.0.serviceAccountAnnotations" -}}
 {{- mergeOverwrite (dict) .Values.commonAnnotations .Values.serviceAccount.annotations | toJson }}
 {{- end }}
 
 {{/* The common annotations, with the sync option that keeps Argo CD from pruning an object. */}}
-{{- define "rabbitmq@0.7.0.protectedAnnotations" -}}
+{{- define "rabbitmq@0.8.0.protectedAnnotations" -}}
 {{- $key := "argocd.argoproj.io/sync-options" }}
 {{- $options := append (get .Values.commonAnnotations $key | splitList "," | compact) "Prune=false" | uniq | join "," }}
 {{- merge (dict $key $options) .Values.commonAnnotations | toJson }}

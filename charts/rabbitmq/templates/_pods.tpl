@@ -1,5 +1,5 @@
 {{/* The affinity of a pod with the values $.pod, or anti-affinity to the pods with the label $.peers. */}}
-{{- define "rabbitmq@0.7.0.affinity" }}
+{{- define "rabbitmq@0.8.0.affinity" }}
       {{- $strict := $.pod.antiAffinity }}
       {{- if $.pod.affinity }}
       affinity:
@@ -12,7 +12,7 @@
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+                  midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
                   {{ $.peers }}
 
           {{- else }}
@@ -22,7 +22,7 @@
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+                    midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
                     {{ $.peers }}
 
           {{- end }}
@@ -30,14 +30,14 @@
 {{- end }}
 
 {{/* The volumeClaimTemplates of a StatefulSet. */}}
-{{- define "rabbitmq@0.7.0.claimTemplates" -}}
+{{- define "rabbitmq@0.8.0.claimTemplates" -}}
 volumeClaimTemplates:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
       name: data
       labels:
-        midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+        midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
     spec:
       accessModes:
         - {{ $.accessMode }}
@@ -50,19 +50,19 @@ volumeClaimTemplates:
 {{- end }}
 
 {{/* The PodDisruptionBudget of a component that can lose $.spare pods. */}}
-{{- define "rabbitmq@0.7.0.disruptionBudget" }}
+{{- define "rabbitmq@0.8.0.disruptionBudget" }}
 {{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" $ | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" $ | nindent 2 }}
 spec:
   maxUnavailable: {{ $.spare | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+      midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
       midships/component: {{ $.component }}
       {{- range $.labels }}
       {{ . }}
@@ -71,14 +71,14 @@ spec:
 {{- end }}
 
 {{/* The account, network and nodes of a pod with the values $.pod. */}}
-{{- define "rabbitmq@0.7.0.podAccountAndNodes" }}
+{{- define "rabbitmq@0.8.0.podAccountAndNodes" }}
       {{- with $.Values.imagePullSecrets }}
       imagePullSecrets:
         {{- range . }}
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rabbitmq@0.7.0.fullName" $ }}{{ end }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rabbitmq@0.8.0.fullName" $ }}{{ end }}
       automountServiceAccountToken: {{ not (not $.hasToken) }}
       enableServiceLinks: false
       {{- if $.pod.hostNetwork }}
@@ -99,7 +99,7 @@ spec:
 {{- end }}
 
 {{/* The constraints that spread a component over zones, and the user's $.constraints for the pods with $.peers. */}}
-{{- define "rabbitmq@0.7.0.topologySpread" }}
+{{- define "rabbitmq@0.8.0.topologySpread" }}
       {{- if or ($.Values.zones).enabled $.constraints }}
       topologySpreadConstraints:
         {{- if and ($.Values.zones).enabled (not $.isStateless) }}
@@ -109,7 +109,7 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel $.copiesLabel | compact }}
               {{ . }}
               {{- end }}
@@ -120,7 +120,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
               {{- range list $.spreadLabel }}
               {{ . }}
               {{- end }}
@@ -132,7 +132,7 @@ spec:
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
           labelSelector:
             matchLabels:
-              midships/cluster: {{ include "rabbitmq@0.7.0.fullName" $ }}
+              midships/cluster: {{ include "rabbitmq@0.8.0.fullName" $ }}
               {{- range $.peers }}
               {{ . }}
               {{- end }}

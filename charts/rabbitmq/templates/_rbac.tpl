@@ -1,5 +1,5 @@
 {{/* Binds the Role $.role to the ServiceAccount of the same name. */}}
-{{- define "rabbitmq@0.7.0.bindOwnRole" -}}
+{{- define "rabbitmq@0.8.0.bindOwnRole" -}}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -11,7 +11,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules that the hook program needs in every chart with servers, in $.phase. */}}
-{{- define "rabbitmq@0.7.0.hookRules" -}}
+{{- define "rabbitmq@0.8.0.hookRules" -}}
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: ["{{ $.name }}-journal", "{{ $.name }}-operations", "{{ $.name }}-logs"]
@@ -74,7 +74,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules of a Job that holds the lease of the release $.target. */}}
-{{- define "rabbitmq@0.7.0.leaseRules" -}}
+{{- define "rabbitmq@0.8.0.leaseRules" -}}
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: ["{{ $.target }}-journal", "{{ $.target }}-operations"{{ with $.ownJournal }}, "{{ . }}"{{ end }}]
@@ -94,7 +94,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules for removing the Job that has created the password during an install. */}}
-{{- define "rabbitmq@0.7.0.passwordJobRules" }}
+{{- define "rabbitmq@0.8.0.passwordJobRules" }}
   {{- if $.midships.initsPassword }}
   # To remove the Job that has created the password, and its permissions.
   {{- range $group, $resources := dict "" "serviceaccounts" "batch" "jobs" "rbac.authorization.k8s.io" "roles, rolebindings" }}
@@ -107,7 +107,7 @@ subjects:
 {{- end }}
 
 {{/* The Role rules of a Job that restores the release $.target. */}}
-{{- define "rabbitmq@0.7.0.restoreRules" -}}
+{{- define "rabbitmq@0.8.0.restoreRules" -}}
 # The record of a finished restore, which lives as long as the PVCs.
 - apiGroups: [""]
   resources: [configmaps]

@@ -3,13 +3,13 @@ What the schema cannot check. Each rule prints a line `path|found` per violation
 several fields runs once for each, with its path in $.section and its value in $.field.
 */}}
 
-{{- define "rabbitmq@0.7.0.rule.replicas-are-odd" -}}
+{{- define "rabbitmq@0.8.0.rule.replicas-are-odd" -}}
 {{- if and (ne (int $.field) 0) (eq (mod (int $.field) 2) 0) }}
 {{ $.section }}|{{ int $.field }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.majority-survives-zone-loss" -}}
+{{- define "rabbitmq@0.8.0.rule.majority-survives-zone-loss" -}}
 {{- if and $.Values.zones.enabled (ge (mul (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.replicas)) }}
 replicas|{{ printf "%v of %v members in one of %v zones"
     (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.replicas)
@@ -17,7 +17,7 @@ replicas|{{ printf "%v of %v members in one of %v zones"
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.queues-survive-zone-loss" -}}
+{{- define "rabbitmq@0.8.0.rule.queues-survive-zone-loss" -}}
 {{- if and $.Values.zones.enabled (ne (int $.Values.queues.replicas) 0)
     (ge (mul (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2)
       (int $.Values.queues.replicas)) }}
@@ -26,65 +26,65 @@ queues.replicas|{{ printf "%v with %v nodes in one zone" (int $.Values.queues.re
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.cluster-needs-persistent-volumes" -}}
+{{- define "rabbitmq@0.8.0.rule.cluster-needs-persistent-volumes" -}}
 {{- if and (gt (int $.Values.replicas) 1) (eq $.Values.persistence.storage.mode "EmptyDir") }}
 persistence.storage.mode|{{ $.Values.persistence.storage.mode }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.volume-exceeds-free-limit" -}}
-{{- if lt (include "rabbitmq@0.7.0.mebibytes" $.Values.persistence.storage.size | int) (mul (include "rabbitmq@0.7.0.mebibytes" $.Values.tuning.diskFreeLimit | int) 2) }}
+{{- define "rabbitmq@0.8.0.rule.volume-exceeds-free-limit" -}}
+{{- if lt (include "rabbitmq@0.8.0.mebibytes" $.Values.persistence.storage.size | int) (mul (include "rabbitmq@0.8.0.mebibytes" $.Values.tuning.diskFreeLimit | int) 2) }}
 persistence.storage.size|{{ $.Values.persistence.storage.size }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.watermark-exceeds-idle-memory" -}}
-{{- if and (lt (include "rabbitmq@0.7.0.watermarkMebibytes" $ | int) 200)
-    (or (lt (include "rabbitmq@0.7.0.mebibytes" $.Values.server.resources.limits.memory | int) 256)
+{{- define "rabbitmq@0.8.0.rule.watermark-exceeds-idle-memory" -}}
+{{- if and (lt (include "rabbitmq@0.8.0.watermarkMebibytes" $ | int) 200)
+    (or (lt (include "rabbitmq@0.8.0.mebibytes" $.Values.server.resources.limits.memory | int) 256)
       (lt (int $.Values.tuning.memoryPercent) 60)) }}
-server.resources.limits.memory|{{ printf "a watermark of %vMi" (include "rabbitmq@0.7.0.watermarkMebibytes" $ | int) }}
+server.resources.limits.memory|{{ printf "a watermark of %vMi" (include "rabbitmq@0.8.0.watermarkMebibytes" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.khepri-needs-version-4" -}}
+{{- define "rabbitmq@0.8.0.rule.khepri-needs-version-4" -}}
 {{- if and $.Values.featureFlags.khepri (eq $.Values.version "3.13") }}
 featureFlags.khepri|{{ $.Values.featureFlags.khepri }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.image-matches-version" -}}
+{{- define "rabbitmq@0.8.0.rule.image-matches-version" -}}
 {{- $name := trimPrefix "v" .Values.server.image.tag }}
 {{- if and (regexMatch "^([345]|latest|alpine|management)([.@-]|$)" $name) (ne (regexFind "^[0-9]+[.][0-9]+" $name) .Values.version) }}
 server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.client-verification-needs-tls" -}}
+{{- define "rabbitmq@0.8.0.rule.client-verification-needs-tls" -}}
 {{- if and $.Values.tls.verifyClients (or (not $.Values.tls.secretName)
       (or (contains "_web_mqtt" (toRawJson $.Values.plugins)) (contains "_web_stomp" (toRawJson $.Values.plugins)))) }}
 tls.verifyClients|{{ $.Values.tls.verifyClients }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.node-ports-are-valid" -}}
+{{- define "rabbitmq@0.8.0.rule.node-ports-are-valid" -}}
 {{- if and (ne (int $.field) 0) (or (and (ne (int $.field) 0) (lt (int $.field) 30000)) (eq (int $.Values.outside.nodePort) (int $.Values.outside.tlsNodePort))) }}
 {{ $.section }}|{{ int $.field }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.deadline-covers-estimate" -}}
-{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rabbitmq@0.7.0.estimateSeconds" $ | int)) }}
-hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rabbitmq@0.7.0.estimateSeconds" $ | int) }}
+{{- define "rabbitmq@0.8.0.rule.deadline-covers-estimate" -}}
+{{- if and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rabbitmq@0.8.0.estimateSeconds" $ | int)) }}
+hook.deadlineSeconds|{{ printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rabbitmq@0.8.0.estimateSeconds" $ | int) }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.names-fit" -}}
-{{- if gt (len (printf "%v-server" (include "rabbitmq@0.7.0.fullName" $))) 52 }}
-Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "rabbitmq@0.7.0.fullName" $)) (len (printf "%v-server" (include "rabbitmq@0.7.0.fullName" $))) }}
+{{- define "rabbitmq@0.8.0.rule.names-fit" -}}
+{{- if gt (len (printf "%v-server" (include "rabbitmq@0.8.0.fullName" $))) 52 }}
+Release.Name|{{ printf "%v with %v characters" (printf "%v-server" (include "rabbitmq@0.8.0.fullName" $)) (len (printf "%v-server" (include "rabbitmq@0.8.0.fullName" $))) }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.configuration-is-not-owned" -}}
+{{- define "rabbitmq@0.8.0.rule.configuration-is-not-owned" -}}
 {{- range $key, $value := $.Values.tuning.configuration }}
 {{- if regexMatch (print "^(" (regexQuoteMeta (print
           "cluster_formation cluster_partition_handling default_pass default_permissions default_user default_user_tags "
@@ -101,7 +101,7 @@ tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.configuration-keys-exist" -}}
+{{- define "rabbitmq@0.8.0.rule.configuration-keys-exist" -}}
 {{- range $key, $value := $.Values.tuning.configuration }}
 {{- if and (not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts))
     (not (regexMatch (print "^(" (regexQuoteMeta (print
@@ -130,7 +130,7 @@ tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.configuration-has-values" -}}
+{{- define "rabbitmq@0.8.0.rule.configuration-has-values" -}}
 {{- range $key, $value := $.Values.tuning.configuration }}
 {{- if not (trim (toString $value)) }}
 tuning.configuration.{{ $key }}|no value
@@ -138,7 +138,7 @@ tuning.configuration.{{ $key }}|no value
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.plugins-exist" -}}
+{{- define "rabbitmq@0.8.0.rule.plugins-exist" -}}
 {{- range $index, $item := $.Values.plugins }}
 {{- if and (not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts))
     (not (and (hasPrefix "rabbitmq_" (default "" $item | toString))
@@ -154,7 +154,7 @@ plugins[{{ $index }}]|{{ default "" $item | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.topology-entries-are-unique" -}}
+{{- define "rabbitmq@0.8.0.rule.topology-entries-are-unique" -}}
 {{- $seen := dict }}
 {{- range $index, $item := index $.Values.topology $.section }}
 {{- $identity := printf "%v\n%v" (default "/" (default "" $item.vhost | toString))
@@ -171,7 +171,7 @@ topology.{{ $.section }}[{{ $index }}].name|{{ default "" $item.name | toString 
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.vhosts-are-declared" -}}
+{{- define "rabbitmq@0.8.0.rule.vhosts-are-declared" -}}
 {{- $vhosts := dict }}
 {{- range $index, $item := $.Values.topology.vhosts }}
 {{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
@@ -183,7 +183,7 @@ topology.{{ $.section }}[{{ $index }}].vhost|{{ default "/" (default "" $item.vh
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.users-are-declared" -}}
+{{- define "rabbitmq@0.8.0.rule.users-are-declared" -}}
 {{- $users := dict }}
 {{- range $index, $item := $.Values.topology.users }}
 {{- $_ := set $users (default "" $item.name | toString) 1 }}
@@ -195,7 +195,7 @@ topology.{{ $.section }}[{{ $index }}].user|{{ default "" $item.user | toString 
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.binding-ends-are-declared" -}}
+{{- define "rabbitmq@0.8.0.rule.binding-ends-are-declared" -}}
 {{- $queues := dict }}
 {{- range $index, $item := $.Values.topology.queues }}
 {{- $_ := set $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
@@ -217,7 +217,7 @@ topology.bindings[{{ $index }}].{{ $.section }}|{{ default "" (index $item $.sec
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.usernames-are-not-reserved" -}}
+{{- define "rabbitmq@0.8.0.rule.usernames-are-not-reserved" -}}
 {{- range $index, $item := $.Values.topology.users }}
 {{- if or (eq (default "" $item.name | toString) "midships") (eq (default "" $item.name | toString) $.Values.authentication.username) }}
 topology.users[{{ $index }}].name|{{ default "" $item.name | toString }}
@@ -228,7 +228,7 @@ authentication.username|{{ $.Values.authentication.username }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.names-are-not-reserved" -}}
+{{- define "rabbitmq@0.8.0.rule.names-are-not-reserved" -}}
 {{- range $index, $item := index $.Values.topology $.section }}
 {{- if or (hasPrefix "amq." (default "" $item.name | toString)) (gt (len (default "" $item.name | toString)) 255) }}
 topology.{{ $.section }}[{{ $index }}].name|{{ default "" $item.name | toString }}
@@ -236,7 +236,7 @@ topology.{{ $.section }}[{{ $index }}].name|{{ default "" $item.name | toString 
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.arguments-are-integers" -}}
+{{- define "rabbitmq@0.8.0.rule.arguments-are-integers" -}}
 {{- $field := ternary "definition" "arguments" (eq $.section "policies") }}
 {{- $keys := $.midships.rules.tables.integerArguments }}
 {{- range $index, $entry := index .Values.topology $.section }}
@@ -249,7 +249,7 @@ topology.{{ $.section }}[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.queue-type-is-consistent" -}}
+{{- define "rabbitmq@0.8.0.rule.queue-type-is-consistent" -}}
 {{- range $index, $item := $.Values.topology.queues }}
 {{- if and (hasKey (default (dict) $item.arguments) "x-queue-type")
     (ne (toRawJson (get $item.arguments "x-queue-type")) (printf "\"%v\"" (default "quorum" (default "" $item.type | toString)))) }}
@@ -258,7 +258,7 @@ topology.queues[{{ $index }}].arguments.x-queue-type|{{ toRawJson (get $item.arg
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.policy-keys-are-valid" -}}
+{{- define "rabbitmq@0.8.0.rule.policy-keys-are-valid" -}}
 {{- range $index, $item := $.Values.topology.policies }}
 {{- if not $item.definition }}
 topology.policies[{{ $index }}].definition|no keys
@@ -271,7 +271,7 @@ topology.policies[{{ $index }}].definition.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.upstreams-are-declared" -}}
+{{- define "rabbitmq@0.8.0.rule.upstreams-are-declared" -}}
 {{- $upstreams := dict }}
 {{- range $index, $item := $.Values.topology.federationUpstreams }}
 {{- $_ := set $upstreams (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (toRawJson $item.name)) 1 }}
@@ -285,7 +285,7 @@ topology.policies[{{ $index }}].definition.federation-upstream|{{ toRawJson (get
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.topology-plugins-are-enabled" -}}
+{{- define "rabbitmq@0.8.0.rule.topology-plugins-are-enabled" -}}
 {{- range $index, $_ := index .Values.topology $.section }}
 {{- $needed := "" }}
 {{- if or (eq $.section "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
@@ -306,7 +306,7 @@ topology.{{ $.section }}[{{ $index }}]|an entry that needs {{ $needed }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.delivery-limit-applies" -}}
+{{- define "rabbitmq@0.8.0.rule.delivery-limit-applies" -}}
 {{- range $index, $item := $.Values.topology.queues }}
 {{- if or (and (ne (int $item.deliveryLimit) 0) (ne (default "quorum" (default "" $item.type | toString)) "quorum"))
     (and (lt (int $item.deliveryLimit) 0) (eq $.Values.version "3.13")) }}
@@ -315,7 +315,7 @@ topology.queues[{{ $index }}].deliveryLimit|{{ int $item.deliveryLimit }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.dead-letters-have-a-target" -}}
+{{- define "rabbitmq@0.8.0.rule.dead-letters-have-a-target" -}}
 {{- $bound := dict }}
 {{- range $index, $item := $.Values.topology.bindings }}
 {{- $_ := set $bound (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.source | toString)) 1 }}
@@ -341,7 +341,7 @@ topology.queues[{{ $index }}].deadLetterRoutingKey|{{ default "" $item.deadLette
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.shovels-have-a-destination" -}}
+{{- define "rabbitmq@0.8.0.rule.shovels-have-a-destination" -}}
 {{- range $index, $item := $.Values.topology.shovels }}
 {{- if or (and (not $item.sourceSecretName) (not $item.destinationSecretName)
       (eq (default "" $item.destinationQueue | toString) (default "" $item.sourceQueue | toString)))
@@ -351,7 +351,7 @@ topology.shovels[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.migration-has-shovels" -}}
+{{- define "rabbitmq@0.8.0.rule.migration-has-shovels" -}}
 {{- $plugins := dict }}
 {{- range $index, $item := $.Values.plugins }}
 {{- $_ := set $plugins (default "" $item | toString) 1 }}
@@ -361,7 +361,7 @@ plugins|no rabbitmq_shovel_management
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.migration-has-ca" -}}
+{{- define "rabbitmq@0.8.0.rule.migration-has-ca" -}}
 {{- if and $.Values.migration.enabled
     (or (hasPrefix "https:" (index $.Values.migration $.section)) (hasPrefix "amqps:" (index $.Values.migration $.section)))
     (not $.Values.migration.tlsSecretName) }}
@@ -369,14 +369,14 @@ migration.{{ $.section }}|{{ index $.Values.migration $.section }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.migration-keeps-volumes" -}}
+{{- define "rabbitmq@0.8.0.rule.migration-keeps-volumes" -}}
 {{- if and $.Values.migration.enabled $.Values.migration.moveMessages (eq $.Values.persistence.storage.mode "StorageClass")
     (eq $.Values.persistence.storage.onUninstall "Delete") }}
 persistence.storage.onUninstall|{{ $.Values.persistence.storage.onUninstall }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.hook-can-log-in" -}}
+{{- define "rabbitmq@0.8.0.rule.hook-can-log-in" -}}
 {{- $all := .Values.tuning.configuration }}
 {{- $isCached := or (get $all "auth_cache.cached_backend" | toString | hasSuffix "internal") (get $all "auth_cache.cached_backend.authn" | toString | hasSuffix "internal") }}
 {{- $hasInternal := false }}
@@ -392,7 +392,7 @@ tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.secret-settings-are-valid" -}}
+{{- define "rabbitmq@0.8.0.rule.secret-settings-are-valid" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.tuning.secretConfiguration }}
 {{- $identity := default "" $item.key | toString }}
@@ -435,7 +435,7 @@ tuning.secretConfiguration[{{ $index }}].key|{{ default "" $item.key | toString 
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.users-have-one-login" -}}
+{{- define "rabbitmq@0.8.0.rule.users-have-one-login" -}}
 {{- range $index, $item := $.Values.topology.users }}
 {{- if eq (not $item.secretName) (not $item.passwordless) }}
 topology.users[{{ $index }}].secretName|{{ ternary "neither" "both" (not $item.passwordless) }}
@@ -443,49 +443,49 @@ topology.users[{{ $index }}].secretName|{{ ternary "neither" "both" (not $item.p
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.definitions-have-one-source" -}}
+{{- define "rabbitmq@0.8.0.rule.definitions-have-one-source" -}}
 {{- if and $.Values.topology.definitions.secretName $.Values.topology.definitions.configMapName }}
 topology.definitions.configMapName|{{ $.Values.topology.definitions.configMapName }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.inter-node-tls-has-certificates" -}}
+{{- define "rabbitmq@0.8.0.rule.inter-node-tls-has-certificates" -}}
 {{- if and $.Values.tls.interNode (not $.Values.tls.secretName) }}
 tls.interNode|{{ $.Values.tls.interNode }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.tls-has-certificates" -}}
+{{- define "rabbitmq@0.8.0.rule.tls-has-certificates" -}}
 {{- if and $.Values.tls.enforced (not $.Values.tls.secretName) }}
 tls.secretName|no Secret
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.release-name-makes-services" -}}
+{{- define "rabbitmq@0.8.0.rule.release-name-makes-services" -}}
 {{- if or (not (regexMatch "^[a-z]" $.Release.Name)) (contains "." $.Release.Name) }}
 Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.requests-are-within-limits" -}}
+{{- define "rabbitmq@0.8.0.rule.requests-are-within-limits" -}}
 {{- $resources := $.field.resources }}
-{{- if gt (include "rabbitmq@0.7.0.mebibytes" $resources.requests.memory | int) (include "rabbitmq@0.7.0.mebibytes" $resources.limits.memory | int) }}
+{{- if gt (include "rabbitmq@0.8.0.mebibytes" $resources.requests.memory | int) (include "rabbitmq@0.8.0.mebibytes" $resources.limits.memory | int) }}
 {{ $.section }}.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
 {{- range $name, $request := $resources.requests.other }}
 {{- $limit := get $resources.limits.other $name }}
-{{- if and $limit (gt (include "rabbitmq@0.7.0.quantity" $request | float64) (include "rabbitmq@0.7.0.quantity" $limit | float64)) }}
+{{- if and $limit (gt (include "rabbitmq@0.8.0.quantity" $request | float64) (include "rabbitmq@0.8.0.quantity" $limit | float64)) }}
 {{ $.section }}.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
-{{- if gt (include "rabbitmq@0.7.0.thousandths" $resources.requests.cpu | int) (include "rabbitmq@0.7.0.thousandths" $resources.limits.cpu | int) }}
+{{- if gt (include "rabbitmq@0.8.0.thousandths" $resources.requests.cpu | int) (include "rabbitmq@0.8.0.thousandths" $resources.limits.cpu | int) }}
 {{ $.section }}.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.labels-are-not-owned" -}}
+{{- define "rabbitmq@0.8.0.rule.labels-are-not-owned" -}}
 {{- range $key, $value := $.field }}
 {{- if or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by") }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -493,7 +493,7 @@ Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.annotations-are-not-hooks" -}}
+{{- define "rabbitmq@0.8.0.rule.annotations-are-not-hooks" -}}
 {{- range $key, $value := $.field }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
 {{ $.section }}.{{ $key }}|{{ $key }}
@@ -501,7 +501,7 @@ Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.network-clients-select" -}}
+{{- define "rabbitmq@0.8.0.rule.network-clients-select" -}}
 {{- range $index, $item := $.Values.networkPolicy.clients }}
 {{- if and (not $item.namespaces) (not $item.pods) (not $item.cidr) }}
 networkPolicy.clients[{{ $index }}]|no labels
@@ -509,7 +509,7 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.environment-is-distinct" -}}
+{{- define "rabbitmq@0.8.0.rule.environment-is-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.server.pod.env }}
 {{- $identity := default "" $item.name | toString }}
@@ -522,7 +522,7 @@ server.pod.env[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.volumes-are-distinct" -}}
+{{- define "rabbitmq@0.8.0.rule.volumes-are-distinct" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.server.pod.volumes }}
 {{- $identity := default "" $item.name | toString }}
@@ -533,7 +533,7 @@ server.pod.volumes[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.mounted-volumes-exist" -}}
+{{- define "rabbitmq@0.8.0.rule.mounted-volumes-exist" -}}
 {{- $volumes := dict }}
 {{- range $index, $item := $.Values.server.pod.volumes }}
 {{- $_ := set $volumes (default "" $item.name | toString) 1 }}
@@ -545,7 +545,7 @@ server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.mounts-are-not-owned" -}}
+{{- define "rabbitmq@0.8.0.rule.mounts-are-not-owned" -}}
 {{- range $index, $item := $.Values.server.pod.volumeMounts }}
 {{- if eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/var/lib/rabbitmq" "/var/log/rabbitmq" "/run/midships" "/tmp" "/etc/rabbitmq" "/etc/rabbitmq-tls" }}
 server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.mountPath | toString }}
@@ -553,23 +553,23 @@ server.pod.volumeMounts[{{ $index }}]|{{ default "" $item.mountPath | toString }
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.text-is-printable" -}}
-{{- include "rabbitmq@0.7.0.unprintable" (list "" (omit .Values "global")) }}
+{{- define "rabbitmq@0.8.0.rule.text-is-printable" -}}
+{{- include "rabbitmq@0.8.0.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.alerts-need-metrics" -}}
+{{- define "rabbitmq@0.8.0.rule.alerts-need-metrics" -}}
 {{- if and $.Values.alerts.enabled (not $.Values.metrics.enabled) }}
 alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.alerts-need-recent-samples" -}}
+{{- define "rabbitmq@0.8.0.rule.alerts-need-recent-samples" -}}
 {{- if and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120) }}
 metrics.serviceMonitor.intervalSeconds|{{ int $.Values.metrics.serviceMonitor.intervalSeconds }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.alert-labels-are-not-reserved" -}}
+{{- define "rabbitmq@0.8.0.rule.alert-labels-are-not-reserved" -}}
 {{- range $key, $value := $.Values.alerts.labels }}
 {{- if has $key (get $.midships.rules.tables "alert-labels-are-not-reserved") }}
 alerts.labels.{{ $key }}|a reserved label
@@ -577,7 +577,7 @@ alerts.labels.{{ $key }}|a reserved label
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.backup-schedule-ranges-ascend" -}}
+{{- define "rabbitmq@0.8.0.rule.backup-schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.backup).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
 {{- $descends := false }}
@@ -600,7 +600,7 @@ backup.drill.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.schedule-ranges-ascend" -}}
+{{- define "rabbitmq@0.8.0.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
 {{- $descends := false }}
@@ -613,14 +613,14 @@ selfHealing.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.service-names-are-free" -}}
+{{- define "rabbitmq@0.8.0.rule.service-names-are-free" -}}
 {{- $seen := dict }}
 {{- range $index, $item := $.Values.extraServices }}
 {{- $identity := default "" $item.name | toString }}
-{{- if or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "rabbitmq@0.7.0.fullName" $))
-      (and (ne (trimPrefix (printf "%v-" (include "rabbitmq@0.7.0.fullName" $)) (default "" $item.name | toString))
+{{- if or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "rabbitmq@0.8.0.fullName" $))
+      (and (ne (trimPrefix (printf "%v-" (include "rabbitmq@0.8.0.fullName" $)) (default "" $item.name | toString))
           (default "" $item.name | toString)) (eq (splitList "-"
-            (trimPrefix (printf "%v-" (include "rabbitmq@0.7.0.fullName" $)) (default "" $item.name | toString)) | first)
+            (trimPrefix (printf "%v-" (include "rabbitmq@0.8.0.fullName" $)) (default "" $item.name | toString)) | first)
           "metrics" "nodes" "outside"))) }}
 extraServices[{{ $index }}].name|{{ default "" $item.name | toString }}
 {{- end }}
@@ -628,7 +628,7 @@ extraServices[{{ $index }}].name|{{ default "" $item.name | toString }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.env-from-has-one-source" -}}
+{{- define "rabbitmq@0.8.0.rule.env-from-has-one-source" -}}
 {{- range $index, $item := $.Values.server.pod.envFrom }}
 {{- if eq (not $item.secretRef) (not $item.configMapRef) }}
 server.pod.envFrom[{{ $index }}]|{{ ternary "no source" "two sources" (not $item.secretRef) }}
@@ -636,22 +636,22 @@ server.pod.envFrom[{{ $index }}]|{{ ternary "no source" "two sources" (not $item
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.service-account-is-free" -}}
-{{- if and (ne (trimPrefix (printf "%v-" (include "rabbitmq@0.7.0.fullName" $)) $.Values.serviceAccount.name)
+{{- define "rabbitmq@0.8.0.rule.service-account-is-free" -}}
+{{- if and (ne (trimPrefix (printf "%v-" (include "rabbitmq@0.8.0.fullName" $)) $.Values.serviceAccount.name)
       $.Values.serviceAccount.name) (has
-      (splitList "-" (trimPrefix (printf "%v-" (include "rabbitmq@0.7.0.fullName" $)) $.Values.serviceAccount.name) | first)
+      (splitList "-" (trimPrefix (printf "%v-" (include "rabbitmq@0.8.0.fullName" $)) $.Values.serviceAccount.name) | first)
       (get $.midships.rules.tables "service-account-is-free")) }}
 serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.issuer-kind-exists" -}}
+{{- define "rabbitmq@0.8.0.rule.issuer-kind-exists" -}}
 {{- if and (eq $.Values.tls.issuerRef.group "" "cert-manager.io") (not (eq $.Values.tls.issuerRef.kind "Issuer" "ClusterIssuer")) }}
 tls.issuerRef.kind|{{ $.Values.tls.issuerRef.kind }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.connection-user-is-declared" -}}
+{{- define "rabbitmq@0.8.0.rule.connection-user-is-declared" -}}
 {{- $users := dict }}
 {{- range $index, $item := $.Values.topology.users }}
 {{- $_ := set $users (ternary "" (default "" $item.name | toString) (not $item.secretName)) 1 }}
@@ -665,14 +665,14 @@ connectionSecret.user|{{ $.Values.connectionSecret.user }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.rule.stop-keeps-data" -}}
+{{- define "rabbitmq@0.8.0.rule.stop-keeps-data" -}}
 {{- if and $.Values.stopped (not $.Values.allowDataLossOnStop) (eq $.Values.persistence.storage.mode "EmptyDir") }}
 stopped|{{ $.Values.stopped }}
 {{- end }}
 {{- end }}
 
 {{/* Runs the rules of a list from rules.json, and prints their violations as a JSON list of paths and messages. */}}
-{{- define "rabbitmq@0.7.0.violations" -}}
+{{- define "rabbitmq@0.8.0.violations" -}}
 {{- $context := omit .root "field" }}
 {{- $violations := list }}
 {{- range $rule := .rules }}
@@ -680,7 +680,7 @@ stopped|{{ $.Values.stopped }}
     {{- $field := $context.Values }}
     {{- range splitList "." $section }}{{ $field = and (kindIs "map" $field) (index $field .) }}{{ end }}
     {{- $_ := set (set $context "section" $section) "field" $field }}
-    {{- range include (print "rabbitmq@0.7.0.rule." $rule.id) $context | splitList "\n" }}
+    {{- range include (print "rabbitmq@0.8.0.rule." $rule.id) $context | splitList "\n" }}
       {{- with trim . }}
       {{- $parts := splitn "|" 2 . }}
       {{- $path := $parts._0 }}
@@ -698,21 +698,21 @@ stopped|{{ $.Values.stopped }}
 {{- end }}
 
 {{/* The value at a dotted path, as JSON. Takes a list of the root and the path. */}}
-{{- define "rabbitmq@0.7.0.valueAt" -}}
+{{- define "rabbitmq@0.8.0.valueAt" -}}
 {{- $value := (first .).Values }}
 {{- range last . | splitList "." }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- toJson $value }}
 {{- end }}
 
 {{/* Prints the fields that fail a condition from rules.json. Takes a list of the root and the condition. */}}
-{{- define "rabbitmq@0.7.0.unmet" -}}
+{{- define "rabbitmq@0.8.0.unmet" -}}
 {{- range $path, $values := last . }}
-{{- if not (has (include "rabbitmq@0.7.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
+{{- if not (has (include "rabbitmq@0.8.0.valueAt" (list (first $) $path) | trimAll `"`) $values) }}{{ $path }}{{ end }}
 {{- end }}
 {{- end }}
 
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
-{{- define "rabbitmq@0.7.0.unprintable" -}}
+{{- define "rabbitmq@0.8.0.unprintable" -}}
 {{- $path := first . }}
 {{- $value := last . }}
 {{- if kindIs "string" $value }}
@@ -723,27 +723,27 @@ stopped|{{ $.Values.stopped }}
 {{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
 {{- range $key, $member := $value }}
 {{- if kindIs "string" $key }}
-{{- include "rabbitmq@0.7.0.unprintable" (list $path $key) }}
-{{- include "rabbitmq@0.7.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- include "rabbitmq@0.8.0.unprintable" (list $path $key) }}
+{{- include "rabbitmq@0.8.0.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
 {{- else }}
-{{- include "rabbitmq@0.7.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- include "rabbitmq@0.8.0.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
-{{- define "rabbitmq@0.7.0.refuse" -}}
+{{- define "rabbitmq@0.8.0.refuse" -}}
 {{- $findings := list }}
 {{- $data := .midships.rules }}
 {{- range $data.required }}
-  {{- if and (not (include "rabbitmq@0.7.0.unmet" (list $ .when))) (has (include "rabbitmq@0.7.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
+  {{- if and (not (include "rabbitmq@0.8.0.unmet" (list $ .when))) (has (include "rabbitmq@0.8.0.valueAt" (list $ .path)) (list `""` "[]" "{}" "null" "false")) }}
     {{- $findings = append $findings .finding }}
   {{- end }}
 {{- end }}
-{{- $violations := include "rabbitmq@0.7.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
+{{- $violations := include "rabbitmq@0.8.0.violations" (dict "root" . "rules" $data.rules) | fromJsonArray }}
 {{- range $pod, $taken := $data.containers.reserved }}
-  {{- range $list, $containers := pick (include "rabbitmq@0.7.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
+  {{- range $list, $containers := pick (include "rabbitmq@0.8.0.valueAt" (list $ $pod) | fromJson) "initContainers" "sidecars" }}
     {{- range $index, $container := $containers }}
       {{- $path := printf "%s.%s[%d].name" $pod $list $index }}
       {{- if has .name $taken }}
@@ -757,7 +757,7 @@ stopped|{{ $.Values.stopped }}
   {{- $path := first $violation }}
   {{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
   {{- range $data.conditions }}
-    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "rabbitmq@0.7.0.unmet" (list $ .when)) }}
+    {{- if and (or (eq $path .path) (hasPrefix (print .path ".") $path) (hasPrefix (print .path "[") $path)) (include "rabbitmq@0.8.0.unmet" (list $ .when)) }}
       {{- $matters = false }}
     {{- end }}
   {{- end }}

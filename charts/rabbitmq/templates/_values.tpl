@@ -1,13 +1,13 @@
 {{/* Normalizes .Values in place, as fields.json describes, so that other templates see one spelling of each value. */}}
 
 {{/* Every template includes this first. It runs once and leaves its results in .midships. */}}
-{{- define "rabbitmq@0.7.0.prepare" -}}
+{{- define "rabbitmq@0.8.0.prepare" -}}
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
 {{- $_ := set . "midships" (dict "absent" (list) "warnings" (list) "includes" $fields.includes "pods" (dict) "rules" (.Files.Get "rules.json" | mustFromJson)) }}
 {{- /* `--reuse-values` keeps the defaults of an older chart, including its hook image. */}}
 {{- $_ := set .midships "hasOldValues" (and .Values.networkPolicy (not (hasKey .Values.networkPolicy "egress"))) }}
-{{- include "rabbitmq@0.7.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
+{{- include "rabbitmq@0.8.0.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- /* A tag that names no version may be any hook, so it gets the current commands and the input of older versions. */}}
 {{- $hook := regexFind `^v?[0-9]+\.[0-9]+` (toString .Values.hook.image.tag) | trimPrefix "v" }}
 {{- $_ := set .midships "hasFirstTag" (eq $hook "0.1") }}
@@ -21,24 +21,24 @@
         "hook.image.tag is older than this chart, so its fixes do not apply. Upgrade with --reset-then-reuse-values instead of "
         "--reuse-values, and remove hook.image.tag if you set it.")) }}
 {{- end }}
-{{- include "rabbitmq@0.7.0.detectPlatform" . }}
+{{- include "rabbitmq@0.8.0.detectPlatform" . }}
 {{- range $fields.globals }}
-{{- include "rabbitmq@0.7.0.applyGlobal" (list $ .) }}
+{{- include "rabbitmq@0.8.0.applyGlobal" (list $ .) }}
 {{- end }}
 {{- if .Values.tls.issuerRef.name }}
 {{- $_ := set .midships "createsSecrets" true }}
-{{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "rabbitmq@0.7.0.fullName" .) "-tls")) }}
+{{- $_ := set .Values.tls "secretName" (.Values.tls.secretName | default (print (include "rabbitmq@0.8.0.fullName" .) "-tls")) }}
 {{- end }}
-{{- include "rabbitmq@0.7.0.planFirstInstall" . }}
-{{- include "rabbitmq@0.7.0.raiseVolumeSizes" . }}
-{{- include "rabbitmq@0.7.0.splitValues" (list . $fields.manifest) }}
-{{- include "rabbitmq@0.7.0.allowScaleDown" . }}
-{{- include "rabbitmq@0.7.0.guardPlaceholder" . }}
+{{- include "rabbitmq@0.8.0.planFirstInstall" . }}
+{{- include "rabbitmq@0.8.0.raiseVolumeSizes" . }}
+{{- include "rabbitmq@0.8.0.splitValues" (list . $fields.manifest) }}
+{{- include "rabbitmq@0.8.0.allowScaleDown" . }}
+{{- include "rabbitmq@0.8.0.guardPlaceholder" . }}
 {{- end }}
 {{- end }}
 
 {{/* Replaces .value with its canonical form. With .isNew, the whole group was absent. */}}
-{{- define "rabbitmq@0.7.0.normalize" -}}
+{{- define "rabbitmq@0.8.0.normalize" -}}
 {{- $value := .value }}
 {{- $shape := .shape }}
 {{- $kind := get $shape "kind" }}
@@ -74,7 +74,7 @@
         {{- $_ := unset $value $key }}
       {{- else if or $inner.kind $inner.fields (and $member (hasKey $inner "each")) }}
         {{- $call := dict "value" $member "shape" $inner "path" (print $.path $key ".") "state" $.state "isNew" (hasKey $added $key) }}
-        {{- include "rabbitmq@0.7.0.normalize" $call }}
+        {{- include "rabbitmq@0.8.0.normalize" $call }}
         {{- $_ := set $value $key $call.value }}
       {{- end }}
     {{- end }}
@@ -87,7 +87,7 @@
   {{- $_ := set . "value" (uniq $names) }}
 {{- else if and (kindIs "slice" $value) $shape.each }}
   {{- range $value }}
-    {{- include "rabbitmq@0.7.0.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
+    {{- include "rabbitmq@0.8.0.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
   {{- end }}
 {{- else if and (eq $kind "text") (not (kindIs "string" $value)) }}
   {{- $_ := set . "value" (toJson $value) }}
@@ -107,7 +107,7 @@
 {{- end }}
 
 {{/* Copies a global value into a field that still has its default. Pull Secrets are added to the field's own. */}}
-{{- define "rabbitmq@0.7.0.applyGlobal" -}}
+{{- define "rabbitmq@0.8.0.applyGlobal" -}}
 {{- $root := first . }}
 {{- $target := last . }}
 {{- $given := get $root.Values "global" }}
@@ -158,7 +158,7 @@
 Splits the values into those that the hook reads and those that only templates read. Keys that were absent stay absent for the hook,
 because `--reuse-values` also keeps the older hook image, which would reject them.
 */}}
-{{- define "rabbitmq@0.7.0.splitValues" -}}
+{{- define "rabbitmq@0.8.0.splitValues" -}}
 {{- $root := first . }}
 {{- $hook := omit $root.Values "global" "enabled" | toJson | fromJson }}
 {{- $changed := dict }}

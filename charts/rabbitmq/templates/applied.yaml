@@ -1,4 +1,4 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/*
 Lists the release's objects, so that `doctor` can tell that one was deleted. With access to the cluster, Helm's own record does that.
 The name of this file sorts first, so Helm renders it last, and reports an error in the template that has it.
@@ -20,7 +20,7 @@ The name of this file sorts first, so Helm renders it last, and reports an error
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (print (include "rabbitmq@0.7.0.fullName" $) "-objects")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (print (include "rabbitmq@0.8.0.fullName" $) "-objects")) $) | nindent 2 }}
 data:
   objects: {{ regexReplaceAll " +" (join "\n" $objects) " " | quote }}
 {{- end }}

@@ -1,12 +1,12 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The Jobs that back up and restore metadata. */}}
-{{- define "rabbitmq@0.7.0.plainJob" -}}
+{{- define "rabbitmq@0.8.0.plainJob" -}}
 spec:
-  {{- include "rabbitmq@0.7.0.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" "unset" "args" "--desired, /etc/midships/desired.json" "hasToken" true "phase" "after") $) | nindent 2 }}
 {{- end }}
 
 {{/* Secrets are optional, so that the Job starts and reports a missing one. */}}
-{{- define "rabbitmq@0.7.0.storeVolumes" -}}
+{{- define "rabbitmq@0.8.0.storeVolumes" -}}
 {{- if eq .location.type "PVC" }}
 volume:
   persistentVolumeClaim:
@@ -43,8 +43,8 @@ age:
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq@0.7.0.storeJob" -}}
-{{- $job := (include "rabbitmq@0.7.0.plainJob" .root | fromYaml).spec }}
+{{- define "rabbitmq@0.8.0.storeJob" -}}
+{{- $job := (include "rabbitmq@0.8.0.plainJob" .root | fromYaml).spec }}
 {{- $pod := $job.template.spec }}
 {{- $hook := first $pod.containers }}
 {{- with int .minutes }}
@@ -57,7 +57,7 @@ age:
 {{- /* Kubernetes expands $(NAME) in a value. */}}
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
 {{- end }}
-{{- range $name, $source := ternary (include "rabbitmq@0.7.0.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
+{{- range $name, $source := ternary (include "rabbitmq@0.8.0.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
 {{- $isWritten := and (eq $name "volume") (or (has $.command (list "create" "record")) (hasKey $source "emptyDir")) }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
@@ -67,7 +67,7 @@ age:
 {{- end }}
 {{- toYaml $job }}
 {{- end }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $backup := $.Values.backup }}
 {{- $restore := $.Values.restore }}
 {{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after")
@@ -77,27 +77,27 @@ age:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")
-          "userAnnotations" (include "rabbitmq@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")
+          "userAnnotations" (include "rabbitmq@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq@0.7.0.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-backup")) $) }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-backup")) $) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `kubernetes.io/description: "Backs up the release"` `argocd.argoproj.io/ignore-healthcheck: "true"`)
           "component" "hook" "name" (print $name "-backup")) $) | nindent 2 }}
 spec:
@@ -110,24 +110,24 @@ spec:
   jobTemplate:
     metadata:
       labels:
-        {{- include "rabbitmq@0.7.0.labels" $ | nindent 8 }}
+        {{- include "rabbitmq@0.8.0.labels" $ | nindent 8 }}
         midships/component: hook
     spec:
-      {{- include "rabbitmq@0.7.0.storeJob" $create | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.storeJob" $create | nindent 6 }}
 {{- if $backup.beforeUpgrade }}
 {{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before")
     "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
 {{- /* The same sync may create the PVC, so only a second Job mounts it. */}}
 {{- if and (not .midships.isLive) (eq $backup.destination.type "PVC") }}
-{{- $_ := set $before "delegate" (set (omit (include "rabbitmq@0.7.0.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
+{{- $_ := set $before "delegate" (set (omit (include "rabbitmq@0.8.0.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
 {{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "pre-upgrade" "hookName" (print $name "-pre-backup") "isJob" true "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "pre-upgrade" "hookName" (print $name "-pre-backup") "isJob" true "isTemporary" true "weight" 4) $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq@0.7.0.storeJob" $before | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.storeJob" $before | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- if and $restore.enabled (not $.Values.stopped) }}
@@ -137,30 +137,30 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")
-          "userAnnotations" (include "rabbitmq@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")
+          "userAnnotations" (include "rabbitmq@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq@0.7.0.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
-  {{- include "rabbitmq@0.7.0.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.leaseRules" (merge (dict "restores" true "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.restoreRules" (merge (dict "target" $name) $) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-restore")) $) }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-restore")) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-restore")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge
         (dict "events" "post-install,post-upgrade" "hookName" (print $name "-restore") "isJob" true "isTemporary" true "weight" 6)
         $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq@0.7.0.storeJob" $load | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.storeJob" $load | nindent 2 }}
 {{- end }}

@@ -1,15 +1,15 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* Exports the expiry of the TLS Secret, for which no server has a metric. It is not a sidecar, so that adding it restarts no server. */}}
-{{- define "rabbitmq@0.7.0.watchesCertificate" -}}
+{{- define "rabbitmq@0.8.0.watchesCertificate" -}}
 {{- $disabled := regexFindAll "CertificateExpir" (join " " .Values.alerts.disabled) -1 }}
 {{- if and .Values.alerts.enabled .Values.tls.secretName (lt (len $disabled) 2) (not .midships.hasOlderHook) }}true{{ end }}
 {{- end }}
-{{- if include "rabbitmq@0.7.0.watchesCertificate" . }}
-{{- $name := print (include "rabbitmq@0.7.0.fullName" .) "-expiry" }}
+{{- if include "rabbitmq@0.8.0.watchesCertificate" . }}
+{{- $name := print (include "rabbitmq@0.8.0.fullName" .) "-expiry" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" $name) $) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
@@ -20,7 +20,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "rabbitmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rabbitmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: hook
         midships/metrics: {{ $name }}
         {{- with .Values.hook.labels }}
@@ -38,14 +38,14 @@ spec:
         {{- end }}
       {{- end }}
     spec:
-      {{- include "rabbitmq@0.7.0.hookPodStart" (merge (dict "account" (include "rabbitmq@0.7.0.fullName" .) "restarts" true) $) | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.hookPodStart" (merge (dict "account" (include "rabbitmq@0.8.0.fullName" .) "restarts" true) $) | nindent 6 }}
       {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-      {{- include "rabbitmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rabbitmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rabbitmq@0.7.0.podSecurityContext" $security | nindent 8 }}
+        {{- include "rabbitmq@0.8.0.podSecurityContext" $security | nindent 8 }}
       containers:
         - name: exporter
-          image: {{ include "rabbitmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          image: {{ include "rabbitmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
           args: [certificate-metrics, --tls, /etc/midships-tls, --port, "15692"]
           ports:
@@ -56,9 +56,9 @@ spec:
               port: metrics
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- include "rabbitmq@0.7.0.resources" $.Values.hook.resources | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- include "rabbitmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: certificates
               mountPath: /etc/midships-tls
@@ -75,8 +75,8 @@ spec:
               - key: tls.crt
                 path: tls.crt
 
-{{- include "rabbitmq@0.7.0.exporterPolicy" (merge (dict "name" $name) $) }}
+{{- include "rabbitmq@0.8.0.exporterPolicy" (merge (dict "name" $name) $) }}
 ---
-{{- $name := printf "%s-expiry" (include "rabbitmq@0.7.0.fullName" .) }}
-{{ include "rabbitmq@0.7.0.metricsService" (merge (dict "target" (print (include "rabbitmq@0.7.0.fullName" $) "-expiry") "name" $name) $) }}
+{{- $name := printf "%s-expiry" (include "rabbitmq@0.8.0.fullName" .) }}
+{{ include "rabbitmq@0.8.0.metricsService" (merge (dict "target" (print (include "rabbitmq@0.8.0.fullName" $) "-expiry") "name" $name) $) }}
 {{- end }}

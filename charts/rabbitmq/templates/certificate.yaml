@@ -1,10 +1,10 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The cert-manager Certificate. Pods are covered by wildcards, so that scaling needs no new one. */}}
 {{- if .Values.tls.issuerRef.name }}
 {{- if and .midships.isLive (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
 {{- fail "tls.issuerRef.name: cert-manager is not installed in this cluster. Install it, or clear this field and provide a certificate in tls.secretName." }}
 {{- end }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- /* Another CA would replace the old one in one step, and servers that have not loaded it yet would reject their peers. */}}
 {{- if and .midships.isLive (not .Values.stopped) }}
 {{- $live := lookup "cert-manager.io/v1" "Certificate" .Release.Namespace $name }}
@@ -36,7 +36,7 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   secretName: {{ quote .Values.tls.secretName }}
   issuerRef:

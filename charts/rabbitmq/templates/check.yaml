@@ -1,12 +1,12 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The pod of `helm test`. It checks every node, then publishes and consumes a message. */}}
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "rabbitmq@0.7.0.fullName" . }}-check
+  name: {{ include "rabbitmq@0.8.0.fullName" . }}-check
   namespace: {{ .Release.Namespace | quote }}
   labels:
-    {{- include "rabbitmq@0.7.0.podLabels" . | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.podLabels" . | nindent 4 }}
     midships/component: hook
     {{- with .Values.hook.labels }}
     {{- toYaml . | nindent 4 }}
@@ -15,11 +15,11 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with include "rabbitmq@0.7.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
-    {{- with include "rabbitmq@0.7.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+    {{- with include "rabbitmq@0.8.0.logPolicy" $ }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "rabbitmq@0.8.0.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
     {{- . | nindent 4 }}
     {{- end }}
 spec:
   activeDeadlineSeconds: 600
-  {{- include "rabbitmq@0.7.0.hookPod" (merge (dict "account" (include "rabbitmq@0.7.0.fullName" .)
+  {{- include "rabbitmq@0.8.0.hookPod" (merge (dict "account" (include "rabbitmq@0.8.0.fullName" .)
           "args" "rabbitmq-check, --desired, /etc/midships/desired.json" "phase" "after") $) | nindent 2 }}

@@ -1,11 +1,11 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The ConfigMaps of the server and of the agent. */}}
 {{/* The chart's rabbitmq.conf settings, as YAML. tuning.configuration can override those that are not reserved. */}}
-{{- define "rabbitmq@0.7.0.settings" -}}
-{{- $memory := mul (include "rabbitmq@0.7.0.mebibytes" .Values.server.resources.limits.memory) 1048576 }}
-{{- $watermark := mul (include "rabbitmq@0.7.0.watermarkMebibytes" .) 1048576 }}
-{{- $diskFree := mul (include "rabbitmq@0.7.0.mebibytes" .Values.tuning.diskFreeLimit) 1048576 }}
-cluster_name: {{ include "rabbitmq@0.7.0.fullName" . }}.{{ .Release.Namespace }}
+{{- define "rabbitmq@0.8.0.settings" -}}
+{{- $memory := mul (include "rabbitmq@0.8.0.mebibytes" .Values.server.resources.limits.memory) 1048576 }}
+{{- $watermark := mul (include "rabbitmq@0.8.0.watermarkMebibytes" .) 1048576 }}
+{{- $diskFree := mul (include "rabbitmq@0.8.0.mebibytes" .Values.tuning.diskFreeLimit) 1048576 }}
+cluster_name: {{ include "rabbitmq@0.8.0.fullName" . }}.{{ .Release.Namespace }}
 log.console: true
 log.console.use_colors: "off"
 {{- if .Values.logFiles.enabled }}
@@ -67,7 +67,7 @@ stomp.listeners.ssl.default: 61614
 {{- end }}
 {{- end }}
 {{- if contains "_stream" (join " " .Values.plugins) }}
-stream.advertised_host: $(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.7.0.nodeDomain" . }}
+stream.advertised_host: $(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.8.0.nodeDomain" . }}
 {{- if .Values.tls.enforced }}
 stream.listeners.tcp: none
 {{- end }}
@@ -100,8 +100,8 @@ web_stomp.ssl.keyfile: /etc/rabbitmq-tls/tls.key
 {{- end }}
 
 {{/* The files that a node reads at startup. They must not depend on the node count, the volume size or the topology. */}}
-{{- define "rabbitmq@0.7.0.configuration" -}}
-{{- $settings := include "rabbitmq@0.7.0.settings" . | fromYaml }}
+{{- define "rabbitmq@0.8.0.configuration" -}}
+{{- $settings := include "rabbitmq@0.8.0.settings" . | fromYaml }}
 {{- range $key, $value := .Values.tuning.configuration }}{{ $_ := set $settings $key $value }}{{ end }}
 {{- range $index, $_ := .Values.tuning.secretConfiguration }}{{ $_ := set $settings .key (printf "$(MIDSHIPS_SETTING_%d)" $index) }}{{ end }}
 {{- $plugins := append .Values.plugins "rabbitmq_management" }}
@@ -118,13 +118,13 @@ rabbitmq.conf: |
 advanced.config: {{ print . "\n" | toJson }}
 {{- end }}
 {{- end }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-server")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-server")) $) | nindent 2 }}
 data:
-  {{- include "rabbitmq@0.7.0.configuration" . | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.configuration" . | nindent 2 }}
   inetrc-ipv6: |
     {inet6, true}.
   inter-node-tls.config: |
@@ -159,7 +159,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-agent")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-agent")) $) | nindent 2 }}
 data:
   replicas: {{ .Values.replicas | quote }}
   username: {{ .Values.authentication.username | quote }}

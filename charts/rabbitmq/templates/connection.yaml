@@ -1,7 +1,7 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
 {{/* The volume with the credentials of the application's user. Empty if the Secret holds the administrator's. */}}
-{{- define "rabbitmq@0.7.0.connectionLogin" -}}
+{{- define "rabbitmq@0.8.0.connectionLogin" -}}
 {{- if .Values.connectionSecret.enabled }}
 {{- range .Values.topology.users }}
 {{- if eq (toString .name) $.Values.connectionSecret.user }}
@@ -11,9 +11,9 @@ items: [{key: {{ .secretKey | default "password" | quote }}, path: password}]
 {{- end }}
 {{- end }}
 {{- end }}
-{{- define "rabbitmq@0.7.0.connection" -}}
-{{- $hasLogin := include "rabbitmq@0.7.0.connectionLogin" . }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- define "rabbitmq@0.8.0.connection" -}}
+{{- $hasLogin := include "rabbitmq@0.8.0.connectionLogin" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $domain := print .Release.Namespace ".svc" "." .Values.clusterDomain }}
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
@@ -48,16 +48,16 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (print (include "rabbitmq@0.7.0.fullName" $) "-connection")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (print (include "rabbitmq@0.8.0.fullName" $) "-connection")) $) | nindent 2 }}
 data:
-  {{- (include "rabbitmq@0.7.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
+  {{- (include "rabbitmq@0.8.0.connection" . | fromYaml).data | toYaml | nindent 2 }}
 {{- if .midships.isLive }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 ---
 # The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-connection-owner") "isTemporary" true "weight" 5) $) | nindent 2 }}
 {{- end }}
 {{- end }}

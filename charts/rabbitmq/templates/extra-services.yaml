@@ -1,6 +1,6 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The Services of extraServices. They only select pods, so they need no hook and restart nothing. */}}
-{{- $fullName := include "rabbitmq@0.7.0.fullName" . }}
+{{- $fullName := include "rabbitmq@0.8.0.fullName" . }}
 {{- range $index, $service := .Values.extraServices }}
 {{- /* Adopting a Service would merge its selector with this one, and the result matches no pod. */}}
 {{- with lookup "v1" "Service" $.Release.Namespace .name }}
@@ -16,7 +16,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge
+  {{- include "rabbitmq@0.8.0.metadata" (merge
         (dict "name" (quote .name) "userAnnotations" (merge (dict) (default (dict) .annotations) $.Values.commonAnnotations)) $) |
       nindent 2 }}
 spec:
@@ -26,7 +26,7 @@ spec:
     midships/component: {{ . }}
     {{- end }}
   ports:
-    {{- range $name, $port := include "rabbitmq@0.7.0.clientPorts" $ | fromYaml }}
+    {{- range $name, $port := include "rabbitmq@0.8.0.clientPorts" $ | fromYaml }}
     - name: {{ $name }}
       port: {{ $port }}
       targetPort: {{ $name }}

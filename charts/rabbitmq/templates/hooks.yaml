@@ -1,28 +1,28 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The pre-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "rabbitmq@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "rabbitmq@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 2) $) | nindent 2 }}
 rules: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 3) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -32,11 +32,11 @@ subjects: []
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-delete" "hookName" (print $name "-before") "isTemporary" true "weight" 4) $) | nindent 2 }}
 {{- end }}
-{{- define "rabbitmq@0.7.0.beforeJob" -}}
+{{- define "rabbitmq@0.8.0.beforeJob" -}}
 spec:
-  {{- include "rabbitmq@0.7.0.hookJob" (merge (dict "account" (print (include "rabbitmq@0.7.0.fullName" .) "-before")
+  {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" (print (include "rabbitmq@0.8.0.fullName" .) "-before")
           "args" "run, --phase, before, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true
           "phase" "before") $) | nindent 2 }}
 {{- end }}
@@ -44,15 +44,15 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 1) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 2) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq@0.7.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookRules" (merge (dict "phase" "before" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
@@ -204,7 +204,7 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
-  {{- include "rabbitmq@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "rabbitmq@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -212,22 +212,22 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 3) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-before")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "weight" 4) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "rabbitmq@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "rabbitmq@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "rabbitmq@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "rabbitmq@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge
         (dict "events" $.midships.beforeEvents "hookName" (print $name "-before") "isJob" true "isTemporary" true "weight" 5) $) |
       nindent 2 }}
-{{ include "rabbitmq@0.7.0.beforeJob" . }}
+{{ include "rabbitmq@0.8.0.beforeJob" . }}

@@ -1,11 +1,11 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* A mesh delivers connections on its own port: 15008 for Istio ambient mode, 4143 for Linkerd's opaque transport. */}}
 {{- if and .Values.networkPolicy.enabled .midships.serviceMesh }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (print $name "-mesh")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (print $name "-mesh")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
@@ -17,12 +17,12 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    {{- include "rabbitmq@0.7.0.allowedClients" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.allowedClients" $ | nindent 4 }}
         - podSelector:
             matchLabels:
               midships/cluster: {{ $name }}
       ports:
         - port: 15008
         - port: 4143
-    {{- include "rabbitmq@0.7.0.meshProbes" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.meshProbes" $ | nindent 4 }}
 {{- end }}

@@ -1,8 +1,8 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The Job that migrates definitions and messages from another cluster. */}}
 {{- if and .Values.migration.enabled (not .Values.stopped) }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
-{{- $job := (include "rabbitmq@0.7.0.plainJob" . | fromYaml).spec }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
+{{- $job := (include "rabbitmq@0.8.0.plainJob" . | fromYaml).spec }}
 {{- $pod := $job.template.spec }}
 {{- $hook := first $pod.containers }}
 {{- /* The Job needs time to remove its shovels after its own timeout. */}}
@@ -21,21 +21,21 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")
-          "userAnnotations" (include "rabbitmq@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")
+          "userAnnotations" (include "rabbitmq@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq@0.7.0.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.leaseRules" (merge (dict "target" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-migrate"]
@@ -44,13 +44,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-migrate")) $) }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-migrate")) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-migrate")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge
         (dict "events" "post-install,post-upgrade" "hookName" (print $name "-migrate") "isJob" true "isTemporary" true "weight" 7)
         $) | nindent 2 }}
 spec:
@@ -64,7 +64,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (print $name "-migrate-" $component)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (print $name "-migrate-" $component)) $) | nindent 2 }}
 spec:
   policyTypes:
     - Egress

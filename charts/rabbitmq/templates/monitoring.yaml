@@ -1,19 +1,19 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* Alert rules and the Grafana dashboard. */}}
-{{- define "rabbitmq@0.7.0.alertParameters" -}}
+{{- define "rabbitmq@0.8.0.alertParameters" -}}
 {{- $nodes := int .Values.replicas }}
 features:
   cluster: {{ gt $nodes 1 }}
   shovels: {{ has "rabbitmq_shovel_prometheus" .Values.plugins }}
 sizes:
   serverCount: {{ $nodes }}
-  reservedMebibytes: {{ include "rabbitmq@0.7.0.mebibytes" .Values.tuning.diskFreeLimit }}
+  reservedMebibytes: {{ include "rabbitmq@0.8.0.mebibytes" .Values.tuning.diskFreeLimit }}
   podCount: {{ $nodes }}
-  memoryLimitMebibytes: {{ include "rabbitmq@0.7.0.mebibytes" .Values.server.resources.limits.memory }}
+  memoryLimitMebibytes: {{ include "rabbitmq@0.8.0.mebibytes" .Values.server.resources.limits.memory }}
 {{- end }}
 
 {{/* Prometheus expands labels and annotations as templates. Escapes a map's values so that they stay text. */}}
-{{- define "rabbitmq@0.7.0.alertText" -}}
+{{- define "rabbitmq@0.8.0.alertText" -}}
 {{- $escaped := dict }}
 {{- range $key, $text := . }}
 {{- $_ := set $escaped $key (replace "{{" `{{ "{{" }}` $text) }}
@@ -22,24 +22,24 @@ sizes:
 {{- end }}
 
 {{/* The release's Prometheus rule file. */}}
-{{- define "rabbitmq@0.7.0.alertRules" -}}
+{{- define "rabbitmq@0.8.0.alertRules" -}}
 {{- $alerts := .Values.alerts }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
-{{- $parameters := include "rabbitmq@0.7.0.alertParameters" . | fromYaml }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
+{{- $parameters := include "rabbitmq@0.8.0.alertParameters" . | fromYaml }}
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "recorder" (and $backup.enabled (dig "continuous" "enabled" false $backup)) }}
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
-{{- $_ := set $features "certificate" (include "rabbitmq@0.7.0.watchesCertificate" .) }}
+{{- $_ := set $features "certificate" (include "rabbitmq@0.8.0.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds (dict "reservedPercent" 0 "reservedMebibytes" 0) }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
 {{- end }}
 {{- $catalog := fromJson $text }}
 {{- $scope := dict "namespace" .Release.Namespace "release" .Release.Name "chart" "rabbitmq" "midships_cluster" $name }}
-{{- $labels := include "rabbitmq@0.7.0.alertText" $alerts.labels | fromJson }}
-{{- $annotations := include "rabbitmq@0.7.0.alertText" $alerts.annotations | fromJson }}
-{{- $runbook := (include "rabbitmq@0.7.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
+{{- $labels := include "rabbitmq@0.8.0.alertText" $alerts.labels | fromJson }}
+{{- $annotations := include "rabbitmq@0.8.0.alertText" $alerts.annotations | fromJson }}
+{{- $runbook := (include "rabbitmq@0.8.0.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
 groups:
   - name: {{ print .Release.Namespace "/" $name | quote }}
     rules:
@@ -64,7 +64,7 @@ groups:
       {{- end }}
 {{- end }}
 
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- if .Values.alerts.enabled }}
 {{- $operator := eq .Values.alerts.format "PrometheusRule" }}
 ---
@@ -75,7 +75,7 @@ metadata:
   name: {{ $name }}-synced
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq@0.7.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rabbitmq@0.8.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -87,18 +87,18 @@ metadata:
   name: {{ $name }}-alerts
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq@0.7.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rabbitmq@0.8.0.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- if $operator }}
 spec:
-  {{- include "rabbitmq@0.7.0.alertRules" . | trim | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.alertRules" . | trim | nindent 2 }}
 {{- else }}
 data:
   {{ .Release.Namespace }}_{{ $name }}.rules.yaml: |
-    {{- include "rabbitmq@0.7.0.alertRules" . | trim | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.alertRules" . | trim | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
@@ -119,7 +119,7 @@ metadata:
   name: {{ $name }}-grafana
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq@0.7.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rabbitmq@0.8.0.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
   {{- with merge (dict) .Values.grafanaDashboard.annotations $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

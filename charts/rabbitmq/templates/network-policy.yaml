@@ -1,15 +1,15 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* Ingress rules for the server pods and the hook Jobs. */}}
 {{- if .Values.networkPolicy.enabled }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" $name) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 6 }}
   policyTypes:
     - Ingress
   ingress:
@@ -17,7 +17,7 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 14 }}
+              {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 14 }}
     - from:
         - podSelector:
             matchLabels:
@@ -25,9 +25,9 @@ spec:
       ports:
         - port: 15672
         - port: 15680
-    {{- include "rabbitmq@0.7.0.allowedClients" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.allowedClients" $ | nindent 4 }}
       ports:
-        {{- range include "rabbitmq@0.7.0.clientPorts" . | fromYaml }}
+        {{- range include "rabbitmq@0.8.0.clientPorts" . | fromYaml }}
         - port: {{ . }}
         {{- end }}
     {{- if or .Values.tls.enforced .Values.networkPolicy.clients }}
@@ -42,7 +42,7 @@ spec:
     {{- if ne .Values.outside.type "ClusterIP" }}
     # The source addresses of external clients are not known in advance.
     - ports:
-        {{- range include "rabbitmq@0.7.0.messagingPorts" . | fromYaml }}
+        {{- range include "rabbitmq@0.8.0.messagingPorts" . | fromYaml }}
         - port: {{ . }}
         {{- end }}
     {{- end }}
@@ -62,7 +62,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (print $name "-hook")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (print $name "-hook")) $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

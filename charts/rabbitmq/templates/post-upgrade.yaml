@@ -1,13 +1,13 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job, with exactly the permissions that it needs. */}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $pods := .midships.pods }}
 {{- $templates := dict }}
-{{- $_ := set $pods "server" (or $pods.server (include "rabbitmq@0.7.0.serverTemplate" .)) }}
+{{- $_ := set $pods "server" (or $pods.server (include "rabbitmq@0.8.0.serverTemplate" .)) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- define "rabbitmq@0.7.0.afterJob" -}}
+{{- define "rabbitmq@0.8.0.afterJob" -}}
 spec:
-  {{- include "rabbitmq@0.7.0.hookJob" (merge (dict "account" (print (include "rabbitmq@0.7.0.fullName" .) "-after")
+  {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" (print (include "rabbitmq@0.8.0.fullName" .) "-after")
           "args" "run, --phase, after, --desired, /etc/midships/desired.json" "hasPrivateKey" true "hasToken" true "phase" "after")
         $) | nindent 2 }}
 {{- end }}
@@ -15,15 +15,15 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 rules:
-  {{- include "rabbitmq@0.7.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookRules" (merge (dict "phase" "after" "name" $name) $) | nindent 2 }}
   - apiGroups: [""]
     resources: [pods/log]
     resourceNames:
@@ -160,7 +160,7 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
-  {{- include "rabbitmq@0.7.0.passwordJobRules" (merge (dict "name" $name) $) }}
+  {{- include "rabbitmq@0.8.0.passwordJobRules" (merge (dict "name" $name) $) }}
   {{- with concat $disabled (and $.midships.initsPassword (list (print $name "-init-password")) | default (list)) }}
   {{- $_ := set $rendering "disabledJobs" . }}
   {{- end }}
@@ -168,21 +168,21 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-after")) $) }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 {{- if $.Values.connectionSecret.enabled }}
-{{- $_ := set $rendering "connection" (include "rabbitmq@0.7.0.connection" $ | fromYaml) }}
+{{- $_ := set $rendering "connection" (include "rabbitmq@0.8.0.connection" $ | fromYaml) }}
 {{- end }}
-{{ include "rabbitmq@0.7.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
+{{ include "rabbitmq@0.8.0.hookInput" (merge (dict "digests" $templates "rendering" $rendering "name" $name) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" "post-install,post-upgrade,post-rollback"
           "hookName" (print $name "-after") "isInSyncWave" true "isJob" true "isTemporary" true "weight" 5) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}
+{{ include "rabbitmq@0.8.0.afterJob" (merge (dict "awaitsPassword" .midships.initsPassword) .) }}

@@ -1,4 +1,4 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* An Alertmanager route and receiver for the webhook and for each chat robot. */}}
 {{/*
 An Alertmanager template that sets $text to a robot's message.
@@ -7,7 +7,7 @@ An Alertmanager template that sets $text to a robot's message.
 - Alertmanager 0.32 and 0.33 expand each string of a payload again and parse it as YAML. So opening braces are separated, control
   characters are removed, and the first line has no colon.
 */}}
-{{- define "rabbitmq@0.7.0.robotText" -}}
+{{- define "rabbitmq@0.8.0.robotText" -}}
 {{ `{{- $isMixed := not .CommonLabels.alertname }}
 {{- $severity := "" }}
 {{- range $level := stringSlice "info" "warning" "critical" }}
@@ -37,7 +37,7 @@ An Alertmanager template that sets $text to a robot's message.
 {{- $text = reReplaceAll "[^\\P{Cc}\\n]|[\\x{fffe}\\x{ffff}]" " " $text -}}` }}
 {{- end }}
 {{- if .Values.alerts.enabled }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $alerts := .Values.alerts }}
 {{- $receivers := dict "webhook" $alerts.webhook "dingtalk" $alerts.dingTalk "feishu" $alerts.feishu "wecom" $alerts.weCom }}
 {{- $message := `{"msgtype": "text", "text": {"content": {{ toJson $text }} } }` }}
@@ -54,7 +54,7 @@ metadata:
   name: {{ $name }}-{{ $kind }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq@0.7.0.labels" $ | fromYaml) $alerts.resourceLabels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rabbitmq@0.8.0.labels" $ | fromYaml) $alerts.resourceLabels | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -81,7 +81,7 @@ spec:
             key: {{ quote $receiver.secretKey }}
           {{- with $body }}
           payload: |-
-            {{- print (include "rabbitmq@0.7.0.robotText" $) "\n" . | nindent 12 }}
+            {{- print (include "rabbitmq@0.8.0.robotText" $) "\n" . | nindent 12 }}
           {{- end }}
 {{- else }}
 {{- $id := print $.Release.Namespace "/" $name (ternary "" (print "/" $kind) (not $body)) }}
@@ -91,7 +91,7 @@ metadata:
   name: {{ $name }}-{{ $kind }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq@0.7.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "rabbitmq@0.8.0.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
   {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -120,7 +120,7 @@ data:
             url_file: /etc/alertmanager/secrets/{{ $receiver.secretName }}/{{ $receiver.secretKey }}
             {{- with $body }}
             payload: |-
-              {{- print (include "rabbitmq@0.7.0.robotText" $) "\n" . | nindent 14 }}
+              {{- print (include "rabbitmq@0.8.0.robotText" $) "\n" . | nindent 14 }}
             {{- end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The post-upgrade Job on demand or on a schedule, and what it needs to rebuild the pods of a lost node. */}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
 {{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
 {{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
@@ -9,7 +9,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -21,7 +21,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "hook" "isClusterScoped" true "name" (print $name "-nodes." $.Release.Namespace)) $) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -35,7 +35,7 @@ subjects:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"`
             `argocd.argoproj.io/ignore-healthcheck: "true"`) "component" "hook" "name" (print $name "-after")) $) | nindent 2 }}
 spec:
@@ -54,6 +54,6 @@ spec:
   jobTemplate:
     metadata:
       labels:
-        {{- include "rabbitmq@0.7.0.labels" $ | nindent 8 }}
+        {{- include "rabbitmq@0.8.0.labels" $ | nindent 8 }}
         midships/component: hook
-    {{- include "rabbitmq@0.7.0.afterJob" $ | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.afterJob" $ | nindent 4 }}

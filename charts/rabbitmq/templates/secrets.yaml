@@ -1,8 +1,8 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 {{- $exists := .Release.IsUpgrade }}
-{{- $secrets := include "rabbitmq@0.7.0.generatedSecrets" . | fromJsonArray }}
+{{- $secrets := include "rabbitmq@0.8.0.generatedSecrets" . | fromJsonArray }}
 {{- range $secrets }}
 {{- $exists = and $exists (lookup "v1" "Secret" $.Release.Namespace .) }}
 {{- end }}
@@ -10,13 +10,13 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -5) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -5) $) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -4) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -4) $) | nindent 2 }}
 rules:
   # Who may create objects cannot be told which.
   - apiGroups: [""]
@@ -26,36 +26,36 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -3) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-make-password")) $) }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isTemporary" true "weight" -3) $) | nindent 2 }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-make-password")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isJob" true "isTemporary" true "weight" -2) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.hookMetadata" (merge (dict "events" $events "hookName" (print $name "-make-password") "isJob" true "isTemporary" true "weight" -2) $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq@0.7.0.hookJob" (merge (dict "account" (print $name "-make-password")
+  {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" (print $name "-make-password")
           "args" (print "make-password, " $name "-hook, --namespace, " ($.Release.Namespace | quote) ", --cluster, " $name)
           "hasToken" true) $) | nindent 2 }}
         {{- $security := dict "root" $ "overrides" $.Values.hook "user" 65532 "group" 65532 }}
-        {{- include "rabbitmq@0.7.0.resolveSecurity" $security }}
+        {{- include "rabbitmq@0.8.0.resolveSecurity" $security }}
         {{- range without $secrets (print $name "-hook") }}
         - name: {{ trimPrefix (print $name "-") . }}
-          image: {{ include "rabbitmq@0.7.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          image: {{ include "rabbitmq@0.8.0.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
           imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
           args: [make-password, {{ . }}, --namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}]
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- include "rabbitmq@0.7.0.resources" $.Values.hook.resources | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
-            {{- include "rabbitmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
         {{- end }}
 {{- if .midships.initsPassword }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 automountServiceAccountToken: false
@@ -63,7 +63,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 rules:
@@ -80,19 +80,19 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
-{{ include "rabbitmq@0.7.0.bindOwnRole" (merge (dict "role" (print $name "-init-password")) $) }}
+{{ include "rabbitmq@0.8.0.bindOwnRole" (merge (dict "role" (print $name "-init-password")) $) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
           "annotations" (list `midships/temporary: "true"` "helm.toolkit.fluxcd.io/driftDetection: disabled") "component" "hook"
           "name" (print $name "-init-password")) $) | nindent 2 }}
 spec:
-  {{- include "rabbitmq@0.7.0.hookJob" (merge (dict "account" (print $name "-init-password")
+  {{- include "rabbitmq@0.8.0.hookJob" (merge (dict "account" (print $name "-init-password")
           "args" (print "make-password, " (join ", " $secrets) ", --namespace, " (.Release.Namespace | quote) ", --cluster, " $name)
           "hasToken" true) $) | nindent 2 }}
 {{- end }}

@@ -1,30 +1,30 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The StatefulSet of the nodes, with its ServiceAccount and PodDisruptionBudget. */}}
-{{- define "rabbitmq@0.7.0.serverTemplate" }}
+{{- define "rabbitmq@0.8.0.serverTemplate" }}
     metadata:
       labels:
-        {{- include "rabbitmq@0.7.0.podLabels" . | nindent 8 }}
+        {{- include "rabbitmq@0.8.0.podLabels" . | nindent 8 }}
         midships/component: server
         {{- if .Values.metrics.enabled }}
-        midships/metrics: {{ include "rabbitmq@0.7.0.fullName" . }}
+        midships/metrics: {{ include "rabbitmq@0.8.0.fullName" . }}
         {{- end }}
         {{- with .Values.server.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        {{- $checksum := dict "midships/configuration" (include "rabbitmq@0.7.0.configuration" . | sha256sum) }}
-        {{- $defaults := set (include "rabbitmq@0.7.0.scrapeAnnotations" . | fromYaml) "kubectl.kubernetes.io/default-container" "rabbitmq" }}
+        {{- $checksum := dict "midships/configuration" (include "rabbitmq@0.8.0.configuration" . | sha256sum) }}
+        {{- $defaults := set (include "rabbitmq@0.8.0.scrapeAnnotations" . | fromYaml) "kubectl.kubernetes.io/default-container" "rabbitmq" }}
         {{- merge $checksum .Values.server.pod.annotations $defaults | toYaml | nindent 8 }}
     spec:
-      {{- include "rabbitmq@0.7.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
-      {{- include "rabbitmq@0.7.0.topologySpread" (merge (dict "constraints" $.Values.server.pod.topologySpread
+      {{- include "rabbitmq@0.8.0.podAccountAndNodes" (merge (dict "pod" $.Values.server.pod) $) }}
+      {{- include "rabbitmq@0.8.0.topologySpread" (merge (dict "constraints" $.Values.server.pod.topologySpread
               "peers" (list "midships/component: server") "spreadLabel" "midships/component: server") $) }}
       {{- $security := dict "root" $ "overrides" $.Values.server.pod "user" 999 "group" 999 "hasVolumes" true }}
-      {{- include "rabbitmq@0.7.0.resolveSecurity" $security }}
+      {{- include "rabbitmq@0.8.0.resolveSecurity" $security }}
       securityContext:
-        {{- include "rabbitmq@0.7.0.podSecurityContext" $security | nindent 8 }}
-      {{- include "rabbitmq@0.7.0.affinity" (merge (dict "peers" "midships/component: server" "pod" $.Values.server.pod) $) }}
-      terminationGracePeriodSeconds: {{ include "rabbitmq@0.7.0.stopSeconds" . }}
+        {{- include "rabbitmq@0.8.0.podSecurityContext" $security | nindent 8 }}
+      {{- include "rabbitmq@0.8.0.affinity" (merge (dict "peers" "midships/component: server" "pod" $.Values.server.pod) $) }}
+      terminationGracePeriodSeconds: {{ include "rabbitmq@0.8.0.stopSeconds" . }}
       {{- if $.Values.server.pod.initContainers }}
       initContainers:
       {{- end }}
@@ -33,7 +33,7 @@
         {{- end }}
       containers:
         - name: rabbitmq
-          image: {{ include "rabbitmq@0.7.0.serverImage" . | quote }}
+          image: {{ include "rabbitmq@0.8.0.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
           command: [sh, /etc/rabbitmq/start.sh]
           env:
@@ -42,7 +42,7 @@
                 fieldRef:
                   fieldPath: metadata.name
             - name: RABBITMQ_NODENAME
-              value: rabbit@$(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.7.0.nodeDomain" . }}
+              value: rabbit@$(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.8.0.nodeDomain" . }}
             - name: MIDSHIPS_POD_IP
               valueFrom:
                 fieldRef:
@@ -55,7 +55,7 @@
               value: /var/lib/rabbitmq/mnesia
             - name: RABBITMQ_CONFIG_FILES
               value: /run/midships/conf.d
-            {{- if lt (include "rabbitmq@0.7.0.watermarkMebibytes" . | int) 200 }}
+            {{- if lt (include "rabbitmq@0.8.0.watermarkMebibytes" . | int) 200 }}
             - name: MIDSHIPS_SMALL_NODE
               value: "true"
             {{- end }}
@@ -78,7 +78,7 @@
             {{- toYaml . | nindent 12 }}
           {{- end }}
           ports:
-            {{- range $name, $port := set (include "rabbitmq@0.7.0.clientPorts" . | fromYaml) "management" 15672 }}
+            {{- range $name, $port := set (include "rabbitmq@0.8.0.clientPorts" . | fromYaml) "management" 15672 }}
             - name: {{ $name }}
               containerPort: {{ $port }}
             {{- end }}
@@ -98,12 +98,12 @@
           lifecycle:
             preStop:
               exec:
-                command: [sh, /etc/rabbitmq/drain.sh, "{{ div (include "rabbitmq@0.7.0.stopSeconds" .) 3 | max 1 }}"]
+                command: [sh, /etc/rabbitmq/drain.sh, "{{ div (include "rabbitmq@0.8.0.stopSeconds" .) 3 | max 1 }}"]
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- include "rabbitmq@0.7.0.resources" .Values.server.resources | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.resources" .Values.server.resources | nindent 12 }}
           securityContext:
-            {{- include "rabbitmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/rabbitmq
@@ -130,7 +130,7 @@
             {{- toYaml . | nindent 12 }}
             {{- end }}
         - name: agent
-          image: {{ include "rabbitmq@0.7.0.image" (dict "root" . "image" .Values.hook.image) | quote }}
+          image: {{ include "rabbitmq@0.8.0.image" (dict "root" . "image" .Values.hook.image) | quote }}
           imagePullPolicy: {{ .Values.hook.image.pullPolicy }}
           args: [rabbitmq-agent]
           env:
@@ -139,7 +139,7 @@
                 fieldRef:
                   fieldPath: metadata.name
             - name: RABBITMQ_NODENAME
-              value: rabbit@$(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.7.0.nodeDomain" . }}
+              value: rabbit@$(MIDSHIPS_POD_NAME).{{ include "rabbitmq@0.8.0.nodeDomain" . }}
           ports:
             - name: agent
               containerPort: 15680
@@ -151,9 +151,9 @@
             timeoutSeconds: 3
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- include "rabbitmq@0.7.0.resources" .Values.agent.resources | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.resources" .Values.agent.resources | nindent 12 }}
           securityContext:
-            {{- include "rabbitmq@0.7.0.containerSecurityContext" $security | nindent 12 }}
+            {{- include "rabbitmq@0.8.0.containerSecurityContext" $security | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/rabbitmq
@@ -184,12 +184,12 @@
           emptyDir: {}
         - name: configuration
           configMap:
-            name: {{ include "rabbitmq@0.7.0.fullName" . }}-server
+            name: {{ include "rabbitmq@0.8.0.fullName" . }}-server
         - name: agent
           configMap:
-            name: {{ include "rabbitmq@0.7.0.fullName" . }}-agent
+            name: {{ include "rabbitmq@0.8.0.fullName" . }}-agent
         - name: credentials
-          {{- include "rabbitmq@0.7.0.projectedSecrets" (dict "files" (include "rabbitmq@0.7.0.credentials" . | fromYaml) "optional" false) | nindent 10 }}
+          {{- include "rabbitmq@0.8.0.projectedSecrets" (dict "files" (include "rabbitmq@0.8.0.credentials" . | fromYaml) "optional" false) | nindent 10 }}
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:
@@ -217,33 +217,33 @@
 {{- end }}
 
 {{/* Lets the pre-upgrade Job detect that an upgrade changes the pods. */}}
-{{- define "rabbitmq@0.7.0.serverTemplateDigest" -}}
-{{- include "rabbitmq@0.7.0.serverTemplate" . | sha256sum }}
+{{- define "rabbitmq@0.8.0.serverTemplateDigest" -}}
+{{- include "rabbitmq@0.8.0.serverTemplate" . | sha256sum }}
 {{- end }}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (include "rabbitmq@0.7.0.fullName" $)
-          "userAnnotations" (include "rabbitmq@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (include "rabbitmq@0.8.0.fullName" $)
+          "userAnnotations" (include "rabbitmq@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
-{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "rabbitmq@0.7.0.fullName" $))) }}
+{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "rabbitmq@0.8.0.fullName" $))) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name)
-          "userAnnotations" (include "rabbitmq@0.7.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "name" (quote $.Values.serviceAccount.name)
+          "userAnnotations" (include "rabbitmq@0.8.0.serviceAccountAnnotations" $ | fromJson)) $) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict
-          "annotations" (list (print "midships/template: " (include "rabbitmq@0.7.0.serverTemplateDigest" .)))
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict
+          "annotations" (list (print "midships/template: " (include "rabbitmq@0.8.0.serverTemplateDigest" .)))
           "component" "server" "name" (print $name "-server")
-          "userAnnotations" (include "rabbitmq@0.7.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
+          "userAnnotations" (include "rabbitmq@0.8.0.protectedAnnotations" $ | fromJson)) $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ ternary 0 (int .Values.replicas) $.Values.stopped }}
@@ -259,14 +259,14 @@ spec:
   {{- end }}
   selector:
     matchLabels:
-      {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 6 }}
+      {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 6 }}
   template:
-{{- include "rabbitmq@0.7.0.serverTemplate" . }}
+{{- include "rabbitmq@0.8.0.serverTemplate" . }}
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
-  {{- include "rabbitmq@0.7.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
+  {{- include "rabbitmq@0.8.0.claimTemplates" (merge (dict "accessMode" $.Values.persistence.storage.accessMode
           "className" $.Values.persistence.storage.className "size" $.Values.persistence.storage.size) $) | nindent 2 }}
   {{- end }}
 {{- if gt (int .Values.replicas) 1 }}
-{{- include "rabbitmq@0.7.0.disruptionBudget" (merge (dict "component" "server" "name" (print $name "-server")
+{{- include "rabbitmq@0.8.0.disruptionBudget" (merge (dict "component" "server" "name" (print $name "-server")
         "spare" (div (sub (min $.Values.replicas (default $.Values.replicas $.Values.queues.replicas)) 1) 2)) $) }}
 {{- end }}

@@ -1,14 +1,14 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* The client Service, the headless Service that names the nodes, and the optional external Service. */}}
-{{- $name := include "rabbitmq@0.7.0.fullName" . }}
-{{- $clientPorts := include "rabbitmq@0.7.0.clientPorts" . | fromYaml }}
+{{- $name := include "rabbitmq@0.8.0.fullName" . }}
+{{- $clientPorts := include "rabbitmq@0.8.0.clientPorts" . | fromYaml }}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "server" "name" $name) $) | nindent 2 }}
 spec:
   selector:
-    {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 4 }}
   ports:
     {{- range $portName, $port := $clientPorts }}
     - name: {{ $portName }}
@@ -20,13 +20,13 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-nodes")) $) | nindent 2 }}
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-nodes")) $) | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
   publishNotReadyAddresses: true
   selector:
-    {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 4 }}
   ports:
     {{- range $portName, $port := dict "epmd" 4369 "distribution" 25672 "management" 15672 "agent" 15680 }}
     - name: {{ $portName }}
@@ -40,7 +40,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "rabbitmq@0.7.0.metadata" (merge (dict "component" "server" "name" (print $name "-outside")
+  {{- include "rabbitmq@0.8.0.metadata" (merge (dict "component" "server" "name" (print $name "-outside")
           "userAnnotations" (merge (dict) $.Values.outside.annotations $.Values.commonAnnotations)) $) | nindent 2 }}
 spec:
   type: {{ .Values.outside.type }}
@@ -56,9 +56,9 @@ spec:
   {{- end }}
   {{- end }}
   selector:
-    {{- include "rabbitmq@0.7.0.serverSelector" . | nindent 4 }}
+    {{- include "rabbitmq@0.8.0.serverSelector" . | nindent 4 }}
   ports:
-    {{- range $portName, $port := include "rabbitmq@0.7.0.messagingPorts" . | fromYaml }}
+    {{- range $portName, $port := include "rabbitmq@0.8.0.messagingPorts" . | fromYaml }}
     - name: {{ $portName }}
       port: {{ $port }}
       targetPort: {{ has $portName (list "epmd" "distribution") | ternary $port $portName }}

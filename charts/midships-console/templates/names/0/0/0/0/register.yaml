@@ -1,3 +1,3 @@
-{{- include "midships-console@0.7.0.prepare" . -}}
+{{- include "midships-console@0.8.0.prepare" . -}}
 {{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
-{{- include "midships-console@0.7.0.registerName" . }}
+{{- include "midships-console@0.8.0.registerName" . }}

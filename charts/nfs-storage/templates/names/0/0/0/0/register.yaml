@@ -1,3 +1,3 @@
-{{- include "nfs-storage@0.7.0.prepare" . -}}
+{{- include "nfs-storage@0.8.0.prepare" . -}}
 {{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
-{{- include "nfs-storage@0.7.0.registerName" . }}
+{{- include "nfs-storage@0.8.0.registerName" . }}

@@ -1,3 +1,3 @@
-{{- include "rabbitmq@0.7.0.prepare" . -}}
+{{- include "rabbitmq@0.8.0.prepare" . -}}
 {{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
-{{- include "rabbitmq@0.7.0.registerName" . }}
+{{- include "rabbitmq@0.8.0.registerName" . }}
